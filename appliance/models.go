@@ -4,8 +4,9 @@ import (
 	"context"
 	"path/filepath"
 
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/models/packs"
-
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
 	"gatehouse/store/audit"
@@ -60,8 +61,8 @@ func (n *Node) onPacksChanged(ctx context.Context, loaded []*packs.Pack) {
 	n.faces.Wake()
 	ctx, cancel := context.WithTimeout(ctx, eventTimeout)
 	defer cancel()
-	if !ready && n.pickOtherNode() != n.proposer.Node {
-		if err := n.pipeline.HandOver(ctx, n.pickOtherNode); err != nil {
+	if !ready && n.members.AssignOther() != n.proposer.Node {
+		if err := n.pipeline.HandOver(ctx, n.members.AssignOther); err != nil {
 			n.Log.Warn("waiting jobs could not be given to another node", "error", err)
 		}
 	}
@@ -89,4 +90,32 @@ func (n *Node) packStatuses() []packs.NodeStatus {
 		all = append(all, packs.NodeStatus{Node: node, Name: n.directory.Name(node), Reachable: reachable, Status: r.Packs})
 	}
 	return all
+}
+
+// newRollout returns the monitor of a model migration's shadow and canary.
+func (n *Node) newRollout() *models.Monitor {
+	return models.NewMonitor(models.MonitorConfig{Store: n.records, Models: n.models, Policies: n.policies, IsLeader: n.raft.IsLeader,
+		IsBusy: func() bool {
+			s := n.jobs.Stats()
+			return s.Waiting+s.Batch > 0 || s.Running >= s.Workers
+		},
+		GallerySize: func(tenant string) (int64, error) {
+			s, err := n.faces.Stats(tenant)
+			if err != nil {
+				return 0, err
+			}
+			return int64(s.Subjects.Templates + s.Subjects.Fallback + s.Subjects.Others), nil
+		},
+		RollBack: func(ctx context.Context, revision uint64, reason string) error {
+			return models.RollBackCanary(ctx, n.proposer, revision, reason)
+		}})
+}
+
+// templateSpace returns the model of the templates that the cluster searches.
+func (n *Node) templateSpace() (string, error) {
+	spaces, err := faces.SpacesOf(n.models)()
+	if err != nil {
+		return "", err
+	}
+	return spaces[0].Model, nil
 }

@@ -2,17 +2,12 @@ package appliance
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"net"
 	"net/http"
 	"path/filepath"
-	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"gatehouse/appliance/base/datadir"
@@ -20,26 +15,15 @@ import (
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/hsmseal"
-	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/tenantkey"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
-	"gatehouse/cluster/replica"
-	"gatehouse/store/audit"
-	"gatehouse/store/blob"
-	"gatehouse/store/command"
-	"gatehouse/store/id"
-	"gatehouse/store/state"
 )
 
 // handOverTimeout limits how long a stopping node waits for a new leader.
 const handOverTimeout = 2 * time.Second
-
-// reconcilePause is the delay between scans for this node's jobs, so that one scan covers many session
-// changes.
-const reconcilePause = 20 * time.Millisecond
 
 // eventTimeout limits the time to record an audit event in the background.
 const eventTimeout = 10 * time.Second
@@ -79,31 +63,8 @@ func (n *Node) openPeers() (err error) {
 	return nil
 }
 
-func (n *Node) openReplica() {
-	n.replica = replica.New(replica.Config{Blobs: n.blobs, Peers: &peerClient{n, peer.Blob}, Log: n.Log, WalkReferenced: n.forEachBlob,
-		CopyTargets: n.copyTargets, Stop: n.fail, Repaired: n.recordBlobRepaired, Lost: n.recordBlobMissing, Backup: n.fetchFromBackup,
-		Tier: n.fetchFromTier})
-}
-
-// copyTargets returns the nodes that must store new pictures and key-rings before they are committed.
-func (n *Node) copyTargets() (nodes []string, copies int) {
-	return n.directory.CopyTargets(n.proposer.Node)
-}
-
-// openMembers creates the components that communicate with other nodes. The Raft log must be open.
-func (n *Node) openMembers() {
-	n.distributor = keyrotation.New(keyrotation.Config{Proposer: n.proposer, Keys: n.seal, State: n.state, Raft: raftLeader{n.raft},
-		Members: &peerClient{n, peer.RPC}, CopyTargets: n.copyTargets, HSMToken: n.HSM.Token, Stop: n.fail, Log: n.Log})
-	n.members = membership.New(membership.Config{Proposer: n.proposer, Cluster: n.cluster, Release: n.Version, Address: n.Peer,
-		Name: n.Name, Raft: n.raft, State: n.state,
-		Keys: n.seal, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.localReport, OnLost: n.reassignJobs,
-		ResizeLocal: n.resize, Log: n.Log})
-	n.segments = &auditlog.Transfer{State: n.state, Peers: &peerClient{n, peer.Blob}, Log: n.Log}
-	n.peersReady.Store(true)
-	n.directory.UpdateFromState(n.state)
-	if n.port == nil {
-		return
-	}
+// servePeers registers the handlers of the peer port.
+func (n *Node) servePeers() {
 	mux, join := http.NewServeMux(), http.NewServeMux()
 	n.raft.RegisterHandlers(mux)
 	n.distributor.Handle(mux)
@@ -145,7 +106,7 @@ func requireReady(ready func() bool, reason string, next http.HandlerFunc) http.
 
 // fetchLeaderAttempts fetches a webhook's recent delivery attempts from the leader.
 func (n *Node) fetchLeaderAttempts(ctx context.Context, id string) ([]webhook.Attempt, error) {
-	return webhook.FetchAttempts(ctx, &peerClient{n, peer.RPC}, n.raft.Status().Leader, id)
+	return webhook.FetchAttempts(ctx, n.rpc, n.raft.Status().Leader, id)
 }
 
 // syncForwardPositions fetches the audit log forwarding positions from the leader. It does nothing on the
@@ -155,18 +116,9 @@ func (n *Node) syncForwardPositions(ctx context.Context) {
 	if leader == "" || leader == n.proposer.Node || !n.forwarder.HasSinks() {
 		return
 	}
-	if err := n.forwarder.FollowLeader(ctx, &peerClient{n, peer.RPC}, leader); err != nil {
+	if err := n.forwarder.FollowLeader(ctx, n.rpc, leader); err != nil {
 		n.Log.Debug("the progress of audit log forwarding is unknown", "error", err)
 	}
-}
-
-// fetchFromBackup reads a picture that no node has from the backup. After a restore, all pictures are fetched
-// this way.
-func (n *Node) fetchFromBackup(ctx context.Context, name string, take func(io.Reader, int64) error) error {
-	if !n.open.Load() {
-		return errors.New("the node is starting")
-	}
-	return n.archive.FetchPicture(ctx, name, take)
 }
 
 // raftLeader adds a Leader method to a cluster.Node.
@@ -187,47 +139,6 @@ func (p *peerClient) Do(node string, r *http.Request) (*http.Response, error) {
 		return nil, errors.New("the node has no peer port")
 	}
 	return p.n.port.Do(p.name, node, r)
-}
-
-// forEachBlob calls do for each blob that the nodes must keep. It may miss blobs that are added during the
-// scan; the replica is notified of those blobs separately.
-func (n *Node) forEachBlob(ctx context.Context, do func(string) error) error {
-	if err := n.raft.Read(ctx); err != nil {
-		return err
-	}
-	for after := ""; ; {
-		names, err := n.state.LocalBlobNames(after, 1000)
-		if err != nil || len(names) == 0 {
-			return err
-		}
-		for _, name := range names {
-			if err := errors.Join(ctx.Err(), do(name)); err != nil {
-				return err
-			}
-		}
-		after = names[len(names)-1]
-	}
-}
-
-// recordBlobRepaired records in the audit log that a picture's local copy was repaired.
-func (n *Node) recordBlobRepaired(name string) { n.recordBlobEvent(audit.EvidenceHeal, audit.OK, name) }
-
-func (n *Node) recordBlobMissing(name string) {
-	n.recordBlobEvent(audit.EvidenceQuarantine, audit.Failed, name)
-}
-
-func (n *Node) recordBlobEvent(action audit.Action, result audit.Result, name string) {
-	ctx, cancel := context.WithTimeout(n.stopping, eventTimeout)
-	defer cancel()
-	sum, err := hex.DecodeString(name)
-	if err == nil {
-		err = n.proposeAsNode(ctx, command.Type_RECORD, nil,
-			&command.Event{Action: string(action), ObjectType: "blob", ObjectSha256: sum, Result: string(result),
-				Facts: map[string]string{"node": n.proposer.Node}})
-	}
-	if err != nil && ctx.Err() == nil {
-		n.Log.Warn("the result of copying a picture could not be recorded in the audit log", "blob", name, "error", err)
-	}
 }
 
 // localReport returns the status that the node reports to the other members.
@@ -269,175 +180,9 @@ func (n *Node) reassignJobs(ctx context.Context, node string) {
 	if !n.open.Load() {
 		return
 	}
-	if err := n.pipeline.ReassignFrom(ctx, node, n.pickNode); err != nil && ctx.Err() == nil {
+	if err := n.pipeline.ReassignFrom(ctx, node, n.members.Assign); err != nil && ctx.Err() == nil {
 		n.Log.Warn("the jobs of a missing node could not be reassigned", "node", node, "error", err)
 	}
-}
-
-// pickNode returns the least busy node that accepts jobs.
-func (n *Node) pickNode() string { return n.members.Assign() }
-
-// pickOtherNode returns another node that accepts jobs, if there is one.
-func (n *Node) pickOtherNode() string { return n.members.AssignOther() }
-
-// pictureLimits returns the picture formats and the size limit that all members support.
-func (n *Node) pictureLimits() ([]string, int64) { return n.members.PictureLimits() }
-
-// wakeups holds the channels that trigger follow-up work for applied entries, outside Raft's goroutine.
-type wakeups struct {
-	jobs, members, tidy, replaced, inspect, finalised chan struct{}
-
-	mu    sync.Mutex
-	blobs []string // blobs that are no longer referenced
-}
-
-func newWakeups() *wakeups {
-	return &wakeups{jobs: make(chan struct{}, 1), members: make(chan struct{}, 1), tidy: make(chan struct{}, 1),
-		replaced: make(chan struct{}, 1), inspect: make(chan struct{}, 1),
-		finalised: make(chan struct{}, 1)}
-}
-
-func trySignal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
-// onApplied is called by Raft with the results of applied commands, whichever node proposed them.
-func (n *Node) onApplied(answers []*command.Answer) {
-	for _, a := range answers {
-		if a == nil || a.Refusal != "" {
-			continue
-		}
-		for _, one := range append(slices.Clone(a.Sessions), a.Id) {
-			if strings.HasPrefix(one, string(id.Session)+"_") {
-				if n.open.Load() {
-					n.jobs.NotifyChanged(one)
-					n.webhooks.Wake()
-				}
-				trySignal(n.wakeups.jobs)
-			}
-		}
-		switch kind, _, _ := strings.Cut(a.Id, "_"); {
-		case a.Id == state.VersionID:
-			trySignal(n.wakeups.finalised)
-		case a.Id == state.ModelsID && n.open.Load():
-			n.models.Wake()
-		case a.Id == state.TierID && n.open.Load():
-			n.tier.Wake()
-		case a.Id == state.RingID && n.peersReady.Load():
-			n.distributor.Wake()
-		case kind == string(id.Webhook) && n.open.Load():
-			n.webhooks.Wake()
-		case kind == string(id.List) && n.open.Load():
-			n.screening.Wake()
-		case kind == string(id.Node), a.Id == state.AuthorityID:
-			trySignal(n.wakeups.members)
-		case kind == string(id.Subject), kind == string(id.Block), kind == string(id.Tenant):
-			trySignal(n.wakeups.tidy)
-		}
-		if len(a.Named) > 0 && n.peersReady.Load() {
-			n.replica.Wake(a.Named...)
-		}
-		if len(a.Named) > 0 && n.open.Load() {
-			n.archive.AddPictures(a.Named...)
-		}
-		if len(a.Blobs) > 0 {
-			n.wakeups.mu.Lock()
-			n.wakeups.blobs = append(n.wakeups.blobs, a.Blobs...)
-			n.wakeups.mu.Unlock()
-			trySignal(n.wakeups.tidy)
-		}
-	}
-}
-
-// onStateReplaced is called after a snapshot from another node has replaced the state.
-func (n *Node) onStateReplaced() {
-	trySignal(n.wakeups.members)
-	trySignal(n.wakeups.jobs)
-	trySignal(n.wakeups.tidy)
-	trySignal(n.wakeups.replaced)
-	trySignal(n.wakeups.inspect)
-	if n.peersReady.Load() {
-		n.distributor.Wake()
-		n.replica.Wake()
-	}
-}
-
-// runFollowUps does the follow-up work for applied entries until ctx is done.
-func (n *Node) runFollowUps(ctx context.Context) {
-	for {
-		var err error
-		select {
-		case <-ctx.Done():
-			return
-		case <-n.wakeups.members:
-			n.directory.UpdateFromState(n.state)
-			if err := n.members.CheckMember(); err != nil {
-				n.fail(err)
-				return
-			}
-		case <-n.wakeups.jobs:
-			err = n.pipeline.Reconcile()
-			time.Sleep(reconcilePause)
-		case <-n.wakeups.tidy:
-			err = n.purgeErased()
-		}
-		if err != nil && ctx.Err() == nil {
-			n.Log.Warn("follow-up work for committed changes failed", "error", err)
-		}
-	}
-}
-
-// runSnapshotFollowUps fetches missing audit log segments after each snapshot from another node, and checks
-// the logs against this node's signed checkpoints. It runs until ctx is done.
-func (n *Node) runSnapshotFollowUps(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-n.wakeups.replaced:
-		}
-		err := n.segments.Fetch(ctx)
-		if err == nil {
-			err = n.auditLog.Check()
-		}
-		if err != nil && ctx.Err() == nil {
-			n.fail(err)
-			return
-		}
-	}
-}
-
-// purgeErased deletes the local pictures and gallery faces of an erasure that another node proposed, and what
-// the node has in memory of deleted tenants.
-func (n *Node) purgeErased() error {
-	n.wakeups.mu.Lock()
-	names := n.wakeups.blobs
-	n.wakeups.blobs = nil
-	n.wakeups.mu.Unlock()
-	_, err := n.records.RemoveBlobs(names)
-	if errors.Is(err, blob.ErrSync) {
-		n.fail(err)
-	}
-	if err != nil {
-		return err
-	}
-	var tenants []*command.Tenant
-	if err := n.state.View(func(v *state.View) (err error) { tenants, err = v.TenantRecords(); return err }); err != nil {
-		return err
-	}
-	for _, t := range tenants {
-		remove := n.faces.SyncRemoval
-		if t.Deletion != nil {
-			remove = n.forgetTenant
-		}
-		if err := remove(t.Id); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // handOver moves jobs that have not started to other nodes, and transfers leadership.
@@ -447,7 +192,7 @@ func (n *Node) handOver() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), handOverTimeout)
 	defer cancel()
-	if err := n.pipeline.HandOver(ctx, n.pickOtherNode); err != nil {
+	if err := n.pipeline.HandOver(ctx, n.members.AssignOther); err != nil {
 		n.Log.Warn("waiting jobs could not be given to another node", "error", err)
 	}
 	if n.raft.IsLeader() {
@@ -465,3 +210,15 @@ func (n *Node) memberAppliedIndex(node string) uint64 {
 	r, _ := n.members.LastReport(node)
 	return r.Applied
 }
+
+// isEventSender reports whether this node sends webhooks and audit events for its cluster. A copy from a trial
+// restore never does, because its receivers are production's.
+func (n *Node) isEventSender() bool { return n.raft.IsLeader() && !archiver.IsCopy(n.state) }
+
+// kycNodes implements kyc.Nodes with the node's view of the cluster.
+type kycNodes struct {
+	*membership.Service
+	node *Node
+}
+
+func (k kycNodes) ProcessDue(ctx context.Context) (int, error) { return k.node.processDueWork(ctx) }

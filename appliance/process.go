@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gatehouse/appliance/base/task"
 )
 
 // MaxProcs returns the GOMAXPROCS for a node, which exceeds the number of cores. A goroutine holds a
@@ -43,15 +45,9 @@ const minHeadroom = 128 << 20
 // PaceCollector limits the garbage of a large heap until ctx is done. Go lets the heap double between
 // collections, which would waste as much memory as a long screening list takes.
 func PaceCollector(ctx context.Context) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	for was := 100; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	was := 100
+	for task.Sleep(ctx, time.Second) == nil {
 		metrics.Read(live)
 		if percent := gcPercent(live[0].Value.Uint64()); percent != was { // setting it stops the world
 			debug.SetGCPercent(percent)

@@ -247,8 +247,8 @@ func (n *Node) processDueWork(ctx context.Context) (removed int, err error) {
 	if n.raft.IsLeader() {
 		return n.proposeTicks(ctx, n.Now)
 	}
-	var now time.Time
-	if err := n.state.View(func(v *state.View) error { now = time.Unix(0, v.Time()); return nil }); err != nil {
+	now, err := state.Read(n.state, func(v *state.View) (time.Time, error) { return time.Unix(0, v.Time()), nil })
+	if err != nil {
 		return 0, err
 	}
 	return n.proposeTicks(ctx, func() time.Time { return now })

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/appliance/kyc/screening"
@@ -30,19 +31,6 @@ const healthCheckInterval = 2 * time.Second
 // copiedAlarmDuration is how long the alarm about a rejected copy of a node stays raised, so that an occasional
 // status check sees it.
 const copiedAlarmDuration = 10 * time.Minute
-
-// openWatchdog creates the disk probe and the watchdog. It fails if the node is quarantined.
-func (n *Node) openWatchdog() error {
-	n.alarms = health.NewAlarmLog(n.proposer, n.Log)
-	n.uptime = &health.Probe{Up: n.canVerify, Now: n.Now}
-	n.probe = watch.NewDiskProbe(n.Data)
-	n.watchdog = watch.New(watch.Config{
-		Stall: n.Stall, Stalled: n.stallDuration, Latency: n.probe.Latency, Leading: n.raft.IsLeader, Voters: func() int { return len(n.voters()) },
-		FastPeers: func() int { return n.members.CountFastDisks(n.reachableVoters()) }, Successor: n.pickSuccessor, Transfer: n.transferLeadership,
-		Full: n.disk.Full, Behind: n.clockLag, Snapshots: n.raft.CheckSnapshots, Due: n.raft.SnapshotBacklog, Fatal: n.fail, OnAlarm: n.alarms.Add,
-	})
-	return n.checkQuarantine()
-}
 
 // stallDuration returns how long the current disk write has taken.
 func (n *Node) stallDuration() time.Duration {
@@ -90,8 +78,8 @@ func (n *Node) transferLeadership(ctx context.Context, to string) error {
 
 // clockLag returns how far this node's clock is behind the state's.
 func (n *Node) clockLag() time.Duration {
-	var at int64
-	if err := n.state.View(func(v *state.View) error { at = v.Time(); return nil }); err != nil {
+	at, err := state.Read(n.state, func(v *state.View) (int64, error) { return v.Time(), nil })
+	if err != nil {
 		return 0 // the state reports its own errors
 	}
 	return time.Unix(0, at).Sub(n.Now())
@@ -106,14 +94,7 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 	defer cancel()
 	beside.Go(func() { n.watchTrust(ctx) })
 	var migration models.Watcher
-	tick := time.NewTicker(healthCheckInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for task.Sleep(ctx, healthCheckInterval) == nil {
 		ends, which := n.cert.Expiry(), "it"
 		if other := n.capture.cert.Expiry(); other.Before(ends) {
 			ends, which = other, "the one of --capture-certificate"
@@ -124,39 +105,39 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 		n.watchdog.SetAlarm(watch.VoteWithheld, n.raft.IsRolledBack(), "")
 		if o, err := n.members.Overview(); err == nil { // the state and Raft report their own errors
 			shared, slow := o.ZoneMajority(), o.SlowLinks()
-			n.watchdog.SetAlarm(watch.ZoneMajority, shared != "", shared)
-			n.watchdog.SetAlarm(watch.SlowLink, slow != "", slow)
+			n.setAlarm(watch.ZoneMajority, shared)
+			n.setAlarm(watch.SlowLink, slow)
 		}
 		if n.open.Load() {
 			b := n.archive.Status()
-			n.watchdog.SetAlarm(watch.BackupLate, b.LagProblem() != "", b.LagProblem())
-			n.watchdog.SetAlarm(watch.BackupKeepsKeys, b.KeysProblem() != "", b.KeysProblem())
+			n.setAlarm(watch.BackupLate, b.LagProblem())
+			n.setAlarm(watch.BackupKeepsKeys, b.KeysProblem())
 			n.watchdog.SetAlarm(watch.BackupNotDrilled, b.DrillOverdue(n.Now()), "")
 			standby, fence := n.archive.StandbyProblem(), n.fences.Problem()
-			n.watchdog.SetAlarm(watch.StandbyLate, standby != "", standby)
-			n.watchdog.SetAlarm(watch.FenceInvalid, fence != "", fence)
+			n.setAlarm(watch.StandbyLate, standby)
+			n.setAlarm(watch.FenceInvalid, fence)
 			if t, err := n.tier.Status(); err == nil { // the state reports its own errors
-				n.watchdog.SetAlarm(watch.TierFailing, t.Problem != "", t.Problem)
+				n.setAlarm(watch.TierFailing, t.Problem)
 			}
-			n.updateTenantKeyAlarms()
-			problem := n.gpuProblem()
-			n.watchdog.SetAlarm(watch.DeviceFailed, problem != "", problem)
+			locked, unchecked := n.tenantKeys.Alarms()
+			n.setAlarm(watch.TenantLocked, locked)
+			n.setAlarm(watch.TenantKeyUnchecked, unchecked)
+			n.setAlarm(watch.DeviceFailed, n.gpuProblem())
 			age, which := n.screening.OldestList()
 			n.watchdog.SetAlarm(watch.ListStale, age > screening.StaleAfter, which)
 			outdated := n.screening.OutdatedLists()
 			n.watchdog.SetAlarm(watch.ListOutdated, len(outdated) > 0, strings.Join(outdated, "; "))
-			stalled := n.screening.DescribeStalls()
-			n.watchdog.SetAlarm(watch.RescreeningStalled, stalled != "", stalled)
+			n.setAlarm(watch.RescreeningStalled, n.screening.DescribeStalls())
 			if paused, err := n.screening.DescribeLongPause(); err == nil { // the state reports its own errors
-				n.watchdog.SetAlarm(watch.RescreeningPaused, paused != "", paused)
+				n.setAlarm(watch.RescreeningPaused, paused)
 			}
 			if a, err := migration.Check(n.kyc.Migration); err == nil { // the state reports its own errors
-				n.watchdog.SetAlarm(watch.CanaryRolledBack, a.RolledBack != "", a.RolledBack)
-				n.watchdog.SetAlarm(watch.RecomputationStalled, a.Stalled != "", a.Stalled)
-				n.watchdog.SetAlarm(watch.PackNotLoaded, a.NotLoaded != "", a.NotLoaded)
+				n.setAlarm(watch.CanaryRolledBack, a.RolledBack)
+				n.setAlarm(watch.RecomputationStalled, a.Stalled)
+				n.setAlarm(watch.PackNotLoaded, a.NotLoaded)
 			}
 			if late, err := n.distributor.OverdueErasure(n.Now()); err == nil { // the state reports its own errors
-				n.watchdog.SetAlarm(watch.ErasureLate, late != "", late)
+				n.setAlarm(watch.ErasureLate, late)
 			}
 		}
 		health.UpdateStateAlarms(n.state, n.watchdog)
@@ -192,20 +173,18 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 	}
 }
 
+// setAlarm raises an alarm with the problem as its detail, or clears it if there is none.
+func (n *Node) setAlarm(kind watch.Kind, problem string) {
+	n.watchdog.SetAlarm(kind, problem != "", problem)
+}
+
 // watchTrust updates the alarms about trust stores until ctx is done. It runs beside the other checks, because loading
 // a store may wait for another node.
 func (n *Node) watchTrust(ctx context.Context) {
-	tick := time.NewTicker(healthCheckInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for task.Sleep(ctx, healthCheckInterval) == nil {
 		if a, err := n.trustAlarms(ctx); err == nil { // the state reports its own errors
-			n.watchdog.SetAlarm(watch.TrustStale, a.Stale != "", a.Stale)
-			n.watchdog.SetAlarm(watch.TrustUnreadable, a.Unreadable != "", a.Unreadable)
+			n.setAlarm(watch.TrustStale, a.Stale)
+			n.setAlarm(watch.TrustUnreadable, a.Unreadable)
 		}
 	}
 }

@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 	"sync"
@@ -112,21 +112,12 @@ func (n *Node) confirmLeadership(ctx context.Context, term uint64) error {
 func (n *Node) fetchTerm(id string) (uint64, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), rpcTimeout)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, termPath, nil)
+	b, _, err := peer.Call(ctx, n.config.Port.On(peer.RPC), id, peer.Request{Method: http.MethodGet, Path: termPath, Limit: maxTermResponse})
+	if errors.As(err, new(*peer.StatusError)) {
+		return 0, fmt.Errorf("%w: node %s answered with %w", ErrUnavailable, id, err)
+	}
 	if err != nil {
 		return 0, err
-	}
-	response, err := n.config.Port.Do(peer.RPC, id, r)
-	if err != nil {
-		return 0, err
-	}
-	defer response.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(response.Body, maxTermResponse+1))
-	if err != nil {
-		return 0, err
-	}
-	if response.StatusCode != http.StatusOK {
-		return 0, fmt.Errorf("%w: node %s answered %s", ErrUnavailable, id, response.Status)
 	}
 	return strconv.ParseUint(string(b), 10, 64)
 }

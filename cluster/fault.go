@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strconv"
@@ -118,20 +117,16 @@ func (n *Node) checkStateIntegrity() error {
 // fetchOutcome asks a member for its outcome of an entry. A member that does not respond is treated as not
 // having reached the entry.
 func (n *Node) fetchOutcome(ctx context.Context, id string, index uint64) string {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("%s?index=%d", faultPath, index), nil)
-	if err != nil || n.config.Port == nil {
+	if n.config.Port == nil {
 		return notReached
 	}
-	response, err := n.config.Port.Do(peer.RPC, id, r)
-	if err != nil {
-		return notReached
-	}
-	defer response.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(response.Body, maxHandshakeSize))
+	path := fmt.Sprintf("%s?index=%d", faultPath, index)
+	b, _, err := peer.Call(ctx, n.config.Port.On(peer.RPC), id, peer.Request{Method: http.MethodGet, Path: path, Limit: maxHandshakeSize})
+	var status *peer.StatusError
 	switch {
-	case err == nil && response.StatusCode == http.StatusOK:
+	case err == nil:
 		return string(b)
-	case response.StatusCode == http.StatusNotFound && n.config.AppliedBy != nil && n.config.AppliedBy(id) >= index:
+	case errors.As(err, &status) && status.Code == http.StatusNotFound && n.config.AppliedBy != nil && n.config.AppliedBy(id) >= index:
 		return noFault // an earlier release stops at a fault, so this member had none
 	}
 	return notReached

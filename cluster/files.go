@@ -70,8 +70,8 @@ func openFiles(c Config, start StartMode) (raftStore, error) {
 	}
 	old, log, vote := filepath.Join(c.Dir, oldLog), filepath.Join(c.Dir, logDir), filepath.Join(c.Dir, voteFile)
 	if exists(old) && !exists(log) {
-		var version uint64
-		if err := c.State.View(func(v *state.View) error { version = v.Version(); return nil }); err != nil {
+		version, err := state.Read(c.State, func(v *state.View) (uint64, error) { return v.Version(), nil })
+		if err != nil {
 			return nil, err
 		}
 		if version < logVersion {

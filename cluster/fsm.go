@@ -130,41 +130,41 @@ type failStopStore struct {
 }
 
 // IsMonotonic reports whether the log rejects gaps. If so, Raft empties it after installing a snapshot.
-func (l *failStopStore) IsMonotonic() bool {
-	m, ok := l.LogStore.(raft.MonotonicLogStore)
+func (s *failStopStore) IsMonotonic() bool {
+	m, ok := s.LogStore.(raft.MonotonicLogStore)
 	return ok && m.IsMonotonic()
 }
 
-func (l *failStopStore) stopOnError(what string, err error) error {
+func (s *failStopStore) stopOnError(what string, err error) error {
 	if err != nil {
-		l.stop(fmt.Errorf("%w: %s: %w", ErrDisk, what, err))
+		s.stop(fmt.Errorf("%w: %s: %w", ErrDisk, what, err))
 	}
 	return nil
 }
 
-func (l *failStopStore) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{e}) }
+func (s *failStopStore) StoreLog(e *raft.Log) error { return s.StoreLogs([]*raft.Log{e}) }
 
-func (l *failStopStore) StoreLogs(es []*raft.Log) error {
-	l.writes.begin(&l.writes.log)
-	err := l.LogStore.StoreLogs(es)
-	l.writes.end(&l.writes.log)
-	return l.stopOnError("writing the log", err)
+func (s *failStopStore) StoreLogs(es []*raft.Log) error {
+	s.writes.begin(&s.writes.log)
+	err := s.LogStore.StoreLogs(es)
+	s.writes.end(&s.writes.log)
+	return s.stopOnError("writing the log", err)
 }
 
-func (l *failStopStore) DeleteRange(from, to uint64) error {
-	return l.stopOnError("compacting the log", l.LogStore.DeleteRange(from, to))
+func (s *failStopStore) DeleteRange(from, to uint64) error {
+	return s.stopOnError("compacting the log", s.LogStore.DeleteRange(from, to))
 }
 
-func (l *failStopStore) Set(k, v []byte) error {
-	l.writes.begin(&l.writes.vote)
-	err := l.StableStore.Set(k, v)
-	l.writes.end(&l.writes.vote)
-	return l.stopOnError("writing the vote", err)
+func (s *failStopStore) Set(k, v []byte) error {
+	s.writes.begin(&s.writes.vote)
+	err := s.StableStore.Set(k, v)
+	s.writes.end(&s.writes.vote)
+	return s.stopOnError("writing the vote", err)
 }
 
-func (l *failStopStore) SetUint64(k []byte, v uint64) error {
-	l.writes.begin(&l.writes.vote)
-	err := l.StableStore.SetUint64(k, v)
-	l.writes.end(&l.writes.vote)
-	return l.stopOnError("writing the term", err)
+func (s *failStopStore) SetUint64(k []byte, v uint64) error {
+	s.writes.begin(&s.writes.vote)
+	err := s.StableStore.SetUint64(k, v)
+	s.writes.end(&s.writes.vote)
+	return s.stopOnError("writing the term", err)
 }

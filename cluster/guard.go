@@ -24,28 +24,28 @@ func (n *Node) guardTransport(t *raft.NetworkTransport) *guardedTransport {
 }
 
 // Close is called by Raft.
-func (b *guardedTransport) Close() error {
-	b.once.Do(func() { close(b.done) })
-	return b.NetworkTransport.Close()
+func (t *guardedTransport) Close() error {
+	t.once.Do(func() { close(t.done) })
+	return t.NetworkTransport.Close()
 }
 
-func (b *guardedTransport) Consumer() <-chan raft.RPC { return b.in }
+func (t *guardedTransport) Consumer() <-chan raft.RPC { return t.in }
 
 // forwardRPCs passes incoming RPCs to Raft, unless they are rejected.
-func (b *guardedTransport) forwardRPCs() {
+func (t *guardedTransport) forwardRPCs() {
 	for {
 		select {
-		case r := <-b.NetworkTransport.Consumer():
-			if b.rejectIfUnsafe(r) {
+		case r := <-t.NetworkTransport.Consumer():
+			if t.rejectIfUnsafe(r) {
 				continue
 			}
 			limitCommit(r)
 			select {
-			case b.in <- r:
-			case <-b.done:
+			case t.in <- r:
+			case <-t.done:
 				return
 			}
-		case <-b.done:
+		case <-t.done:
 			return
 		}
 	}
@@ -62,13 +62,13 @@ func limitCommit(rpc raft.RPC) {
 }
 
 // SetHeartbeatHandler applies the same check to heartbeats, which bypass Consumer.
-func (b *guardedTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
+func (t *guardedTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	if handle == nil {
-		b.NetworkTransport.SetHeartbeatHandler(nil)
+		t.NetworkTransport.SetHeartbeatHandler(nil)
 		return
 	}
-	b.NetworkTransport.SetHeartbeatHandler(func(r raft.RPC) {
-		if !b.rejectIfUnsafe(r) {
+	t.NetworkTransport.SetHeartbeatHandler(func(r raft.RPC) {
+		if !t.rejectIfUnsafe(r) {
 			handle(r)
 		}
 	})
@@ -76,12 +76,12 @@ func (b *guardedTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
 
 // rejectIfUnsafe rejects an RPC that would break a promise this node has lost, and reports whether it did. It
 // also records the promise that the RPC implies, which the sender has on disk.
-func (b *guardedTransport) rejectIfUnsafe(rpc raft.RPC) bool {
-	had, _ := b.node.promises.lostPromise()
-	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(b.node.config.ID), Addr: []byte(b.node.config.ID)}
+func (t *guardedTransport) rejectIfUnsafe(rpc raft.RPC) bool {
+	had, _ := t.node.promises.lostPromise()
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(t.node.config.ID), Addr: []byte(t.node.config.ID)}
 	switch r := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
-		b.node.promises.record(string(r.ID), promise{r.Term, lastPosition(r)})
+		t.node.promises.record(string(r.ID), promise{r.Term, lastPosition(r)})
 		if r.Term < had.Term {
 			rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: header, Term: had.Term}, nil)
 			return true
@@ -94,13 +94,13 @@ func (b *guardedTransport) rejectIfUnsafe(rpc raft.RPC) bool {
 		}
 	case *raft.RequestVoteRequest:
 		log := logPosition{r.LastLogTerm, r.LastLogIndex}
-		b.node.promises.record(string(r.ID), promise{r.Term, log})
-		if !b.mayVote(r.Term, log) {
+		t.node.promises.record(string(r.ID), promise{r.Term, log})
+		if !t.mayVote(r.Term, log) {
 			rpc.Respond(&raft.RequestVoteResponse{RPCHeader: header, Term: had.Term}, nil)
 			return true
 		}
 	case *raft.RequestPreVoteRequest:
-		if !b.mayVote(r.Term, logPosition{r.LastLogTerm, r.LastLogIndex}) {
+		if !t.mayVote(r.Term, logPosition{r.LastLogTerm, r.LastLogIndex}) {
 			rpc.Respond(&raft.RequestPreVoteResponse{RPCHeader: header, Term: had.Term}, nil)
 			return true
 		}
@@ -111,16 +111,16 @@ func (b *guardedTransport) rejectIfUnsafe(rpc raft.RPC) bool {
 // mayVote reports whether a vote request may be passed to Raft. A node that has lost entries knows all its
 // promises only after asking every other member. It may then vote for a candidate whose log is at least as up
 // to date as its own was.
-func (b *guardedTransport) mayVote(term uint64, log logPosition) bool {
-	had, behind := b.node.promises.lostPromise()
+func (t *guardedTransport) mayVote(term uint64, log logPosition) bool {
+	had, behind := t.node.promises.lostPromise()
 	if had.Term > 0 && term <= had.Term {
 		return false
 	}
 	if !behind {
 		return true
 	}
-	servers, err := b.node.Servers()
-	return err == nil && b.node.hasGreetedAllVoters(servers) && !log.before(had.Log)
+	servers, err := t.node.Servers()
+	return err == nil && t.node.hasGreetedAllVoters(servers) && !log.before(had.Log)
 }
 
 // lastPosition returns the last log position in a request. The leader's log reaches at least that far.
@@ -131,34 +131,34 @@ func lastPosition(r *raft.AppendEntriesRequest) logPosition {
 	return logPosition{r.PrevLogTerm, r.PrevLogEntry}
 }
 
-func (b *guardedTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, r *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
-	err := b.NetworkTransport.AppendEntries(id, to, r, a)
+func (t *guardedTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, r *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
+	err := t.NetworkTransport.AppendEntries(id, to, r, a)
 	if err == nil {
 		p := promise{Term: a.Term}
 		if a.Success {
 			p.Log = lastPosition(r)
 		}
-		b.node.promises.record(string(id), p)
+		t.node.promises.record(string(id), p)
 	}
 	return err
 }
 
 // RequestVote sends nothing while this node must not stand for election.
-func (b *guardedTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, r *raft.RequestVoteRequest, a *raft.RequestVoteResponse) error {
-	if _, behind := b.node.promises.lostPromise(); behind {
+func (t *guardedTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, r *raft.RequestVoteRequest, a *raft.RequestVoteResponse) error {
+	if _, behind := t.node.promises.lostPromise(); behind {
 		return nil // counts as a vote not granted
 	}
-	err := b.NetworkTransport.RequestVote(id, to, r, a)
+	err := t.NetworkTransport.RequestVote(id, to, r, a)
 	if err == nil {
-		b.node.promises.record(string(id), promise{Term: a.Term})
+		t.node.promises.record(string(id), promise{Term: a.Term})
 	}
 	return err
 }
 
 // RequestPreVote is like RequestVote, but a pre-vote implies no promise.
-func (b *guardedTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, r *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
-	if _, behind := b.node.promises.lostPromise(); behind {
+func (t *guardedTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, r *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
+	if _, behind := t.node.promises.lostPromise(); behind {
 		return nil // counts as a vote not granted
 	}
-	return b.NetworkTransport.RequestPreVote(id, to, r, a)
+	return t.NetworkTransport.RequestPreVote(id, to, r, a)
 }

@@ -1,12 +1,10 @@
 package cluster
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"strconv"
@@ -98,31 +96,20 @@ func (n *Node) greet(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, meetPath, bytes.NewReader(b))
-	if err != nil {
+	had, err := peer.CallJSON[promise](ctx, n.config.Port.On(peer.RPC), id,
+		peer.Request{Method: http.MethodPost, Path: meetPath, Body: b, Limit: maxHandshakeSize})
+	var status *peer.StatusError
+	switch {
+	case err == nil:
+	case !errors.As(err, &status):
 		return err
-	}
-	response, err := n.config.Port.Do(peer.RPC, id, r)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	if b, err = io.ReadAll(io.LimitReader(response.Body, maxHandshakeSize)); err != nil {
-		return err
-	}
-	var had promise
-	switch response.StatusCode {
-	case http.StatusOK:
-		if err := json.Unmarshal(b, &had); err != nil {
-			return err
-		}
-	case http.StatusNotFound: // an earlier release records no promises
-	case http.StatusConflict:
-		err := fmt.Errorf("%w at %s: one of the two data directories is a copy, and only one may run. Delete the copy", ErrDuplicateNode, b)
+	case status.Code == http.StatusNotFound: // an earlier release records no promises
+	case status.Code == http.StatusConflict:
+		err := fmt.Errorf("%w at %s: one of the two data directories is a copy, and only one may run. Delete the copy", ErrDuplicateNode, status.Body)
 		n.reportFatal(err)
 		return err
 	default:
-		return fmt.Errorf("%w: node %s: %.200s", ErrUnavailable, id, b)
+		return fmt.Errorf("%w: node %s: %.200s", ErrUnavailable, id, status.Body)
 	}
 	if n.promises.detectRollback(id, had, n.currentPromise()) {
 		n.config.Log.Error("this node was started with an older copy of its data directory: it cannot vote until it has caught up", "by", id)
@@ -208,18 +195,9 @@ func (n *Node) isRunningElsewhere(ctx context.Context, id, run string) bool {
 func (n *Node) fetchRunID(ctx context.Context, id string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, runPath, nil)
-	if err != nil {
-		return "", err
-	}
-	response, err := n.config.Port.Do(peer.RPC, id, r)
-	if err != nil {
-		return "", err
-	}
-	defer response.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(response.Body, maxHandshakeSize))
-	if response.StatusCode != http.StatusOK {
-		b = nil
+	b, _, err := peer.Call(ctx, n.config.Port.On(peer.RPC), id, peer.Request{Method: http.MethodGet, Path: runPath, Limit: maxHandshakeSize})
+	if errors.As(err, new(*peer.StatusError)) {
+		return "", nil
 	}
 	return string(b), err
 }

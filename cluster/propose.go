@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -162,29 +161,19 @@ func (n *Node) callLeader(ctx context.Context, leader, method, path string, body
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go n.cancelOnLeaderChange(ctx, leader, cancel)
-	r, err := http.NewRequestWithContext(ctx, method, path, bytes.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	response, err := n.config.Port.Do(peer.RPC, leader, r)
-	var unreached *peer.DialError
-	switch {
-	case errors.As(err, &unreached), err != nil && method == http.MethodGet:
-		return nil, ErrNotLeader // safe to retry: the request had no effect
-	case err != nil:
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
-	}
-	defer response.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer+1))
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
-	case response.StatusCode == http.StatusMisdirectedRequest:
+	b, _, err := peer.Call(ctx, n.config.Port.On(peer.RPC), leader, peer.Request{Method: method, Path: path, Body: body, Limit: maxAnswer})
+	var status *peer.StatusError
+	switch answered := errors.As(err, &status); {
+	case err == nil:
+		return b, nil
+	case answered && status.Code == http.StatusMisdirectedRequest:
 		return nil, ErrNotLeader
-	case response.StatusCode != http.StatusOK, len(b) > maxAnswer:
-		return nil, fmt.Errorf("%w: node %s: %.200s", ErrUnavailable, leader, b)
+	case answered:
+		return nil, fmt.Errorf("%w: node %s: %.200s", ErrUnavailable, leader, status.Body)
+	case errors.As(err, new(*peer.DialError)), method == http.MethodGet:
+		return nil, ErrNotLeader // safe to retry: the request had no effect
 	}
-	return b, nil
+	return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 }
 
 // cancelOnLeaderChange calls end once another node is leader, because the old one may be hung or partitioned.

@@ -56,8 +56,8 @@ func openOffline(c Config) (*offlineNode, error) {
 		}
 		return nil, cmp.Or(os.Rename(recoveredDir(c.Dir), c.Dir), disk.SyncDir(filepath.Dir(c.Dir)), ErrRecovered)
 	}
-	var version uint64
-	if err := c.State.View(func(v *state.View) error { version = v.Version(); return nil }); err != nil {
+	version, err := state.Read(c.State, func(v *state.View) (uint64, error) { return v.Version(), nil })
+	if err != nil {
 		return nil, err
 	}
 	if version < logVersion {
@@ -95,15 +95,15 @@ func ReadLostNodes(dir string) ([]string, error) {
 func stagingDir(dir string) string   { return dir + ".new" }
 func recoveredDir(dir string) string { return dir + ".recovered" }
 
-func (s *offlineNode) readHistory() error {
-	snapshots, err := openSnapshots(s.config.Dir, s.config.State, s.fsm, s.store, &logger{s.config.Log})
+func (n *offlineNode) readHistory() error {
+	snapshots, err := openSnapshots(n.config.Dir, n.config.State, n.fsm, n.store, &logger{n.config.Log})
 	if err != nil {
 		return err
 	}
-	if err := s.checkHistory(s.store, snapshots); err != nil {
+	if err := n.checkHistory(n.store, snapshots); err != nil {
 		return err
 	}
-	if s.term, err = s.store.GetUint64([]byte(termKey)); err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
+	if n.term, err = n.store.GetUint64([]byte(termKey)); err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return err
 	}
 	all, err := snapshots.List()
@@ -111,39 +111,39 @@ func (s *offlineNode) readHistory() error {
 		return err
 	}
 	if len(all) > 0 {
-		s.Term, s.Index = all[0].Term, all[0].Index
-		s.setVoters(all[0].Configuration)
+		n.Term, n.Index = all[0].Term, all[0].Index
+		n.setVoters(all[0].Configuration)
 	}
-	first, err := s.store.FirstIndex()
+	first, err := n.store.FirstIndex()
 	if err != nil {
 		return err
 	}
-	last, err := s.store.LastIndex()
+	last, err := n.store.LastIndex()
 	if err != nil {
 		return err
 	}
-	for i := max(first, s.Index+1); i <= last; i++ {
+	for i := max(first, n.Index+1); i <= last; i++ {
 		var e raft.Log
-		if err := s.store.GetLog(i, &e); err != nil {
+		if err := n.store.GetLog(i, &e); err != nil {
 			return err
 		}
-		if s.Term, s.Index = e.Term, e.Index; e.Type == raft.LogConfiguration {
-			s.setVoters(raft.DecodeConfiguration(e.Data))
+		if n.Term, n.Index = e.Term, e.Index; e.Type == raft.LogConfiguration {
+			n.setVoters(raft.DecodeConfiguration(e.Data))
 		}
 	}
-	if s.Index == 0 {
+	if n.Index == 0 {
 		return fmt.Errorf("%w: the log is empty", ErrHistory)
 	}
-	s.Applied, _ = s.config.State.Applied()
+	n.Applied, _ = n.config.State.Applied()
 	return nil
 }
 
 // setVoters sets Voters from a configuration.
-func (s *offlineNode) setVoters(c raft.Configuration) {
-	s.Voters = nil
+func (n *offlineNode) setVoters(c raft.Configuration) {
+	n.Voters = nil
 	for _, v := range c.Servers {
 		if v.Suffrage == raft.Voter {
-			s.Voters = append(s.Voters, string(v.ID))
+			n.Voters = append(n.Voters, string(v.ID))
 		}
 	}
 }
@@ -183,53 +183,53 @@ func Recover(c Config, r Recovery) error {
 }
 
 // buildRecoveredFiles builds the new Raft files and state.
-func (s *offlineNode) buildRecoveredFiles(r Recovery) error {
-	if err := errors.Join(os.RemoveAll(stagingDir(s.config.Dir)), os.RemoveAll(recoveredDir(s.config.Dir)),
-		os.RemoveAll(stagedStatePath(s.config.State))); err != nil {
+func (n *offlineNode) buildRecoveredFiles(r Recovery) error {
+	if err := errors.Join(os.RemoveAll(stagingDir(n.config.Dir)), os.RemoveAll(recoveredDir(n.config.Dir)),
+		os.RemoveAll(stagedStatePath(n.config.State))); err != nil {
 		return err
 	}
-	if err := disk.MkdirAll(stagingDir(s.config.Dir)); err != nil {
+	if err := disk.MkdirAll(stagingDir(n.config.Dir)); err != nil {
 		return err
 	}
-	if err := disk.WriteFile(filepath.Join(stagingDir(s.config.Dir), lostFile), []byte(strings.Join(r.Lost, "\n")+"\n"), 0o600); err != nil {
+	if err := disk.WriteFile(filepath.Join(stagingDir(n.config.Dir), lostFile), []byte(strings.Join(r.Lost, "\n")+"\n"), 0o600); err != nil {
 		return err
 	}
-	if err := s.config.State.Commit(); err != nil {
+	if err := n.config.State.Commit(); err != nil {
 		return err
 	}
 	var err error
 	if r.Commands == nil {
-		kept := filepath.Join(r.Keep, filepath.Base(s.config.State.Path()))
-		if err := disk.CopyFile(s.config.State.Path(), kept, 0o600); err != nil { // this node keeps using the original
+		kept := filepath.Join(r.Keep, filepath.Base(n.config.State.Path()))
+		if err := disk.CopyFile(n.config.State.Path(), kept, 0o600); err != nil { // this node keeps using the original
 			return err
 		}
-		index, term := s.config.State.AppliedAt()
-		err = s.createRaftFiles(s.config.State, index, term, s.term, r.Voters)
+		index, term := n.config.State.AppliedAt()
+		err = n.createRaftFiles(n.config.State, index, term, n.term, r.Voters)
 	} else {
-		err = s.recoverNewest(r)
+		err = n.recoverNewest(r)
 	}
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(stagingDir(s.config.Dir), recoveredDir(s.config.Dir)), disk.SyncDir(filepath.Dir(s.config.Dir)))
+	return errors.Join(os.Rename(stagingDir(n.config.Dir), recoveredDir(n.config.Dir)), disk.SyncDir(filepath.Dir(n.config.Dir)))
 }
 
 // recoverNewest applies all entries, and then the recovery commands, to a copy of the state. The commands use
 // a term that no node has seen, so a node with other entries at those indexes is detected as diverged, and no
 // other node can win an election.
-func (s *offlineNode) recoverNewest(r Recovery) error {
-	if err := os.Link(s.config.State.Path(), filepath.Join(r.Keep, filepath.Base(s.config.State.Path()))); err != nil {
+func (n *offlineNode) recoverNewest(r Recovery) error {
+	if err := os.Link(n.config.State.Path(), filepath.Join(r.Keep, filepath.Base(n.config.State.Path()))); err != nil {
 		return err
 	}
-	if err := disk.CopyFile(s.config.State.Path(), stagedStatePath(s.config.State), 0o600); err != nil {
+	if err := disk.CopyFile(n.config.State.Path(), stagedStatePath(n.config.State), 0o600); err != nil {
 		return err
 	}
-	st, err := state.Open(stagedStatePath(s.config.State), false)
+	st, err := state.Open(stagedStatePath(n.config.State), false)
 	if err != nil {
 		return err
 	}
-	index, term := s.Index, max(s.term, s.Term)+1
-	err = s.replay(st)
+	index, term := n.Index, max(n.term, n.Term)+1
+	err = n.replay(st)
 	if err == nil {
 		index, err = applyCommands(st, index, term, r.Commands)
 	}
@@ -237,22 +237,22 @@ func (s *offlineNode) recoverNewest(r Recovery) error {
 		err = st.Commit()
 	}
 	if err == nil {
-		err = s.createRaftFiles(st, index, term, term, r.Voters)
+		err = n.createRaftFiles(st, index, term, term, r.Voters)
 	}
 	return errors.Join(err, st.Close())
 }
 
 // replay applies the entries that the state lacks.
-func (s *offlineNode) replay(st *state.State) error {
-	first, err := s.store.FirstIndex()
+func (n *offlineNode) replay(st *state.State) error {
+	first, err := n.store.FirstIndex()
 	if err != nil {
 		return err
 	}
-	for i := max(first, s.Applied+1); i <= s.Index; {
+	for i := max(first, n.Applied+1); i <= n.Index; {
 		var batch []state.Entry
-		for ; i <= s.Index && len(batch) < maxBatch; i++ {
+		for ; i <= n.Index && len(batch) < maxBatch; i++ {
 			var e raft.Log
-			if err := s.store.GetLog(i, &e); err != nil {
+			if err := n.store.GetLog(i, &e); err != nil {
 				return err
 			}
 			if e.Type == raft.LogCommand {
@@ -291,9 +291,9 @@ func applyCommands(st *state.State, index, term uint64, commands func(*state.Sta
 
 // createRaftFiles creates an empty log and a snapshot of the state that names the voters. The snapshot is
 // marked as received, so no log has to lead up to it.
-func (s *offlineNode) createRaftFiles(st *state.State, index, term, seen uint64, voters []string) error {
-	dir := stagingDir(s.config.Dir)
-	store, err := raft.NewFileSnapshotStoreWithLogger(dir, snapshotsKept, &logger{s.config.Log})
+func (n *offlineNode) createRaftFiles(st *state.State, index, term, seen uint64, voters []string) error {
+	dir := stagingDir(n.config.Dir)
+	store, err := raft.NewFileSnapshotStoreWithLogger(dir, snapshotsKept, &logger{n.config.Log})
 	if err != nil {
 		return err
 	}
@@ -310,7 +310,7 @@ func (s *offlineNode) createRaftFiles(st *state.State, index, term, seen uint64,
 	if err := snapshot(append(encodeSnapshot(applied, hash), sentMark)).Persist(sink); err != nil {
 		return err
 	}
-	log, err := raftlog.Open(raftlog.Config{Dir: filepath.Join(dir, logDir), Cluster: s.config.Cluster, Create: true})
+	log, err := raftlog.Open(raftlog.Config{Dir: filepath.Join(dir, logDir), Cluster: n.config.Cluster, Create: true})
 	if err != nil {
 		return err
 	}
@@ -318,7 +318,7 @@ func (s *offlineNode) createRaftFiles(st *state.State, index, term, seen uint64,
 		return err
 	}
 	vote := filepath.Join(dir, voteFile)
-	if err := createVoteFile(vote, s.store); err != nil {
+	if err := createVoteFile(vote, n.store); err != nil {
 		return err
 	}
 	b, err := openBolt(vote)

@@ -312,12 +312,12 @@ type snapshotSink struct {
 const receiveBufferSize = 1 << 20
 
 // ReadFrom is called by Raft through io.Copy.
-func (k *snapshotSink) ReadFrom(r io.Reader) (n int64, err error) {
+func (s *snapshotSink) ReadFrom(r io.Reader) (n int64, err error) {
 	b, least := make([]byte, receiveBufferSize), 1 // the first bytes identify the kind of snapshot
 	for err == nil {
 		var got int
 		if got, err = io.ReadAtLeast(r, b, least); got > 0 {
-			if _, err := k.Write(b[:got]); err != nil {
+			if _, err := s.Write(b[:got]); err != nil {
 				return n, err
 			}
 			n, least = n+int64(got), len(b)
@@ -329,66 +329,66 @@ func (k *snapshotSink) ReadFrom(r io.Reader) (n int64, err error) {
 	return n, err
 }
 
-func (k *snapshotSink) Write(b []byte) (int, error) {
-	if k.file != nil {
-		return k.writeState(b)
+func (s *snapshotSink) Write(b []byte) (int, error) {
+	if s.file != nil {
+		return s.writeState(b)
 	}
-	used := min(len(b), sentHeader-len(k.head))
-	k.head = append(k.head, b[:used]...)
-	if len(k.head) < sentHeader {
+	used := min(len(b), sentHeader-len(s.head))
+	s.head = append(s.head, b[:used]...)
+	if len(s.head) < sentHeader {
 		return len(b), nil
 	}
-	if string(k.head[:len(sentMagic)]) != sentMagic {
+	if string(s.head[:len(sentMagic)]) != sentMagic {
 		return 0, fmt.Errorf("%w: unknown snapshot format", ErrHistory)
 	}
-	k.size = int64(binary.BigEndian.Uint64(k.head[sentHeader-8:]))
-	f, err := os.OpenFile(incomingStatePath(k.store.state), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	s.size = int64(binary.BigEndian.Uint64(s.head[sentHeader-8:]))
+	f, err := os.OpenFile(incomingStatePath(s.store.state), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return 0, err
 	}
-	k.file = disk.NewDirectWriter(f)
-	n, err := k.writeState(b[used:])
+	s.file = disk.NewDirectWriter(f)
+	n, err := s.writeState(b[used:])
 	return used + n, err
 }
 
-func (k *snapshotSink) writeState(b []byte) (int, error) {
-	if k.n+int64(len(b)) > k.size {
-		return 0, fmt.Errorf("%w: the snapshot exceeds its announced size of %d bytes", ErrHistory, k.size)
+func (s *snapshotSink) writeState(b []byte) (int, error) {
+	if s.n+int64(len(b)) > s.size {
+		return 0, fmt.Errorf("%w: the snapshot exceeds its announced size of %d bytes", ErrHistory, s.size)
 	}
-	n, err := k.file.Write(b)
-	k.n += int64(n)
+	n, err := s.file.Write(b)
+	s.n += int64(n)
 	return n, err
 }
 
 // Close makes the snapshot durable: first the state, then the snapshot that refers to it.
-func (k *snapshotSink) Close() error {
-	if k.file == nil { // a local snapshot is shorter than a header
-		if _, err := k.SnapshotSink.Write(k.head); err != nil {
-			return errors.Join(err, k.SnapshotSink.Cancel())
+func (s *snapshotSink) Close() error {
+	if s.file == nil { // a local snapshot is shorter than a header
+		if _, err := s.SnapshotSink.Write(s.head); err != nil {
+			return errors.Join(err, s.SnapshotSink.Cancel())
 		}
-		return k.SnapshotSink.Close()
+		return s.SnapshotSink.Close()
 	}
-	if err := k.stageState(); err != nil {
-		return errors.Join(err, k.Cancel())
+	if err := s.stageState(); err != nil {
+		return errors.Join(err, s.Cancel())
 	}
-	if err := k.SnapshotSink.Close(); err != nil {
+	if err := s.SnapshotSink.Close(); err != nil {
 		return err
 	}
-	k.store.mu.Lock()
-	k.store.receivedID = k.ID()
-	k.store.mu.Unlock()
+	s.store.mu.Lock()
+	s.store.receivedID = s.ID()
+	s.store.mu.Unlock()
 	return nil
 }
 
-func (k *snapshotSink) stageState() error {
-	if k.n != k.size {
-		return fmt.Errorf("%w: received %d of %d bytes", ErrHistory, k.n, k.size)
+func (s *snapshotSink) stageState() error {
+	if s.n != s.size {
+		return fmt.Errorf("%w: received %d of %d bytes", ErrHistory, s.n, s.size)
 	}
-	if err := errors.Join(k.file.Sync(), k.file.Close()); err != nil {
+	if err := errors.Join(s.file.Sync(), s.file.Close()); err != nil {
 		return err
 	}
-	st := k.store.state
-	index, hash := decodeSnapshot(k.head[len(sentMagic):])
+	st := s.store.state
+	index, hash := decodeSnapshot(s.head[len(sentMagic):])
 	has, of, err := st.ValidateSnapshot(incomingStatePath(st))
 	if err != nil {
 		return err
@@ -403,15 +403,46 @@ func (k *snapshotSink) stageState() error {
 		return err
 	}
 	killpoint.At(killpoint.StateKept)
-	_, err = k.SnapshotSink.Write(append(encodeSnapshot(index, hash), sentMark))
+	_, err = s.SnapshotSink.Write(append(encodeSnapshot(index, hash), sentMark))
 	return err
 }
 
 // Cancel removes everything written so far.
-func (k *snapshotSink) Cancel() error {
-	if k.file != nil {
-		k.file.Close()
-		os.Remove(incomingStatePath(k.store.state))
+func (s *snapshotSink) Cancel() error {
+	if s.file != nil {
+		s.file.Close()
+		os.Remove(incomingStatePath(s.store.state))
 	}
-	return k.SnapshotSink.Cancel()
+	return s.SnapshotSink.Cancel()
+}
+
+// Compact removes the log entries up to index, deleting whole segment files from disk. others is the last
+// entry that all other members have; later entries are kept, or a member would need a full snapshot. If
+// Compact returns false, some entries remain and the caller should retry.
+func (n *Node) Compact(index, others uint64) (gone bool, err error) {
+	log, separate := n.store.(interface {
+		Cut(uint64) (uint64, bool)
+	})
+	if !separate {
+		return false, nil // a version 1 log; it is migrated at the next start
+	}
+	to, waits := log.Cut(index)
+	switch applied, _ := n.config.State.Applied(); {
+	case to == 0:
+		return true, nil
+	case waits, to > min(applied, others):
+		return false, nil
+	}
+	if n.Status().SnapshotIndex < to {
+		if err := n.raft.Snapshot().Error(); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
+			return false, err
+		}
+	}
+	if n.Status().SnapshotIndex < to {
+		return false, nil
+	}
+	if err := n.store.DeleteRange(0, to); err != nil {
+		n.stop(fmt.Errorf("%w: compacting the log: %w", ErrDisk, err))
+	}
+	return true, nil
 }

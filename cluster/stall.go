@@ -20,38 +20,38 @@ type writeTracker struct {
 func newWriteTracker() *writeTracker { return &writeTracker{origin: time.Now().Add(-1)} }
 
 // now returns the nanoseconds since origin, never 0.
-func (u *writeTracker) now() int64 { return int64(time.Since(u.origin)) }
+func (t *writeTracker) now() int64 { return int64(time.Since(t.origin)) }
 
-func (u *writeTracker) begin(w *atomic.Int64) { w.Store(u.now()) }
+func (t *writeTracker) begin(w *atomic.Int64) { w.Store(t.now()) }
 
-func (u *writeTracker) end(w *atomic.Int64) {
+func (t *writeTracker) end(w *atomic.Int64) {
 	w.Store(0)
-	if w == &u.log {
-		u.logged.Store(u.now())
+	if w == &t.log {
+		t.logged.Store(t.now())
 	}
 }
 
 // sinceLogWrite returns the time since the last log write.
-func (u *writeTracker) sinceLogWrite() time.Duration { return time.Duration(u.now() - u.logged.Load()) }
+func (t *writeTracker) sinceLogWrite() time.Duration { return time.Duration(t.now() - t.logged.Load()) }
 
 // trackReplace runs do, which installs a received state. Installing blocks commits and is slow for a large
 // state, so a waiting commit is timed from when do returns.
-func (u *writeTracker) trackReplace(do func() error) error {
-	u.replacing.Store(true)
+func (t *writeTracker) trackReplace(do func() error) error {
+	t.replacing.Store(true)
 	err := do()
-	if began := u.commit.Load(); began != 0 {
-		u.commit.CompareAndSwap(began, u.now())
+	if began := t.commit.Load(); began != 0 {
+		t.commit.CompareAndSwap(began, t.now())
 	}
-	u.replacing.Store(false)
+	t.replacing.Store(false)
 	return err
 }
 
-func (u *writeTracker) longestPending() (d time.Duration) {
-	all := []*atomic.Int64{&u.log, &u.vote, &u.commit}
-	if u.replacing.Load() {
+func (t *writeTracker) longestPending() (d time.Duration) {
+	all := []*atomic.Int64{&t.log, &t.vote, &t.commit}
+	if t.replacing.Load() {
 		all = all[:2]
 	}
-	now := u.now()
+	now := t.now()
 	for _, w := range all {
 		if began := w.Load(); began != 0 {
 			d = max(d, time.Duration(now-began))

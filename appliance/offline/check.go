@@ -88,8 +88,8 @@ func Check(ctx context.Context, dir string, progress func(what string, done, tot
 	if absent > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("%d pictures are not here: the node fetches them from the other nodes or from the backup", absent))
 	}
-	var tiered int64
-	if err := s.View(func(v *state.View) (err error) { tiered, err = v.TieredPictures(); return err }); err == nil && tiered > 0 {
+	tiered, err := state.Read(s, (*state.View).TieredPictures)
+	if err == nil && tiered > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("%d pictures are in the storage tier and were not checked: the running cluster scrubs them", tiered))
 	}
 	if err := r.countOrphans(ctx, s, blobs); err != nil {
@@ -125,8 +125,8 @@ func (r *Report) checkLogs(s *state.State, k *keys.Store, signed string) error {
 	if err != nil {
 		return err
 	}
-	var names []string
-	if err := s.View(func(v *state.View) (err error) { names, err = v.AllLogs(); return err }); err != nil {
+	names, err := state.Read(s, (*state.View).AllLogs)
+	if err != nil {
 		return err
 	}
 	for _, name := range names {

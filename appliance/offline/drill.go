@@ -222,7 +222,7 @@ func (o *openedBackup) samplePictures(ctx context.Context, dir string, s *rebuil
 // findEvidence returns the session that owns a blob, and the evidence record for the blob. The record is nil
 // if the blob is no longer evidence.
 func (r *rebuiltState) findEvidence(name string) (of *command.Session, e *command.Evidence, err error) {
-	err = r.View(func(v *state.View) (err error) { of, err = v.BlobOwner(name); return err })
+	of, err = state.Read(r.State, func(v *state.View) (*command.Session, error) { return v.BlobOwner(name) })
 	if errors.Is(err, state.ErrNotFound) { // a file of a screening list or a model pack
 		return nil, nil, nil
 	}

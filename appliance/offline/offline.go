@@ -88,8 +88,8 @@ func RenewCertificate(ctx context.Context, dir string, token hsm.Config) (cert, 
 		return nil, nil, err
 	}
 	defer s.Close()
-	var row *command.Authority
-	if err := s.View(func(v *state.View) (err error) { row, err = v.CA(); return err }); errors.Is(err, state.ErrNotFound) {
+	row, err := state.Read(s, (*state.View).CA)
+	if errors.Is(err, state.ErrNotFound) {
 		return nil, nil, fmt.Errorf("%w: the node is not part of a cluster and has no cluster certificate", datadir.ErrData)
 	} else if err != nil {
 		return nil, nil, err

@@ -12,9 +12,8 @@ import (
 	"gatehouse/store/state"
 )
 
-func (r *rebuiltState) models() (m *command.Models, err error) {
-	err = r.View(func(v *state.View) (err error) { m, err = v.Models(); return err })
-	return m, err
+func (r *rebuiltState) models() (*command.Models, error) {
+	return state.Read(r.State, (*state.View).Models)
 }
 
 // restorePacks copies the files of imported model packs into dir, and returns the packs of which the backup lacks

@@ -203,8 +203,8 @@ func (r *recovery) checkLogsComplete() error {
 	if r.First != r.Node {
 		return nil
 	}
-	var logs []string
-	if err := r.state.View(func(v *state.View) (err error) { logs, err = v.AllLogs(); return err }); err != nil {
+	logs, err := state.Read(r.state, (*state.View).AllLogs)
+	if err != nil {
 		return err
 	}
 	for _, name := range logs {
@@ -273,8 +273,8 @@ func (r *recovery) lostCheckpoints(s *state.State) (all []*command.Signed, err e
 	if err != nil {
 		return nil, err
 	}
-	var logs []string
-	if err := s.View(func(v *state.View) (err error) { logs, err = v.Logs(); return err }); err != nil {
+	logs, err := state.Read(s, (*state.View).Logs)
+	if err != nil {
 		return nil, err
 	}
 	for _, name := range logs {

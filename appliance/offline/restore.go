@@ -397,8 +397,8 @@ func (o *openedBackup) takeOver(ctx context.Context, s *rebuiltState, epoch uint
 
 // issueCertificate issues a new certificate to the node and returns the SHA-256 of its key.
 func (r *RestoreOptions) issueCertificate(s *rebuiltState, f *datadir.NodeFile, now time.Time) ([]byte, error) {
-	var row *command.Authority
-	if err := s.View(func(v *state.View) (err error) { row, err = v.CA(); return err }); err != nil {
+	row, err := state.Read(s.State, (*state.View).CA)
+	if err != nil {
 		return nil, err
 	}
 	a, err := membership.OpenLatestCA(s.keys, row)

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/backup"
 )
 
@@ -47,12 +48,7 @@ func (r *RestoreOptions) startWriterWatch(ctx context.Context, o *openedBackup) 
 }
 
 func (w *writerWatch) waitInterval(ctx context.Context) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(w.period / watchSteps):
-		return true
-	}
+	return task.Sleep(ctx, w.period/watchSteps) == nil
 }
 
 func (w *writerWatch) check(ctx context.Context) error {

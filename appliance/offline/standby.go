@@ -204,13 +204,3 @@ func (s *Standby) Close() error {
 }
 
 func removeIfExists(path string) error { return ignoreError(os.Remove(path), fs.ErrNotExist) }
-
-// pause waits for d, and reports whether ctx is still alive.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}

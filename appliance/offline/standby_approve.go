@@ -39,8 +39,7 @@ func (s *Standby) Authenticate(key string) (c *command.Client, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %v", ErrNotApproved, err)
 	}
-	err = s.state.View(func(v *state.View) (err error) { c, err = findClient(v, hash, s.Now()); return err })
-	return c, err
+	return state.Read(s.state, func(v *state.View) (*command.Client, error) { return findClient(v, hash, s.Now()) })
 }
 
 func findClient(v *state.View, key [32]byte, now time.Time) (*command.Client, error) {
@@ -70,8 +69,8 @@ func (s *Standby) Approve(key, oldSite string) error {
 		return fmt.Errorf("%w: %v", ErrNotApproved, err)
 	}
 	now := s.Now()
-	var c *command.Client
-	if err := s.state.View(func(v *state.View) (err error) { c, err = findApprover(v, hash, now); return err }); err != nil {
+	c, err := state.Read(s.state, func(v *state.View) (*command.Client, error) { return findApprover(v, hash, now) })
+	if err != nil {
 		s.Log.Warn("an approval of the promotion was refused", "error", err)
 		return err
 	}

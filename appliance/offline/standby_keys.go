@@ -107,8 +107,8 @@ func explainForeignRing(err error) error {
 
 // wipeErased overwrites the remains of erased subjects in the state's file, once their keys are destroyed.
 func (s *Standby) wipeErased(ctx context.Context) error {
-	var until uint64
-	if err := s.state.View(func(v *state.View) error { until = v.LastRotatedErasure(); return nil }); err != nil {
+	until, err := state.Read(s.state, func(v *state.View) (uint64, error) { return v.LastRotatedErasure(), nil })
+	if err != nil {
 		return err
 	}
 	if until <= s.file.WipedUntil || s.file.Staged != nil || s.file.Untrusted || s.keys.HasOldHSMKey(s.HSM.Token) {

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
 	"gatehouse/store/state"
@@ -86,7 +87,7 @@ func (s *Standby) runPictures(ctx context.Context) {
 		if scan && err != nil {
 			wait *= slowRounds
 		}
-		if !pause(ctx, wait) {
+		if task.Sleep(ctx, wait) != nil {
 			return
 		}
 	}

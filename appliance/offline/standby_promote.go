@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/datadir"
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/audit"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
@@ -176,7 +177,7 @@ func (s *Standby) awaitSilence(ctx context.Context) (pair []backup.Approval, beh
 		case s.Now().Sub(activeAt) >= s.Watch:
 			return pair, behind, nil
 		}
-		if first = activeAt; !pause(ctx, s.Every) {
+		if first = activeAt; task.Sleep(ctx, s.Every) != nil {
 			return nil, nil, ctx.Err()
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/keys"
 )
 
@@ -23,7 +24,7 @@ func (s *Standby) unseal(ctx context.Context) (err error) {
 // runHSM replaces the HSM key after each new root key, and checks it at the slow interval. It runs beside the
 // rounds, so that a hanging HSM does not add to the standby's lag.
 func (s *Standby) runHSM(ctx context.Context) {
-	for round := 1; pause(ctx, s.Every); round++ {
+	for round := 1; task.Sleep(ctx, s.Every) == nil; round++ {
 		if round%slowRounds != 0 && s.hsmProblem() == nil && !s.keys.HasOldHSMKey(s.HSM.Token) {
 			continue
 		}

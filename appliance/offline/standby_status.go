@@ -7,6 +7,7 @@ import (
 	"maps"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/backup"
 	"gatehouse/store/state"
 )
@@ -175,7 +176,7 @@ func (s *Standby) Status() (*StandbyStatus, error) {
 
 // runReports leaves the standby's status in the backup, for the cluster that writes it.
 func (s *Standby) runReports(ctx context.Context) {
-	for alive := pause(ctx, s.Every); alive; alive = pause(ctx, reportRounds*s.Every) {
+	for pause := s.Every; task.Sleep(ctx, pause) == nil; pause = reportRounds * s.Every {
 		status, err := s.Status()
 		if err == nil {
 			err = s.checkArchivePresent(ctx)

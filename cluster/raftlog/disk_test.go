@@ -80,31 +80,31 @@ func (n naming) on(names map[string]*inode) {
 	}
 }
 
-func (d *memory) step(s step) error {
-	if d.before != nil {
-		if err := d.before(s); err != nil {
+func (m *memory) step(s step) error {
+	if m.before != nil {
+		if err := m.before(s); err != nil {
 			return &fs.PathError{Op: s.kind, Path: "memory", Err: err}
 		}
 	}
 	return nil
 }
 
-func (d *memory) change(f *inode, c change) {
+func (m *memory) change(f *inode, c change) {
 	f.now, f.later = c.on(f.now), append(slices.Clip(f.later), c)
 }
 
-func (d *memory) rename(n naming) {
-	n.on(d.names)
-	d.later = append(slices.Clip(d.later), n)
+func (m *memory) rename(n naming) {
+	n.on(m.names)
+	m.later = append(slices.Clip(m.later), n)
 }
 
 // copy returns a copy of the disk, including unsynced data.
-func (d *memory) copy() *memory {
-	to, _ := d.copies()
+func (m *memory) copy() *memory {
+	to, _ := m.copies()
 	return to
 }
 
-func (d *memory) copies() (*memory, map[*inode]*inode) {
+func (m *memory) copies() (*memory, map[*inode]*inode) {
 	same := map[*inode]*inode{nil: nil}
 	dup := func(f *inode) *inode {
 		if same[f] == nil && f != nil {
@@ -114,21 +114,21 @@ func (d *memory) copies() (*memory, map[*inode]*inode) {
 		return same[f]
 	}
 	to := &memory{names: map[string]*inode{}, kept: map[string]*inode{}}
-	for name, f := range d.names {
+	for name, f := range m.names {
 		to.names[name] = dup(f)
 	}
-	for name, f := range d.kept {
+	for name, f := range m.kept {
 		to.kept[name] = dup(f)
 	}
-	for _, n := range d.later {
+	for _, n := range m.later {
 		to.later = append(to.later, naming{n.from, n.to, dup(n.file)})
 	}
 	return to, same
 }
 
 // with returns a copy with the step applied, or the first n bytes of a write.
-func (d *memory) with(s step, n int) *memory {
-	to, same := d.copies()
+func (m *memory) with(s step, n int) *memory {
+	to, same := m.copies()
 	switch {
 	case s.file != nil:
 		c := s.change
@@ -146,8 +146,8 @@ func (d *memory) with(s step, n int) *memory {
 
 // cut returns the disk after a power failure. keep decides whether each unsynced sector, truncation and name
 // survives.
-func (d *memory) cut(sector int64, keep func() bool) *memory {
-	to := d.copy()
+func (m *memory) cut(sector int64, keep func() bool) *memory {
+	to := m.copy()
 	to.names = to.kept
 	for _, n := range to.later {
 		if keep() {
@@ -181,74 +181,74 @@ func (c change) sectors(size int64) (all []change) {
 	return all
 }
 
-func (d *memory) MakeDir(string) error { return nil }
+func (m *memory) MakeDir(string) error { return nil }
 
-func (d *memory) List(string) ([]string, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if err := d.step(step{kind: "list"}); err != nil {
+func (m *memory) List(string) ([]string, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err := m.step(step{kind: "list"}); err != nil {
 		return nil, err
 	}
-	return slices.Collect(maps.Keys(d.names)), nil
+	return slices.Collect(maps.Keys(m.names)), nil
 }
 
-func (d *memory) Create(path string) (raftlog.File, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
+func (m *memory) Create(path string) (raftlog.File, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	name := filepath.Base(path)
-	if d.names[name] != nil {
+	if m.names[name] != nil {
 		return nil, fmt.Errorf("%s: %w", name, fs.ErrExist)
 	}
 	n := naming{to: name, file: &inode{}}
-	if err := d.step(step{kind: "create", naming: n}); err != nil {
+	if err := m.step(step{kind: "create", naming: n}); err != nil {
 		return nil, err
 	}
-	d.rename(n)
-	return &open{d, n.file}, nil
+	m.rename(n)
+	return &open{m, n.file}, nil
 }
 
-func (d *memory) Open(path string) (raftlog.File, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	f := d.names[filepath.Base(path)]
+func (m *memory) Open(path string) (raftlog.File, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f := m.names[filepath.Base(path)]
 	if f == nil {
 		return nil, fmt.Errorf("%s: %w", path, fs.ErrNotExist)
 	}
-	if err := d.step(step{kind: "open"}); err != nil {
+	if err := m.step(step{kind: "open"}); err != nil {
 		return nil, err
 	}
-	return &open{d, f}, nil
+	return &open{m, f}, nil
 }
 
-func (d *memory) Rename(from, to string) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	n := naming{from: filepath.Base(from), to: filepath.Base(to), file: d.names[filepath.Base(from)]}
-	if err := d.step(step{kind: "rename", naming: n}); err != nil {
+func (m *memory) Rename(from, to string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	n := naming{from: filepath.Base(from), to: filepath.Base(to), file: m.names[filepath.Base(from)]}
+	if err := m.step(step{kind: "rename", naming: n}); err != nil {
 		return err
 	}
-	d.rename(n)
+	m.rename(n)
 	return nil
 }
 
-func (d *memory) Remove(path string) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
+func (m *memory) Remove(path string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	n := naming{from: filepath.Base(path)}
-	if err := d.step(step{kind: "remove", naming: n}); err != nil {
+	if err := m.step(step{kind: "remove", naming: n}); err != nil {
 		return err
 	}
-	d.rename(n)
+	m.rename(n)
 	return nil
 }
 
-func (d *memory) SyncDir(string) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if err := d.step(step{kind: "sync of the folder"}); err != nil {
+func (m *memory) SyncDir(string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err := m.step(step{kind: "sync of the folder"}); err != nil {
 		return err
 	}
-	d.kept, d.later = maps.Clone(d.names), nil
+	m.kept, m.later = maps.Clone(m.names), nil
 	return nil
 }
 

@@ -34,7 +34,7 @@ const (
 //
 // A sole voter never exits. No node can take over, a restart would hang on the same disk, and its work
 // resumes when the disk does.
-func (d *Watchdog) watchStalls(ctx context.Context) {
+func (w *Watchdog) watchStalls(ctx context.Context) {
 	tick := time.NewTicker(stallEvery)
 	defer tick.Stop()
 	var seen time.Duration
@@ -46,30 +46,30 @@ func (d *Watchdog) watchStalls(ctx context.Context) {
 		}
 		// Count only observed time. After a one-minute suspension of the process, a write would seem to have
 		// taken a minute.
-		stalled, now := d.config.Stalled(), time.Now()
+		stalled, now := w.config.Stalled(), time.Now()
 		seen = min(stalled, seen+min(now.Sub(last), 2*stallEvery))
 		last = now
-		d.SetAlarm(Stalled, seen >= d.config.Stall, fmt.Sprintf("a write takes %v", seen.Round(time.Millisecond)))
-		if seen < d.config.Stall || d.config.Voters() < 2 {
+		w.SetAlarm(Stalled, seen >= w.config.Stall, fmt.Sprintf("a write takes %v", seen.Round(time.Millisecond)))
+		if seen < w.config.Stall || w.config.Voters() < 2 {
 			continue
 		}
-		late := seen >= graceFactor*d.config.Stall
+		late := seen >= graceFactor*w.config.Stall
 		switch {
-		case !d.config.Leading():
+		case !w.config.Leading():
 			if !late {
 				continue
 			}
-		case !late && d.config.FastPeers() == 0:
+		case !late && w.config.FastPeers() == 0:
 			continue
 		default:
-			err := d.transfer(ctx, d.config.Successor())
-			if !d.config.Leading() || d.config.Stalled() < d.config.Stall || ctx.Err() != nil {
+			err := w.transfer(ctx, w.config.Successor())
+			if !w.config.Leading() || w.config.Stalled() < w.config.Stall || ctx.Err() != nil {
 				continue
 			}
-			d.config.Fatal(fmt.Errorf("%w: for %v, and the leadership transfer failed: %v", ErrStalled, seen.Round(time.Millisecond), err))
+			w.config.Fatal(fmt.Errorf("%w: for %v, and the leadership transfer failed: %v", ErrStalled, seen.Round(time.Millisecond), err))
 			return
 		}
-		d.config.Fatal(fmt.Errorf("%w: for %v", ErrStalled, seen.Round(time.Millisecond)))
+		w.config.Fatal(fmt.Errorf("%w: for %v", ErrStalled, seen.Round(time.Millisecond)))
 		return
 	}
 }

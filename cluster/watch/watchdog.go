@@ -10,6 +10,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"gatehouse/cluster"
 )
 
 const (
@@ -89,17 +91,17 @@ func New(c Config) *Watchdog {
 }
 
 // Run watches until ctx is done. It does not wait for goroutines that are blocked on a disk.
-func (d *Watchdog) Run(ctx context.Context) {
-	go d.alarms.deliver(ctx, d.config.OnAlarm)
-	go d.runHealthChecks(ctx)
-	d.watchStalls(ctx)
+func (w *Watchdog) Run(ctx context.Context) {
+	go w.alarms.deliver(ctx, w.config.OnAlarm)
+	go w.runHealthChecks(ctx)
+	w.watchStalls(ctx)
 }
 
 // Alarms returns the active alarms, in the order of Kinds.
-func (d *Watchdog) Alarms() []Alarm { return d.alarms.listActive() }
+func (w *Watchdog) Alarms() []Alarm { return w.alarms.listActive() }
 
 // SetAlarm raises or clears an alarm, and reports a change to OnAlarm. It does not block.
-func (d *Watchdog) SetAlarm(k Kind, on bool, detail string) { d.alarms.set(k, on, detail) }
+func (w *Watchdog) SetAlarm(k Kind, on bool, detail string) { w.alarms.set(k, on, detail) }
 
 // healthCheck detects a condition that raises an alarm.
 type healthCheck struct {
@@ -111,12 +113,12 @@ type healthCheck struct {
 
 // runHealthChecks runs the checks in sequence. It is separate from watchStalls, because a check may block on
 // a hung disk.
-func (d *Watchdog) runHealthChecks(ctx context.Context) {
+func (w *Watchdog) runHealthChecks(ctx context.Context) {
 	due, fast := 0, fastChecks
 	all := []*healthCheck{
-		{kind: Full, every: 1, check: func() (string, bool) { return "", d.config.Full() }},
+		{kind: Full, every: 1, check: func() (string, bool) { return "", w.config.Full() }},
 		{kind: SlowDisk, every: 1, check: func() (string, bool) {
-			latency, limit := d.config.Latency(), d.config.Stall/slowDivisor
+			latency, limit := w.config.Latency(), w.config.Stall/slowDivisor
 			if fast < fastChecks {
 				limit /= 2 // a latency near the limit must not make the alarm flap
 			}
@@ -126,15 +128,15 @@ func (d *Watchdog) runHealthChecks(ctx context.Context) {
 			return fmt.Sprintf("writes take %v", latency.Round(time.Millisecond)), fast < fastChecks
 		}},
 		{kind: ClockBehind, every: 1, check: func() (string, bool) {
-			behind := d.config.Behind()
+			behind := w.config.Behind()
 			return fmt.Sprintf("%v behind", behind.Round(time.Second)), behind > maxBehind
 		}},
 		{kind: SnapshotsUnreadable, every: listEvery, check: func() (string, bool) {
-			err := d.config.Snapshots()
+			err := w.config.Snapshots()
 			return fmt.Sprint(err), err != nil
 		}},
 		{kind: LogGrowing, every: listEvery, check: func() (string, bool) {
-			entries, oldest := d.config.Due()
+			entries, oldest := w.config.Due()
 			if due++; entries == 0 {
 				due = 0
 			}
@@ -151,17 +153,17 @@ func (d *Watchdog) runHealthChecks(ctx context.Context) {
 			if n%i.every == 0 {
 				var detail string
 				detail, i.failing = i.check()
-				d.SetAlarm(i.kind, i.failing, detail)
+				w.SetAlarm(i.kind, i.failing, detail)
 			}
 			if i.failing && i.kind.DisqualifiesLeader() && why == nil {
 				why = i
 			}
 		}
-		if why == nil || !d.config.Leading() || d.config.Voters() < 2 {
+		if why == nil || !w.config.Leading() || w.config.Voters() < 2 {
 			attempts.failed = false
-			d.SetAlarm(LeaderKept, false, "")
+			w.SetAlarm(LeaderKept, false, "")
 		} else if !time.Now().Before(attempts.next) {
-			d.stepDown(ctx, why.kind, &attempts)
+			w.stepDown(ctx, why.kind, &attempts)
 		}
 		select {
 		case <-ctx.Done():
@@ -179,27 +181,27 @@ type transferAttempts struct {
 
 // stepDown transfers leadership to a healthy node. It raises LeaderKept if there is none, or after the second failure
 // in a row: a transfer from a slow disk often completes after its timeout.
-func (d *Watchdog) stepDown(ctx context.Context, cause Kind, attempts *transferAttempts) {
-	successor := d.config.Successor()
+func (w *Watchdog) stepDown(ctx context.Context, cause Kind, attempts *transferAttempts) {
+	successor := w.config.Successor()
 	if successor == "" {
-		d.SetAlarm(LeaderKept, true, fmt.Sprintf("%s: no other node is reachable and healthy", cause))
+		w.SetAlarm(LeaderKept, true, fmt.Sprintf("%s: no other node is reachable and healthy", cause))
 		return
 	}
-	err := d.transfer(ctx, successor)
-	failed, pause := err != nil && d.config.Leading() && ctx.Err() == nil, minTransferInterval
+	err := w.transfer(ctx, successor)
+	failed, pause := err != nil && w.config.Leading() && ctx.Err() == nil, minTransferInterval
 	if failed {
 		pause = transferRetryInterval
 	}
-	d.SetAlarm(LeaderKept, failed && attempts.failed, fmt.Sprintf("%s: the leadership transfer failed: %v", cause, err))
+	w.SetAlarm(LeaderKept, failed && attempts.failed, fmt.Sprintf("%s: the leadership transfer failed: %v", cause, err))
 	*attempts = transferAttempts{next: time.Now().Add(pause), failed: failed}
 }
 
 // transfer calls Transfer, and returns within transferTimeout even if that hangs.
-func (d *Watchdog) transfer(ctx context.Context, to string) error {
+func (w *Watchdog) transfer(ctx context.Context, to string) error {
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	done := make(chan error, 1)
-	go func() { done <- d.config.Transfer(ctx, to) }()
+	go func() { done <- w.config.Transfer(ctx, to) }()
 	select {
 	case err := <-done:
 		return err
@@ -207,3 +209,11 @@ func (d *Watchdog) transfer(ctx context.Context, to string) error {
 		return ctx.Err()
 	}
 }
+
+var (
+	// ErrStalled reports that a write has hung for so long that the node exits and leaves its work to the
+	// others. It counts as a disk failure: exit code 11.
+	ErrStalled = fmt.Errorf("%w: a write has stalled", cluster.ErrDisk)
+	// ErrDiffers reports that this node's state differs from the majority's, so it must stop: exit code 12.
+	ErrDiffers = fmt.Errorf("%w: this node's state differs from the majority's", cluster.ErrHistory)
+)

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -17,7 +16,6 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
-	"gatehouse/store/command"
 )
 
 func readPage(t *testing.T, name string) string {
@@ -29,8 +27,8 @@ func readPage(t *testing.T, name string) string {
 	return string(b)
 }
 
-// The page lists exactly the actions and commands that the program accepts.
-func TestFormatsListActionsAndCommands(t *testing.T) {
+// The page lists exactly the actions that the program accepts.
+func TestFormatsListActions(t *testing.T) {
 	t.Chdir(root)
 	page := readPage(t, "docs/reference/audit-events.md")
 	var want []string
@@ -41,12 +39,6 @@ func TestFormatsListActionsAndCommands(t *testing.T) {
 	rows, _, _ = strings.Cut(rows, "\n\n")
 	if got := strings.Split(rows, "\n"); !slices.Equal(got, want) {
 		t.Errorf("the actions are\n%s\nand not\n%s", strings.Join(want, "\n"), rows)
-	}
-	page = readPage(t, "store/state/FORMAT.md")
-	for _, n := range slices.Sorted(maps.Keys(command.Type_name)) {
-		if row := fmt.Sprintf("\n| %d | `%s` |", n, command.Type_name[n]); n > 0 && !strings.Contains(page, row) {
-			t.Errorf("no row begins %q", row[1:])
-		}
 	}
 }
 

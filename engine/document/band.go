@@ -94,11 +94,11 @@ func (o *detections) findBands(quarters int) []box {
 }
 
 // rotate90 returns the image rotated 90° clockwise.
-func (p greyImage) rotate90() greyImage {
-	out := newGreyImage(p.h, p.w)
-	for y := range p.h {
-		for x := range p.w {
-			out.px[x*p.h+p.h-1-y] = p.px[y*p.w+x]
+func (g greyImage) rotate90() greyImage {
+	out := newGreyImage(g.h, g.w)
+	for y := range g.h {
+		for x := range g.w {
+			out.px[x*g.h+g.h-1-y] = g.px[y*g.w+x]
 		}
 	}
 	return out

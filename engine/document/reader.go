@@ -7,6 +7,7 @@ package document
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"time"
 
@@ -225,3 +226,6 @@ func (c *candidate) isPlausible() bool {
 	}
 	return c.Valid || c.ValidFraction() >= 0.5 && c.Score > -0.5 || c.Score > agreeScore && c.ValidFraction() > 0
 }
+
+// ErrUnsuitable is returned for a model that the document reader cannot use.
+var ErrUnsuitable = errors.New("model is incompatible with the document pipeline")

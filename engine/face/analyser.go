@@ -7,6 +7,7 @@ package face
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -79,3 +80,12 @@ func (a *Analyser) Networks() []*onnx.Network {
 	all := slices.Concat([]*onnx.Network{a.detector, a.landmarks, a.mesh}, a.liveness, []*onnx.Network{a.visibility}, a.recognisers)
 	return slices.DeleteFunc(all, func(n *onnx.Network) bool { return n == nil })
 }
+
+// Errors of this package.
+var (
+	ErrNoFace        = errors.New("no face was found")
+	ErrModelMismatch = errors.New("the templates come from different models")
+	ErrDegenerate    = errors.New("the face cannot be aligned")
+	ErrUnsuitable    = errors.New("model is incompatible with the face pipeline")
+	ErrNotAligned    = errors.New("picture is not an aligned face of 112×112 pixels")
+)

@@ -25,9 +25,9 @@ func lumaImage(p *picture.Picture, width, height int, m picture.Transform) float
 }
 
 // toPicture rounds and clips the image to a grey picture.
-func (p floatImage) toPicture() *picture.Picture {
-	out := picture.New(p.width, p.height)
-	for i, v := range p.pix {
+func (f floatImage) toPicture() *picture.Picture {
+	out := picture.New(f.width, f.height)
+	for i, v := range f.pix {
 		grey := byte(min(max(v, 0), 255) + 0.5)
 		out.Pix[3*i], out.Pix[3*i+1], out.Pix[3*i+2] = grey, grey, grey
 	}
@@ -35,25 +35,25 @@ func (p floatImage) toPicture() *picture.Picture {
 }
 
 // at interpolates bilinearly. Outside the image it returns the nearest pixel.
-func (p floatImage) at(x, y float64) float64 {
-	x, y = min(max(x, 0), float64(p.width)-1.001), min(max(y, 0), float64(p.height)-1.001)
-	i, fx, fy := int(y)*p.width+int(x), x-float64(int(x)), y-float64(int(y))
-	top := float64(p.pix[i])*(1-fx) + float64(p.pix[i+1])*fx
-	bottom := float64(p.pix[i+p.width])*(1-fx) + float64(p.pix[i+p.width+1])*fx
+func (f floatImage) at(x, y float64) float64 {
+	x, y = min(max(x, 0), float64(f.width)-1.001), min(max(y, 0), float64(f.height)-1.001)
+	i, fx, fy := int(y)*f.width+int(x), x-float64(int(x)), y-float64(int(y))
+	top := float64(f.pix[i])*(1-fx) + float64(f.pix[i+1])*fx
+	bottom := float64(f.pix[i+f.width])*(1-fx) + float64(f.pix[i+f.width+1])*fx
 	return top*(1-fy) + bottom*fy
 }
 
 // gradient returns the central differences at a pixel that is not on the border.
-func (p floatImage) gradient(x, y int) (dx, dy float64) {
-	i := y*p.width + x
-	return float64(p.pix[i+1]-p.pix[i-1]) / 2, float64(p.pix[i+p.width]-p.pix[i-p.width]) / 2
+func (f floatImage) gradient(x, y int) (dx, dy float64) {
+	i := y*f.width + x
+	return float64(f.pix[i+1]-f.pix[i-1]) / 2, float64(f.pix[i+f.width]-f.pix[i-f.width]) / 2
 }
 
-func (p floatImage) mirror() floatImage {
-	out := newFloatImage(p.width, p.height)
-	for y := range p.height {
-		for x := range p.width {
-			out.pix[y*p.width+x] = p.pix[(y+1)*p.width-1-x]
+func (f floatImage) mirror() floatImage {
+	out := newFloatImage(f.width, f.height)
+	for y := range f.height {
+		for x := range f.width {
+			out.pix[y*f.width+x] = f.pix[(y+1)*f.width-1-x]
 		}
 	}
 	return out
@@ -61,9 +61,9 @@ func (p floatImage) mirror() floatImage {
 
 // blur approximates a Gaussian blur by two box filters in each direction, so that its cost
 // does not depend on the radius. Its sigma is sqrt(2·radius·(radius+1)/3).
-func (p floatImage) blur(radius int) floatImage {
-	across, out := newFloatImage(p.width, p.height), newFloatImage(p.width, p.height)
-	for _, from := range []floatImage{p, out} {
+func (f floatImage) blur(radius int) floatImage {
+	across, out := newFloatImage(f.width, f.height), newFloatImage(f.width, f.height)
+	for _, from := range []floatImage{f, out} {
 		from.boxFilterRows(across, radius)
 		across.boxFilterColumns(out, radius)
 	}
@@ -71,13 +71,13 @@ func (p floatImage) blur(radius int) floatImage {
 }
 
 // row returns row y, or the nearest row if y is outside the image.
-func (p floatImage) row(y int) []float32 { return p.pix[min(max(y, 0), p.height-1)*p.width:][:p.width] }
+func (f floatImage) row(y int) []float32 { return f.pix[min(max(y, 0), f.height-1)*f.width:][:f.width] }
 
 // boxFilterRows writes the means along the rows to out.
-func (p floatImage) boxFilterRows(out floatImage, radius int) {
-	scale, last := 1/float64(2*radius+1), p.width-1
-	for y := range p.height {
-		row, means := p.row(y), out.row(y)
+func (f floatImage) boxFilterRows(out floatImage, radius int) {
+	scale, last := 1/float64(2*radius+1), f.width-1
+	for y := range f.height {
+		row, means := f.row(y), out.row(y)
 		var sum float64
 		for x := -radius; x < radius; x++ {
 			sum += float64(row[min(max(x, 0), last)])
@@ -92,15 +92,15 @@ func (p floatImage) boxFilterRows(out floatImage, radius int) {
 
 // boxFilterColumns writes the means along the columns to out. It keeps a sum for each column, so that it reads and
 // writes memory in order.
-func (p floatImage) boxFilterColumns(out floatImage, radius int) {
-	scale, sums := 1/float64(2*radius+1), make([]float64, p.width)
+func (f floatImage) boxFilterColumns(out floatImage, radius int) {
+	scale, sums := 1/float64(2*radius+1), make([]float64, f.width)
 	for y := -radius; y < radius; y++ {
-		for x, v := range p.row(y) {
+		for x, v := range f.row(y) {
 			sums[x] += float64(v)
 		}
 	}
-	for y := range p.height {
-		entering, leaving, means := p.row(y+radius), p.row(y-radius), out.row(y)
+	for y := range f.height {
+		entering, leaving, means := f.row(y+radius), f.row(y-radius), out.row(y)
 		for x, sum := range sums {
 			sum += float64(entering[x])
 			means[x], sums[x] = float32(sum*scale), sum-float64(leaving[x])
@@ -110,13 +110,13 @@ func (p floatImage) boxFilterColumns(out floatImage, radius int) {
 
 // normaliseContrast subtracts the background and divides by the root mean square of the remainder within the
 // radius. floor, in grey levels, keeps noise in flat areas from being amplified.
-func (p floatImage) normaliseContrast(background floatImage, radius int, floor float64) floatImage {
-	out := newFloatImage(p.width, p.height)
-	for i, v := range p.pix {
+func (f floatImage) normaliseContrast(background floatImage, radius int, floor float64) floatImage {
+	out := newFloatImage(f.width, f.height)
+	for i, v := range f.pix {
 		out.pix[i] = (v - background.pix[i]) * (v - background.pix[i])
 	}
 	for i, meanSquare := range out.blur(radius).pix {
-		out.pix[i] = (p.pix[i] - background.pix[i]) / float32(math.Sqrt(max(float64(meanSquare), 0)+floor*floor))
+		out.pix[i] = (f.pix[i] - background.pix[i]) / float32(math.Sqrt(max(float64(meanSquare), 0)+floor*floor))
 	}
 	return out
 }

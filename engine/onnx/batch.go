@@ -46,26 +46,26 @@ type inferenceRequest struct {
 
 // run queues an inference and passes its network and outputs to use. If the GPU fails, it returns that error
 // as failed and does not call use.
-func (l *batchQueue) run(ctx context.Context, shape []int64, data []float32, use func(*gpuNetwork, []Output) error) (failed, err error) {
+func (q *batchQueue) run(ctx context.Context, shape []int64, data []float32, use func(*gpuNetwork, []Output) error) (failed, err error) {
 	a := &inferenceRequest{Claim: claimOf(ctx), shape: shape, data: data, done: make(chan struct{})}
-	l.mu.Lock()
-	l.waiting = append(l.waiting, a)
-	l.gpu.waiting.Add(shape[0])
-	if !l.serving {
-		l.serving = true
-		go l.serve()
+	q.mu.Lock()
+	q.waiting = append(q.waiting, a)
+	q.gpu.waiting.Add(shape[0])
+	if !q.serving {
+		q.serving = true
+		go q.serve()
 	}
-	l.mu.Unlock()
-	back := l.workers.yieldCore(ctx)
+	q.mu.Unlock()
+	back := q.workers.yieldCore(ctx)
 	select {
 	case <-a.done:
 		back()
 	case <-ctx.Done():
 		back()
-		l.cancel(a)
+		q.cancel(a)
 		return nil, ctx.Err()
 	}
-	defer l.releaseOutputs(a.out)
+	defer q.releaseOutputs(a.out)
 	if a.err != nil {
 		return a.err, nil
 	}
@@ -77,23 +77,23 @@ func (l *batchQueue) run(ctx context.Context, shape []int64, data []float32, use
 
 // cancel removes a queued request. If a batch has already copied its input, it still runs and the result is
 // discarded.
-func (l *batchQueue) cancel(a *inferenceRequest) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if i := slices.Index(l.waiting, a); i >= 0 {
-		l.waiting = slices.Delete(l.waiting, i, i+1)
-		l.gpu.waiting.Add(-a.shape[0])
+func (q *batchQueue) cancel(a *inferenceRequest) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if i := slices.Index(q.waiting, a); i >= 0 {
+		q.waiting = slices.Delete(q.waiting, i, i+1)
+		q.gpu.waiting.Add(-a.shape[0])
 	}
 }
 
 // serve runs batches until the queue is empty.
-func (l *batchQueue) serve() {
+func (q *batchQueue) serve() {
 	for {
-		batch, shape := l.nextBatch()
+		batch, shape := q.nextBatch()
 		if batch == nil {
 			return
 		}
-		err := l.runBatch(batch, shape)
+		err := q.runBatch(batch, shape)
 		for _, a := range batch {
 			a.err = err
 			close(a.done)
@@ -102,8 +102,8 @@ func (l *batchQueue) serve() {
 }
 
 // networksFor returns the smallest and the largest ready network that hold a batch, or nil if there is none.
-func (l *batchQueue) networksFor(shape Shape) (smallest, largest *gpuNetwork) {
-	for _, n := range l.networks {
+func (q *batchQueue) networksFor(shape Shape) (smallest, largest *gpuNetwork) {
+	for _, n := range q.networks {
 		if !n.shape.holds(shape) || !n.isReady() {
 			continue
 		}
@@ -119,34 +119,34 @@ func (l *batchQueue) networksFor(shape Shape) (smallest, largest *gpuNetwork) {
 
 // nextBatch dequeues up to a batch of requests with the same shape as the first. It copies their inputs, so
 // that callers may cancel afterwards.
-func (l *batchQueue) nextBatch() (batch []*inferenceRequest, shape []int64) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.waiting) == 0 {
-		l.serving = false
+func (q *batchQueue) nextBatch() (batch []*inferenceRequest, shape []int64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.waiting) == 0 {
+		q.serving = false
 		return nil, nil
 	}
-	order := scheduleOrder(l.workers.shares, l.batches, l.waiting)
-	l.batches++
+	order := scheduleOrder(q.workers.shares, q.batches, q.waiting)
+	q.batches++
 	first := order[0]
 	shape = slices.Clone(first.shape)
-	batch, l.inputs = []*inferenceRequest{first}, append(l.inputs[:0], first.data...)
-	_, largest := l.networksFor(shape)
+	batch, q.inputs = []*inferenceRequest{first}, append(q.inputs[:0], first.data...)
+	_, largest := q.networksFor(shape)
 	for _, a := range order[1:] {
 		if largest == nil || a.Background != first.Background || shape[0]+a.shape[0] > largest.shape[0] || !slices.Equal(a.shape[1:], shape[1:]) {
 			continue
 		}
 		shape[0] += a.shape[0]
-		batch, l.inputs = append(batch, a), append(l.inputs, a.data...)
+		batch, q.inputs = append(batch, a), append(q.inputs, a.data...)
 	}
-	l.waiting = slices.DeleteFunc(l.waiting, func(a *inferenceRequest) bool { return slices.Contains(batch, a) })
-	l.gpu.waiting.Add(-shape[0])
+	q.waiting = slices.DeleteFunc(q.waiting, func(a *inferenceRequest) bool { return slices.Contains(batch, a) })
+	q.gpu.waiting.Add(-shape[0])
 	return batch, shape
 }
 
 // runBatch pads a batch with blank pictures to the next fixed shape, runs it, and gives each request its outputs.
-func (l *batchQueue) runBatch(batch []*inferenceRequest, shape Shape) error {
-	n, _ := l.networksFor(shape)
+func (q *batchQueue) runBatch(batch []*inferenceRequest, shape Shape) error {
+	n, _ := q.networksFor(shape)
 	if n == nil {
 		return errNotLoaded
 	}
@@ -155,18 +155,18 @@ func (l *batchQueue) runBatch(batch []*inferenceRequest, shape Shape) error {
 	if n.loaded == nil {
 		return errNotLoaded
 	}
-	l.inputs = append(l.inputs, make([]float32, n.shape.Values()-shape.Values())...)
+	q.inputs = append(q.inputs, make([]float32, n.shape.Values()-shape.Values())...)
 	begun := time.Now()
-	out, err := n.loaded.Run(n.shape, l.inputs)
+	out, err := n.loaded.Run(n.shape, q.inputs)
 	took := time.Since(begun)
-	l.gpu.busy.Add(int64(took))
+	q.gpu.busy.Add(int64(took))
 	for _, a := range batch {
-		l.workers.shares.charge(a.Claim, took*time.Duration(a.shape[0])/time.Duration(shape[0]))
+		q.workers.shares.charge(a.Claim, took*time.Duration(a.shape[0])/time.Duration(shape[0]))
 	}
 	if errors.Is(err, ErrMemoryLimit) { // It gets more when it is loaded again.
 		n.arena.Store(2 * n.arena.Load())
 		n.loadedAt.Store(0)
-		l.gpu.outdated.Store(true)
+		q.gpu.outdated.Store(true)
 	}
 	if err == nil {
 		err = checkBatch(out, n.shape[0])
@@ -174,12 +174,12 @@ func (l *batchQueue) runBatch(batch []*inferenceRequest, shape Shape) error {
 	if err != nil {
 		return err
 	}
-	l.gpu.batches.Add(1)
-	l.gpu.pictures.Add(shape[0])
-	l.gpu.recordSuccess()
+	q.gpu.batches.Add(1)
+	q.gpu.pictures.Add(shape[0])
+	q.gpu.recordSuccess()
 	at := int64(0)
 	for _, a := range batch {
-		a.ranOn, a.out = n, l.copyOutputs(out, at, a.shape[0], n.shape[0])
+		a.ranOn, a.out = n, q.copyOutputs(out, at, a.shape[0], n.shape[0])
 		at += a.shape[0]
 	}
 	return nil
@@ -196,11 +196,11 @@ func checkBatch(out []Output, pictures int64) error {
 }
 
 // copyOutputs copies one request's part of a batch's outputs, so that the GPU can start the next batch.
-func (l *batchQueue) copyOutputs(all []Output, at, count, of int64) []Output {
+func (q *batchQueue) copyOutputs(all []Output, at, count, of int64) []Output {
 	mine := make([]Output, 0, len(all))
 	for _, o := range all {
 		one := int64(len(o.Data)) / of
-		buf, _ := l.pool.Get().(*[]float32)
+		buf, _ := q.pool.Get().(*[]float32)
 		if buf == nil {
 			buf = new([]float32)
 		}
@@ -212,8 +212,8 @@ func (l *batchQueue) copyOutputs(all []Output, at, count, of int64) []Output {
 	return mine
 }
 
-func (l *batchQueue) releaseOutputs(out []Output) {
+func (q *batchQueue) releaseOutputs(out []Output) {
 	for _, o := range out {
-		l.pool.Put(&o.Data)
+		q.pool.Put(&o.Data)
 	}
 }

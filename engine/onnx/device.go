@@ -75,55 +75,55 @@ type gpu struct {
 }
 
 // isAvailable reports whether the GPU is not lost, removed or suspended.
-func (c *gpu) isAvailable() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return !c.lost && !c.removed && !time.Now().Before(c.suspendedUntil)
+func (g *gpu) isAvailable() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return !g.lost && !g.removed && !time.Now().Before(g.suspendedUntil)
 }
 
-func (c *gpu) isLost() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.lost
+func (g *gpu) isLost() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.lost
 }
 
-func (c *gpu) isRemoved() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.removed
+func (g *gpu) isRemoved() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.removed
 }
 
 // suspend takes the GPU out of use until the given time.
-func (c *gpu) suspend(until time.Time, problem string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.suspendedUntil, c.problem = until, problem
+func (g *gpu) suspend(until time.Time, problem string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.suspendedUntil, g.problem = until, problem
 }
 
 // recordFailure suspends the GPU after it failed at work that the CPU could do, and frees its memory.
-func (c *gpu) recordFailure(err error) {
-	c.suspend(time.Now().Add(gpuCooldown), err.Error())
-	c.failures.Add(1)
+func (g *gpu) recordFailure(err error) {
+	g.suspend(time.Now().Add(gpuCooldown), err.Error())
+	g.failures.Add(1)
 	if !errors.Is(err, ErrLost) {
-		c.outdated.Store(true)
-		go c.arrange() // An error can only repeat that the GPU has failed.
+		g.outdated.Store(true)
+		go g.arrange() // An error can only repeat that the GPU has failed.
 		return
 	}
-	c.mu.Lock()
-	first := !c.lost
-	c.lost = true
-	c.mu.Unlock()
-	if first && c.onLost != nil {
-		c.onLost(c.Name(), err)
+	g.mu.Lock()
+	first := !g.lost
+	g.lost = true
+	g.mu.Unlock()
+	if first && g.onLost != nil {
+		g.onLost(g.Name(), err)
 	}
 }
 
 // recordSuccess clears the recorded problem once the suspension has ended.
-func (c *gpu) recordSuccess() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.problem != "" && !time.Now().Before(c.suspendedUntil) {
-		c.problem = ""
+func (g *gpu) recordSuccess() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.problem != "" && !time.Now().Before(g.suspendedUntil) {
+		g.problem = ""
 	}
 }
 
@@ -153,10 +153,10 @@ func healthOf(d Device) *Health {
 }
 
 // checkHealth returns the GPU's health, and suspends it if it has reached its thermal limit.
-func (c *gpu) checkHealth() *Health {
-	h := healthOf(c.Device)
+func (g *gpu) checkHealth() *Health {
+	h := healthOf(g.Device)
 	if h != nil && h.ThrottleDegrees > 0 && h.Degrees >= h.ThrottleDegrees {
-		c.suspend(time.Now().Add(gpuCooldown), fmt.Sprintf("temperature is %d °C, and the GPU throttles at %d", h.Degrees, h.ThrottleDegrees))
+		g.suspend(time.Now().Add(gpuCooldown), fmt.Sprintf("temperature is %d °C, and the GPU throttles at %d", h.Degrees, h.ThrottleDegrees))
 	}
 	return h
 }

@@ -113,17 +113,17 @@ func (s *Session) takesBatch(shape Shape) bool {
 
 // arrange loads the networks that fit into the GPU's memory and unloads all others. A suspended GPU keeps none.
 // Requests do not wait for it: they run on the CPU until their network is ready.
-func (c *gpu) arrange() error {
-	c.loading.Lock()
-	defer c.loading.Unlock()
-	c.outdated.Store(false)
+func (g *gpu) arrange() error {
+	g.loading.Lock()
+	defer g.loading.Unlock()
+	g.outdated.Store(false)
 	for {
-		done, err := c.arrangeNext()
+		done, err := g.arrangeNext()
 		switch {
 		case errors.Is(err, errWarmUp), errors.Is(err, ErrOutOfMemory):
-			c.recordFailure(err) // the next round frees the memory
+			g.recordFailure(err) // the next round frees the memory
 		case err != nil:
-			c.outdated.Store(true)
+			g.outdated.Store(true)
 			return err
 		case done:
 			return nil
@@ -132,15 +132,15 @@ func (c *gpu) arrange() error {
 }
 
 // arrangeNext shares out the memory, frees what has no share, and then places one model or loads one network.
-func (c *gpu) arrangeNext() (done bool, err error) {
-	all := c.networks()
+func (g *gpu) arrangeNext() (done bool, err error) {
+	all := g.networks()
 	var fit []*gpuNetwork
-	if c.isAvailable() {
+	if g.isAvailable() {
 		fit = shareMemory(slices.DeleteFunc(slices.Clone(all), func(n *gpuNetwork) bool {
 			return n.unusable || n.queue.placed && n.queue.model == nil
-		}), c.limit)
+		}), g.limit)
 	} else {
-		c.outdated.Store(true)
+		g.outdated.Store(true)
 	}
 	for _, n := range all {
 		if !n.isReady() || !slices.Contains(fit, n) {
@@ -162,28 +162,28 @@ func (c *gpu) arrangeNext() (done bool, err error) {
 		l.placed = err == nil
 	}
 	if err != nil && !errors.Is(err, errPlaceAgain) {
-		return false, fmt.Errorf("%s on %s: %w", l.session.name, c.Name(), err)
+		return false, fmt.Errorf("%s on %s: %w", l.session.name, g.Name(), err)
 	}
 	return false, nil
 }
 
 // refresh arranges a working GPU in the background if its models have changed or its suspension has ended.
-func (c *gpu) refresh() {
-	if !c.outdated.Load() || !c.isAvailable() || !c.outdated.CompareAndSwap(true, false) {
+func (g *gpu) refresh() {
+	if !g.outdated.Load() || !g.isAvailable() || !g.outdated.CompareAndSwap(true, false) {
 		return
 	}
 	go func() {
-		if err := c.arrange(); err != nil {
-			c.recordFailure(err)
+		if err := g.arrange(); err != nil {
+			g.recordFailure(err)
 		}
 	}()
 }
 
 // networks returns the networks of all models that want to run on the GPU, loaded or not.
-func (c *gpu) networks() (all []*gpuNetwork) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, l := range c.queues {
+func (g *gpu) networks() (all []*gpuNetwork) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, l := range g.queues {
 		all = append(all, l.networks...)
 	}
 	return all
@@ -219,14 +219,14 @@ func (s *Session) queueOn(c *gpu) *batchQueue {
 }
 
 // close unloads the model, and leaves its memory to the others.
-func (l *batchQueue) close() (err error) {
-	c := l.gpu
+func (q *batchQueue) close() (err error) {
+	c := q.gpu
 	c.loading.Lock()
 	defer c.loading.Unlock()
 	c.mu.Lock()
-	c.queues = slices.DeleteFunc(c.queues, func(other *batchQueue) bool { return other == l })
+	c.queues = slices.DeleteFunc(c.queues, func(other *batchQueue) bool { return other == q })
 	c.mu.Unlock()
-	for _, n := range l.networks {
+	for _, n := range q.networks {
 		err = errors.Join(err, n.unload())
 	}
 	c.outdated.Store(true)

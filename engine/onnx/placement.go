@@ -63,14 +63,14 @@ type placementState struct {
 
 // place decides whether the model runs on the queue's GPU. It returns the model file to load there, or nil to keep
 // the model on the CPU. fit holds the networks for which the GPU has room. The caller holds gpu.loading.
-func (l *batchQueue) place(fit []*gpuNetwork) (model []byte, err error) {
-	s := l.session
-	l.half.Store(false)
+func (q *batchQueue) place(fit []*gpuNetwork) (model []byte, err error) {
+	s := q.session
+	q.half.Store(false)
 	if s.samples == nil || s.rt.skipPlacement {
-		l.report(l.newRow(FP32, true, "placed without a measurement"))
+		q.report(q.newRow(FP32, true, "placed without a measurement"))
 		return s.model, nil
 	}
-	t, err := l.newTrial(fit)
+	t, err := q.newTrial(fit)
 	if err != nil {
 		return nil, err
 	}
@@ -80,10 +80,10 @@ func (l *batchQueue) place(fit []*gpuNetwork) (model []byte, err error) {
 	}
 	if full.Agreement < minCosine {
 		full.Wrong, full.Why = true, fmt.Sprintf("WRONG: agreement with the CPU is below %g", minCosine)
-		l.report(full)
+		q.report(full)
 		return nil, fmt.Errorf("%w: %w", errWarmUp, errGPUMismatch)
 	}
-	half, halfModel, err := l.tryFP16(t)
+	half, halfModel, err := q.tryFP16(t)
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +102,8 @@ func (l *batchQueue) place(fit []*gpuNetwork) (model []byte, err error) {
 		best.Why, model = "not faster than the CPU", nil
 	}
 	best.Placed = model != nil
-	l.half.Store(half.Placed)
-	l.report(full, half)
+	q.half.Store(half.Placed)
+	q.report(full, half)
 	return model, nil
 }
 
@@ -119,39 +119,39 @@ func (p *Placement) advantage(cpu time.Duration, cores int) string {
 }
 
 // tryFP16 measures the FP16 variant. If there is none that runs, it returns no model, and the row says why.
-func (l *batchQueue) tryFP16(t *trial) (row Placement, model []byte, err error) {
-	if l.halfFailed.Load() {
-		return l.newRow(FP16, false, "failed a later run or cross-check"), nil, nil
+func (q *batchQueue) tryFP16(t *trial) (row Placement, model []byte, err error) {
+	if q.halfFailed.Load() {
+		return q.newRow(FP16, false, "failed a later run or cross-check"), nil, nil
 	}
-	if model, err = fp16.Convert(l.session.model); err == nil {
+	if model, err = fp16.Convert(q.session.model); err == nil {
 		row, err = t.measure(model, FP16)
 	}
 	if err == nil || errors.Is(err, ErrLost) || errors.Is(err, errPlaceAgain) {
 		return row, model, err
 	}
-	return l.newRow(FP16, false, "cannot run: "+err.Error()), nil, nil
+	return q.newRow(FP16, false, "cannot run: "+err.Error()), nil, nil
 }
 
 // rejectFP16 makes the model return to FP32, if it runs in FP16.
-func (l *batchQueue) rejectFP16() {
-	if l.half.Load() {
-		l.halfFailed.Store(true)
-		l.placeAgain.Store(true)
-		for _, n := range l.networks {
+func (q *batchQueue) rejectFP16() {
+	if q.half.Load() {
+		q.halfFailed.Store(true)
+		q.placeAgain.Store(true)
+		for _, n := range q.networks {
 			n.loadedAt.Store(0)
 		}
 	}
 }
 
-func (l *batchQueue) newRow(p Precision, placed bool, why string) Placement {
-	return Placement{Model: l.session.name, Device: l.gpu.Name(), Precision: p, Placed: placed, Why: why}
+func (q *batchQueue) newRow(p Precision, placed bool, why string) Placement {
+	return Placement{Model: q.session.name, Device: q.gpu.Name(), Precision: p, Placed: placed, Why: why}
 }
 
 // report keeps the rows of a placement, and passes them to Config.Placed after the CPU's.
-func (l *batchQueue) report(rows ...Placement) {
-	l.rows.Store(&rows)
-	if tell := l.session.rt.onPlaced; tell != nil {
-		tell(append([]Placement{l.session.cpuRow(rows)}, rows...))
+func (q *batchQueue) report(rows ...Placement) {
+	q.rows.Store(&rows)
+	if tell := q.session.rt.onPlaced; tell != nil {
+		tell(append([]Placement{q.session.cpuRow(rows)}, rows...))
 	}
 }
 

@@ -8,6 +8,7 @@ package onnx
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"runtime"
@@ -154,3 +155,10 @@ func (r *Runtime) Do(ctx context.Context, work func() error) error {
 func (r *Runtime) Begin(ctx context.Context) (_ context.Context, end func()) {
 	return r.workers.beginTask(ctx)
 }
+
+// Errors of this package.
+var (
+	ErrRuntime = errors.New("the inference runtime cannot be loaded")
+	ErrModel   = errors.New("the model cannot be used")
+	ErrClosed  = errors.New("the session is closed")
+)

@@ -146,9 +146,9 @@ type trial struct {
 }
 
 // newTrial runs the samples on the CPU. fit holds at least one of the queue's networks.
-func (l *batchQueue) newTrial(fit []*gpuNetwork) (*trial, error) {
-	t := &trial{queue: l}
-	for _, n := range l.networks {
+func (q *batchQueue) newTrial(fit []*gpuNetwork) (*trial, error) {
+	t := &trial{queue: q}
+	for _, n := range q.networks {
 		switch {
 		case !slices.Contains(fit, n):
 		case t.small == nil:
@@ -157,11 +157,11 @@ func (l *batchQueue) newTrial(fit []*gpuNetwork) (*trial, error) {
 			t.large = n
 		}
 	}
-	data, err := l.session.samples(t.small.shape, trialRuns*t.small.shape[0])
+	data, err := q.session.samples(t.small.shape, trialRuns*t.small.shape[0])
 	if err != nil {
 		return nil, err
 	}
-	if t.cpu, err = l.session.runReference(context.Background(), t.small.shape, data); errors.Is(err, ErrModel) {
+	if t.cpu, err = q.session.runReference(context.Background(), t.small.shape, data); errors.Is(err, ErrModel) {
 		t.small.unusable = true
 		return nil, errPlaceAgain
 	}

@@ -326,3 +326,12 @@ func (s zipSource) read(name string, limit int64) ([]byte, error) {
 	}
 	return nil, fmt.Errorf("%s %w", name, ErrMissing)
 }
+
+// Errors of this package. Each is wrapped with the file that caused it.
+var (
+	ErrFormat      = errors.New("not a model pack")
+	ErrHash        = errors.New("does not match its recorded SHA-256")
+	ErrMissing     = errors.New("is missing from the model pack")
+	ErrLicence     = errors.New("has no licence in the model pack")
+	ErrCalibration = errors.New("has no usable calibration in the model pack")
+)

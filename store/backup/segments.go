@@ -22,8 +22,7 @@ func segmentNames(h state.LogHead, n int64) []string {
 }
 
 func allLogs(s *state.State) (logs []string, err error) {
-	err = s.View(func(v *state.View) error { logs, err = v.AllLogs(); return err })
-	return logs, err
+	return state.Read(s, (*state.View).AllLogs)
 }
 
 // PutSegments stores the sealed segments of the audit logs that the archive lacks. A copy of the

@@ -1,7 +1,7 @@
 package disk
 
 // Cached makes a stream use the page cache, as on a file system without direct I/O.
-func (s *DirectWriter) Cached() {
-	_ = s.setDirect(false)
-	s.direct = false
+func (w *DirectWriter) Cached() {
+	_ = w.setDirect(false)
+	w.direct = false
 }

@@ -39,8 +39,8 @@ func NewDirectWriter(f *os.File) *DirectWriter {
 }
 
 // setDirect turns O_DIRECT on or off.
-func (s *DirectWriter) setDirect(on bool) error {
-	flags, err := unix.FcntlInt(s.file.Fd(), unix.F_GETFL, 0)
+func (w *DirectWriter) setDirect(on bool) error {
+	flags, err := unix.FcntlInt(w.file.Fd(), unix.F_GETFL, 0)
 	if err != nil {
 		return err
 	}
@@ -48,17 +48,17 @@ func (s *DirectWriter) setDirect(on bool) error {
 	if on {
 		flags |= unix.O_DIRECT
 	}
-	_, err = unix.FcntlInt(s.file.Fd(), unix.F_SETFL, flags)
+	_, err = unix.FcntlInt(w.file.Fd(), unix.F_SETFL, flags)
 	return err
 }
 
-func (s *DirectWriter) Write(b []byte) (n int, err error) {
+func (w *DirectWriter) Write(b []byte) (n int, err error) {
 	for len(b) > 0 {
-		k := min(len(b), cap(s.part)-len(s.part))
-		s.part = append(s.part, b[:k]...)
+		k := min(len(b), cap(w.part)-len(w.part))
+		w.part = append(w.part, b[:k]...)
 		n, b = n+k, b[k:]
-		if len(s.part) == cap(s.part) {
-			if err := s.flush(); err != nil {
+		if len(w.part) == cap(w.part) {
+			if err := w.flush(); err != nil {
 				return n, err
 			}
 		}
@@ -67,46 +67,46 @@ func (s *DirectWriter) Write(b []byte) (n int, err error) {
 }
 
 // flush writes the buffered data.
-func (s *DirectWriter) flush() error {
-	if s.direct && len(s.part)%streamBlock == 0 {
-		n, err := s.file.Write(s.part)
-		s.part = append(s.part[:0], s.part[n:]...)
+func (w *DirectWriter) flush() error {
+	if w.direct && len(w.part)%streamBlock == 0 {
+		n, err := w.file.Write(w.part)
+		w.part = append(w.part[:0], w.part[n:]...)
 		if !errors.Is(err, unix.EINVAL) {
 			return err
 		}
 	}
-	if s.direct { // a partial last block, or direct I/O failed
-		if err := s.setDirect(false); err != nil {
+	if w.direct { // a partial last block, or direct I/O failed
+		if err := w.setDirect(false); err != nil {
 			return err
 		}
-		s.direct = false
+		w.direct = false
 	}
-	n, err := s.file.Write(s.part)
-	s.part = s.part[:0]
+	n, err := w.file.Write(w.part)
+	w.part = w.part[:0]
 	if err != nil || n == 0 {
 		return err
 	}
-	at, err := s.file.Seek(0, io.SeekCurrent)
+	at, err := w.file.Seek(0, io.SeekCurrent)
 	if err != nil {
 		return err
 	}
 	const now = unix.SYNC_FILE_RANGE_WAIT_BEFORE | unix.SYNC_FILE_RANGE_WRITE | unix.SYNC_FILE_RANGE_WAIT_AFTER
-	if err := unix.SyncFileRange(int(s.file.Fd()), at-int64(n), int64(n), now); err != nil {
-		return fmt.Errorf("%w: flushing %s: %w", ErrSync, s.file.Name(), err)
+	if err := unix.SyncFileRange(int(w.file.Fd()), at-int64(n), int64(n), now); err != nil {
+		return fmt.Errorf("%w: flushing %s: %w", ErrSync, w.file.Name(), err)
 	}
 	return nil
 }
 
 // Sync makes the written data durable. Call it once, at the end.
-func (s *DirectWriter) Sync() error {
-	if err := s.flush(); err != nil {
+func (w *DirectWriter) Sync() error {
+	if err := w.flush(); err != nil {
 		return err
 	}
-	return s.file.Sync()
+	return w.file.Sync()
 }
 
 // Close closes the file. Without a previous Sync, the file is incomplete.
-func (s *DirectWriter) Close() error { return s.file.Close() }
+func (w *DirectWriter) Close() error { return w.file.Close() }
 
 // CopyFile durably copies a file to a path that must not exist. If the copy fails, it is removed.
 func CopyFile(from, to string, perm os.FileMode) (err error) {

@@ -1,6 +1,13 @@
+// Package disk provides crash-safe operations on a local file system: atomic file writes, folder creation,
+// and a process lock. It must never retry a failed fsync (the affected pages may be lost) or leave a partial
+// file under its final name.
+//
+// It assumes that a rename within a folder is atomic, and that an fsync of a file and of its folder makes
+// both durable (ext4, xfs).
 package disk
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -79,3 +86,10 @@ func MkdirAll(dir string) error {
 	}
 	return SyncDir(parent)
 }
+
+// ErrSync means that a write or fsync failed, so the disk's contents are unknown. The process must stop and
+// must not retry.
+var ErrSync = errors.New("the disk failed to store a file: check the disk before the next start")
+
+// ErrLocked is wrapped with the path of the lock file.
+var ErrLocked = errors.New("is locked by another process: stop that one first")

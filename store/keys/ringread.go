@@ -62,13 +62,13 @@ func areValidSigners(signers []signingKey) bool {
 	return false
 }
 
-func (c *decoder) readErasureKeys(e *erasureKeys) {
+func (d *decoder) readErasureKeys(e *erasureKeys) {
 	for shard := range e {
-		n := int(c.u16())
-		for i := 0; i < n && c.err == nil; i++ {
-			k := erasureKey{epoch: c.u32(), state: c.readKeyState()}
-			k.record = c.readWrappedKey(k.state)
-			c.require(k.epoch > 0 && (i == 0 || k.epoch > e[shard][i-1].epoch), "epoch of an erasure key")
+		n := int(d.u16())
+		for i := 0; i < n && d.err == nil; i++ {
+			k := erasureKey{epoch: d.u32(), state: d.readKeyState()}
+			k.record = d.readWrappedKey(k.state)
+			d.require(k.epoch > 0 && (i == 0 || k.epoch > e[shard][i-1].epoch), "epoch of an erasure key")
 			e[shard] = append(e[shard], k)
 		}
 	}
@@ -80,60 +80,60 @@ type decoder struct {
 	err  error
 }
 
-func (c *decoder) require(ok bool, what string) {
-	if !ok && c.err == nil {
-		c.err = fmt.Errorf("%s %w: invalid %s", keyringName, ErrFormat, what)
+func (d *decoder) require(ok bool, what string) {
+	if !ok && d.err == nil {
+		d.err = fmt.Errorf("%s %w: invalid %s", keyringName, ErrFormat, what)
 	}
 }
 
-func (c *decoder) readBytes(n int) []byte {
-	c.require(n <= len(c.rest), "length")
-	if c.err != nil {
+func (d *decoder) readBytes(n int) []byte {
+	d.require(n <= len(d.rest), "length")
+	if d.err != nil {
 		return nil
 	}
-	b := c.rest[:n]
-	c.rest = c.rest[n:]
+	b := d.rest[:n]
+	d.rest = d.rest[n:]
 	return b
 }
 
-func (c *decoder) u8() byte {
-	if b := c.readBytes(1); b != nil {
+func (d *decoder) u8() byte {
+	if b := d.readBytes(1); b != nil {
 		return b[0]
 	}
 	return 0
 }
 
-func (c *decoder) u16() uint16 {
-	if b := c.readBytes(2); b != nil {
+func (d *decoder) u16() uint16 {
+	if b := d.readBytes(2); b != nil {
 		return binary.BigEndian.Uint16(b)
 	}
 	return 0
 }
 
-func (c *decoder) u32() uint32 {
-	if b := c.readBytes(4); b != nil {
+func (d *decoder) u32() uint32 {
+	if b := d.readBytes(4); b != nil {
 		return binary.BigEndian.Uint32(b)
 	}
 	return 0
 }
 
-func (c *decoder) u64() uint64 {
-	if b := c.readBytes(8); b != nil {
+func (d *decoder) u64() uint64 {
+	if b := d.readBytes(8); b != nil {
 		return binary.BigEndian.Uint64(b)
 	}
 	return 0
 }
 
-func (c *decoder) readKeyState() keyState {
-	s := keyState(c.u8())
-	c.require(active <= s && s <= destroyed, "state of a key")
+func (d *decoder) readKeyState() keyState {
+	s := keyState(d.u8())
+	d.require(active <= s && s <= destroyed, "state of a key")
 	return s
 }
 
 // readWrappedKey reads a wrapped key, which is empty if the key was destroyed. It returns a copy, because the
 // surrounding plaintext is wiped.
-func (c *decoder) readWrappedKey(s keyState) []byte {
-	b := c.readBytes(int(c.u8()))
-	c.require(len(b) == wrappedSize && s != destroyed || len(b) == 0 && s == destroyed, "wrapped key")
+func (d *decoder) readWrappedKey(s keyState) []byte {
+	b := d.readBytes(int(d.u8()))
+	d.require(len(b) == wrappedSize && s != destroyed || len(b) == 0 && s == destroyed, "wrapped key")
 	return bytes.Clone(b)
 }

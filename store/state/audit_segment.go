@@ -83,7 +83,8 @@ const maxCosignatures = 32
 
 // storeCosignature stores a witness's signature on a checkpoint of the command's log. The proposer has
 // verified it.
-func (a *applier) storeCosignature(c *command.Cosignature) error {
+func (a *applier) storeCosignature(p *command.Cosign) error {
+	c := p.Cosignature
 	log := resolveLogRow(a, a.logName())
 	head, err := load[command.Head](a, heads, key(log))
 	if err != nil || c.GetSize() == 0 || c.Size > head.Size || c.Witness == "" || c.Line == "" {

@@ -95,18 +95,18 @@ func (a *applier) rotateClientKey(p *command.RotateClientKey) error {
 }
 
 // mergeClientKeys gives a restored client its newest keys, so that a key that was replaced since does not work again.
-func (h *restoreMerger) mergeClientKeys(then, now *command.Client) error {
+func (m *restoreMerger) mergeClientKeys(then, now *command.Client) error {
 	sameKey := func(a, b *command.OldKey) bool { return bytes.Equal(a.Key, b.Key) && a.UntilNs == b.UntilNs }
 	if now.RotatedNs == 0 || bytes.Equal(then.Key, now.Key) && slices.EqualFunc(then.OldKeys, now.OldKeys, sameKey) {
 		return nil
 	}
-	h.report.add(clientKept, then.Tenant, then.Id, "The client's key was replaced, or its overlap ended, later. Its newest key works: check who has it.")
-	a := h.newApplier(then.Tenant)
+	m.report.add(clientKept, then.Tenant, then.Id, "The client's key was replaced, or its overlap ended, later. Its newest key works: check who has it.")
+	a := m.newApplier(then.Tenant)
 	a.unindexKeys(then)
 	then.Key, then.OldKeys, then.RotatedNs, then.RotatedBy = now.Key, now.OldKeys, now.RotatedNs, now.RotatedBy
 	a.indexKeys(then)
 	if err := a.store(clients, key(then.Tenant, then.Id), then); err != nil {
 		return err
 	}
-	return h.flushWrites(&a.tx)
+	return m.flushWrites(&a.tx)
 }

@@ -17,9 +17,13 @@ const sinceAudienceClaims = 6
 // that is for the audiences of two tenants.
 func AudienceClaimedNs(i *command.TokenIssuer) int64 { return cmp.Or(i.ClaimedNs, i.CreatedNs) }
 
-// setTokenIssuer replaces or removes the issuer whose access tokens the tenant accepts. Issuer and audience
+func (a *applier) setTokenIssuer(p *command.SetTokenIssuer) error {
+	return a.keepTenantAdmin(func() error { return a.storeTokenIssuer(p.Issuer) })
+}
+
+// storeTokenIssuer replaces or removes the issuer whose access tokens the tenant accepts. Issuer and audience
 // select the tenant of a token, so no two tenants may share both.
-func (a *applier) setTokenIssuer(next *command.TokenIssuer) error {
+func (a *applier) storeTokenIssuer(next *command.TokenIssuer) error {
 	t, err := a.loadTenant()
 	if err != nil {
 		return err
@@ -60,7 +64,8 @@ func (a *applier) checkTokenIssuer(next *command.TokenIssuer) (err error) {
 
 // enrolTokenClient gives a token's subject a client, so that it can be audited, listed and revoked like any
 // other. The row collects every role that the subject's tokens have had. It grants none of them.
-func (a *applier) enrolTokenClient(seen *command.Client) error {
+func (a *applier) enrolTokenClient(p *command.EnrolTokenClient) error {
+	seen := p.Client
 	if seen.GetTokenSubject() == "" || len(seen.Key)+len(seen.Certificate) > 0 || slices.Contains(seen.Roles, PlatformAdmin) {
 		return refuse(Malformed)
 	}
@@ -89,32 +94,32 @@ func (a *applier) enrolTokenClient(seen *command.Client) error {
 
 // mergeTokenClients keeps the token clients that appeared after the restored time. Without its row, a revoked
 // one would be enrolled again by its next token.
-func (h *restoreMerger) mergeTokenClients() error {
-	return eachRow(h.newestRows, clients, func(k []byte, c *command.Client) error {
-		if c.TokenSubject == "" || h.rows.get(clients, k) != nil {
+func (m *restoreMerger) mergeTokenClients() error {
+	return eachRow(m.newestRows, clients, func(k []byte, c *command.Client) error {
+		if c.TokenSubject == "" || m.rows.get(clients, k) != nil {
 			return nil
 		}
 		if c.RevokedNs != 0 {
-			h.report.add(clientRevoked, c.Tenant, c.Id, "The client stays revoked.")
+			m.report.add(clientRevoked, c.Tenant, c.Id, "The client stays revoked.")
 		} else {
-			h.report.add(clientKept, c.Tenant, c.Id, "The client first sent an access token later. Its tokens still work.")
+			m.report.add(clientKept, c.Tenant, c.Id, "The client first sent an access token later. Its tokens still work.")
 		}
-		a := h.newApplier(c.Tenant)
-		a.put(clients, k, h.newestRows.get(clients, k))
-		return h.flushWrites(&a.tx)
+		a := m.newApplier(c.Tenant)
+		a.put(clients, k, m.newestRows.get(clients, k))
+		return m.flushWrites(&a.tx)
 	})
 }
 
 // reportTokenIssuers reports the issuers that were changed later. The newest applies, because an earlier one may
 // have been replaced for having leaked its keys.
-func (h *restoreMerger) reportTokenIssuers() error {
-	return eachRow(h.newestRows, tenants, func(k []byte, now *command.Tenant) error {
-		then, err := loadOptional[command.Tenant](h.rows, tenants, k)
+func (m *restoreMerger) reportTokenIssuers() error {
+	return eachRow(m.newestRows, tenants, func(k []byte, now *command.Tenant) error {
+		then, err := loadOptional[command.Tenant](m.rows, tenants, k)
 		trusted := func(t *command.Tenant) *command.Tenant {
 			return &command.Tenant{TokenIssuer: t.TokenIssuer, TokenIssuerSetBy: t.TokenIssuerSetBy}
 		}
 		if then != nil && !proto.Equal(trusted(then), trusted(now)) {
-			h.report.add(tenantKept, now.Id, "", "The issuer of access tokens was set or removed later. The newest settings apply.")
+			m.report.add(tenantKept, now.Id, "", "The issuer of access tokens was set or removed later. The newest settings apply.")
 		}
 		return err
 	})

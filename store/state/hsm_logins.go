@@ -86,7 +86,7 @@ func (a *applier) settleLogin(p *command.SettleLogin) error {
 
 // resetLogins allows logins again. Any node may hold the PIN that was rejected, or that of an unresolved login, so
 // each must have its PIN file written again first.
-func (a *applier) resetLogins() error {
+func (a *applier) resetLogins(*command.ResetLogins) error {
 	all, err := loadOptional[command.HSMLogins](a, meta, metaHSMLogins)
 	if err != nil {
 		return err

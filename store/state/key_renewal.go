@@ -100,7 +100,8 @@ func isStillDeleting(r scanner, e pendingErasure) bool {
 
 // startShardRotation starts to rotate the erasure keys of some shards. From now on these shards reject keys
 // of earlier epochs, so a scan of their subjects after this entry finds every old key.
-func (a *applier) startShardRotation(r *command.Renewal) error {
+func (a *applier) startShardRotation(p *command.RenewShards) error {
+	r := p.Renewal
 	if a.get(meta, metaRenewal) != nil {
 		return refuse(OtherRenewal)
 	}

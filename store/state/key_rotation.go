@@ -19,7 +19,7 @@ func (a *applier) requestRotation() {
 }
 
 // rotateKeys requests the replacement of all existing keys.
-func (a *applier) rotateKeys() error {
+func (a *applier) rotateKeys(*command.RotateKeys) error {
 	a.requestRotation()
 	a.answer.Id = KeyRotationID
 	return nil

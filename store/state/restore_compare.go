@@ -45,8 +45,8 @@ func loadOptional[T any, P interface {
 }
 
 // tableDiffers reports whether a small table differs between the two states.
-func (h *restoreMerger) tableDiffers(t table) (differs bool) {
-	for _, pair := range [][2]*tableReader{{h.rows, h.newestRows}, {h.newestRows, h.rows}} {
+func (m *restoreMerger) tableDiffers(t table) (differs bool) {
+	for _, pair := range [][2]*tableReader{{m.rows, m.newestRows}, {m.newestRows, m.rows}} {
 		pair[0].scan(t, nil, nil, func(k, v []byte) bool {
 			differs = differs || !bytes.Equal(v, pair[1].get(t, k))
 			return !differs
@@ -55,97 +55,97 @@ func (h *restoreMerger) tableDiffers(t table) (differs bool) {
 	return differs
 }
 
-func (h *restoreMerger) reportKeys() {
-	h.report.add(keysKept, "", "", "The keys are the newest ones: no rotation or destruction of keys is undone.")
+func (m *restoreMerger) reportKeys() {
+	m.report.add(keysKept, "", "", "The keys are the newest ones: no rotation or destruction of keys is undone.")
 }
 
 // reportCluster reports the tables and meta rows that keep their newest content.
-func (h *restoreMerger) reportCluster() error {
-	if h.tableDiffers(heads) || h.tableDiffers(cosignatures) {
-		h.report.add(auditKept, "", "", "The audit logs keep every event, also those of the changes that are undone.")
+func (m *restoreMerger) reportCluster() error {
+	if m.tableDiffers(heads) || m.tableDiffers(cosignatures) {
+		m.report.add(auditKept, "", "", "The audit logs keep every event, also those of the changes that are undone.")
 	}
-	if h.tableDiffers(shards) || h.tableDiffers(renewals) || h.tableDiffers(erasures) {
-		h.reportKeys()
+	if m.tableDiffers(shards) || m.tableDiffers(renewals) || m.tableDiffers(erasures) {
+		m.reportKeys()
 	}
-	if h.tableDiffers(members) {
-		h.report.add(clusterKept, "", "nodes", "The list of nodes is the newest one, so that erasure certificates name every former disk.")
+	if m.tableDiffers(members) {
+		m.report.add(clusterKept, "", "nodes", "The list of nodes is the newest one, so that erasure certificates name every former disk.")
 	}
 	var err error
-	for _, r := range []*tableReader{h.rows, h.newestRows} {
+	for _, r := range []*tableReader{m.rows, m.newestRows} {
 		r.scan(meta, nil, nil, func(k, _ []byte) bool {
-			if !isRolledBack(k) && !isTenantDeleted(h.newestRows, metaKeyTenant(k)) && !bytes.Equal(h.rows.get(meta, k), h.newestRows.get(meta, k)) {
-				err = errors.Join(err, h.reportMeta(k))
+			if !isRolledBack(k) && !isTenantDeleted(m.newestRows, metaKeyTenant(k)) && !bytes.Equal(m.rows.get(meta, k), m.newestRows.get(meta, k)) {
+				err = errors.Join(err, m.reportMeta(k))
 			}
 			return true
 		})
 	}
-	return errors.Join(err, eachRow(h.newestRows, tenants, func(k []byte, now *command.Tenant) error {
-		then, err := loadOptional[command.Tenant](h.rows, tenants, k)
+	return errors.Join(err, eachRow(m.newestRows, tenants, func(k []byte, now *command.Tenant) error {
+		then, err := loadOptional[command.Tenant](m.rows, tenants, k)
 		switch {
 		case err != nil:
 		case then == nil:
-			h.report.add(tenantKept, now.Id,
+			m.report.add(tenantKept, now.Id,
 				"", "The tenant was created later. It stays, with its clients and its audit log, but without data, users and settings.")
 		case !bytes.Equal(then.Key, now.Key):
-			h.reportKeys()
+			m.reportKeys()
 		}
 		if then != nil && !slices.EqualFunc(then.Connectors, now.Connectors, hasSameSecrets) {
-			h.report.add(tenantKept, now.Id, "connectors", "The connectors keep their newest secrets.")
+			m.report.add(tenantKept, now.Id, "connectors", "The connectors keep their newest secrets.")
 		} else if then != nil && !proto.Equal(&command.Tenant{Connectors: then.Connectors}, &command.Tenant{Connectors: now.Connectors}) {
-			h.reportKeys()
+			m.reportKeys()
 		}
 		if then != nil && !proto.Equal(then.HsmKey, now.HsmKey) {
-			h.report.add(tenantKept, now.Id, "hsm_key", "The tenant's key in the HSM is the newest one.")
+			m.report.add(tenantKept, now.Id, "hsm_key", "The tenant's key in the HSM is the newest one.")
 		}
 		if then != nil && !proto.Equal(then.Tariff, now.Tariff) {
-			h.report.add(tenantKept, now.Id, "tariff", "The tariff is the newest one.")
+			m.report.add(tenantKept, now.Id, "tariff", "The tariff is the newest one.")
 		}
 		if then != nil && !proto.Equal(&command.Tenant{Exports: then.Exports}, &command.Tenant{Exports: now.Exports}) {
-			h.report.add(tenantKept, now.Id, "exports", "Later exports stay on record: their files still exist.")
+			m.report.add(tenantKept, now.Id, "exports", "Later exports stay on record: their files still exist.")
 		}
 		if then != nil && then.SameCreatorNs != now.SameCreatorNs {
-			h.report.add(tenantKept, now.Id, "", "The warning about a later four-eyes approval by two credentials with one creator stays.")
+			m.report.add(tenantKept, now.Id, "", "The warning about a later four-eyes approval by two credentials with one creator stays.")
 		}
 		return err
 	}))
 }
 
 // reportMeta reports a row of meta that has changed.
-func (h *restoreMerger) reportMeta(k []byte) error {
+func (m *restoreMerger) reportMeta(k []byte) error {
 	name, _, _ := strings.Cut(string(k), "\x00")
 	switch name {
 	case string(metaTime), string(metaTicks), string(metaErasureBackfill), "parked", "fault", "removals_gone",
 		metaProbed, metaOutage, metaDecided: // internal bookkeeping
 	case string(metaStatisticsSince): // reported with the version
 	case string(metaRing), string(metaRotate), string(metaRenewal), string(metaFinal), string(metaAuthority):
-		h.reportKeys()
+		m.reportKeys()
 	case string(metaVersion):
-		h.report.add(clusterKept, "", name,
-			fmt.Sprintf("The upgrade stays finalised: the active version is %d, and was %d.", metaUint64(h.newestRows, k), metaUint64(h.rows, k)))
+		m.report.add(clusterKept, "", name,
+			fmt.Sprintf("The upgrade stays finalised: the active version is %d, and was %d.", metaUint64(m.newestRows, k), metaUint64(m.rows, k)))
 	case string(metaEpoch):
-		h.report.add(auditKept, "", name, "The audit logs keep the epochs that later restores and recoveries have started.")
+		m.report.add(auditKept, "", name, "The audit logs keep the epochs that later restores and recoveries have started.")
 	case tierUsageRow, string(metaTierReport): // the leader's bookkeeping
 	case TierRow:
-		h.report.add(clusterKept, "", name, "The storage tier stays as it was last, and keeps the pictures that have moved there.")
+		m.report.add(clusterKept, "", name, "The storage tier stays as it was last, and keeps the pictures that have moved there.")
 	case string(metaHSMLogins):
-		h.report.add(clusterKept, "", name, "The count of failed HSM logins is the newest one.")
+		m.report.add(clusterKept, "", name, "The count of failed HSM logins is the newest one.")
 	case string(metaSetup):
-		h.report.add(clusterKept, "", name, "The setup code of that time no longer works.")
+		m.report.add(clusterKept, "", name, "The setup code of that time no longer works.")
 	case string(metaRetiredBackups):
-		h.report.add(backupKept, "", name, "The list of former backups is the newest one.")
+		m.report.add(backupKept, "", name, "The list of former backups is the newest one.")
 	case string(metaStandbys), string(metaFence):
-		h.report.add(backupKept, "", name, "The records of standbys and their promotions are the newest ones.")
+		m.report.add(backupKept, "", name, "The records of standbys and their promotions are the newest ones.")
 	case BackupRow, SecondBackupRow:
-		then, err1 := loadOptional[command.Backup](h.rows, meta, k)
-		now, err2 := loadOptional[command.Backup](h.newestRows, meta, k)
+		then, err1 := loadOptional[command.Backup](m.rows, meta, k)
+		now, err2 := loadOptional[command.Backup](m.newestRows, meta, k)
 		text := fmt.Sprintf("The backup stays %s; it was %s.", describeBackup(now), describeBackup(then))
 		if describeBackup(now) == describeBackup(then) {
 			text = "The backup keeps its newest recovery secret, credentials and keys."
 		}
-		h.report.add(backupKept, "", name, text)
+		m.report.add(backupKept, "", name, text)
 		return errors.Join(err1, err2)
 	default:
-		h.report.add(clusterKept, "", name, "This setting of the cluster keeps its newest value.")
+		m.report.add(clusterKept, "", name, "This setting of the cluster keeps its newest value.")
 	}
 	return nil
 }
@@ -159,31 +159,31 @@ func describeBackup(b *command.Backup) string {
 
 // reportSubjects reports the subjects that stay erased. It must run before they are erased again, because one
 // erasure covers all subjects of a person.
-func (h *restoreMerger) reportSubjects() error {
-	return eachRow(h.rows, subjects, func(k []byte, then *command.Subject) error {
+func (m *restoreMerger) reportSubjects() error {
+	return eachRow(m.rows, subjects, func(k []byte, then *command.Subject) error {
 		if then.ErasedNs != 0 || then.List != "" {
 			return nil
 		}
-		now, err := loadOptional[command.Subject](h.newestRows, subjects, k)
+		now, err := loadOptional[command.Subject](m.newestRows, subjects, k)
 		switch {
 		case err != nil || now != nil && now.ErasedNs == 0:
 		case then.Blocked != "":
-			h.report.add(blocklistRemoved, then.Tenant, then.Blocked,
+			m.report.add(blocklistRemoved, then.Tenant, then.Blocked,
 				"The blocklist entry stays removed, because its key is gone. Block the face again if that was a mistake.")
 		case now.GetOutlived():
-			h.report.add(subjectExpired, then.Tenant, then.Id, "The subject stays deleted: its retention period ended later.")
+			m.report.add(subjectExpired, then.Tenant, then.Id, "The subject stays deleted: its retention period ended later.")
 		default:
-			h.report.add(subjectErased, then.Tenant, then.Id, "The subject stays erased.")
+			m.report.add(subjectErased, then.Tenant, then.Id, "The subject stays erased.")
 		}
 		return err
 	})
 }
 
 // reportPictures reports the restored sessions whose pictures have since been deleted.
-func (h *restoreMerger) reportPictures() error {
-	return eachRow(h.rows, sessions, func(_ []byte, s *command.Session) error {
-		if slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return h.newestRows.get(blobs, key(e.Blob)) == nil }) {
-			h.report.add(picturesDeleted, s.Tenant, s.Id,
+func (m *restoreMerger) reportPictures() error {
+	return eachRow(m.rows, sessions, func(_ []byte, s *command.Session) error {
+		if slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return m.newestRows.get(blobs, key(e.Blob)) == nil }) {
+			m.report.add(picturesDeleted, s.Tenant, s.Id,
 				"Pictures of the session were deleted later. They come back only if the backup has not pruned them yet.")
 		}
 		return nil
@@ -192,74 +192,74 @@ func (h *restoreMerger) reportPictures() error {
 
 // reportLostRows reports the credentials and the configuration that were added later, and that the restored
 // state lacks.
-func (h *restoreMerger) reportLostRows() error {
-	gone := func(t table, k []byte) bool { return h.rows.get(t, k) == nil }
+func (m *restoreMerger) reportLostRows() error {
+	gone := func(t table, k []byte) bool { return m.rows.get(t, k) == nil }
 	return errors.Join(
-		h.reportModels(),
-		eachRow(h.newestRows, clients, func(k []byte, c *command.Client) error {
-			then, err := loadOptional[command.Client](h.rows, clients, k)
+		m.reportModels(),
+		eachRow(m.newestRows, clients, func(k []byte, c *command.Client) error {
+			then, err := loadOptional[command.Client](m.rows, clients, k)
 			switch {
 			case err != nil || c.RevokedNs != 0:
 			case then == nil && c.TokenSubject != "": // mergeTokenClients keeps it
 			case then == nil:
-				h.report.add(clientGone, c.Tenant, c.Id, "The client was created later and is gone. Create it again if it is needed.")
+				m.report.add(clientGone, c.Tenant, c.Id, "The client was created later and is gone. Create it again if it is needed.")
 			case then.Branch != c.Branch && !c.OwnBranch: // mergeClientLimits keeps a limit
-				h.report.add(branchGone, c.Tenant, c.Id,
+				m.report.add(branchGone, c.Tenant, c.Id,
 					fmt.Sprintf("A later change of the client's branch is undone: it is %s, and last it was %s.", describeBranch(then), describeBranch(c)))
 			}
 			return err
 		}),
-		eachRow(h.newestRows, users, func(k []byte, u *command.User) error {
+		eachRow(m.newestRows, users, func(k []byte, u *command.User) error {
 			if gone(users, k) && u.DisabledNs == 0 {
-				h.report.add(userGone, u.Tenant, u.Id, "The user was created later and is gone. Invite them again if they need access.")
+				m.report.add(userGone, u.Tenant, u.Id, "The user was created later and is gone. Invite them again if they need access.")
 			}
 			return nil
 		}),
-		eachRow(h.newestRows, webhooks, func(k []byte, w *command.Webhook) error {
+		eachRow(m.newestRows, webhooks, func(k []byte, w *command.Webhook) error {
 			if gone(webhooks, k) {
-				h.report.add(webhookGone, w.Tenant, w.Id, fmt.Sprintf("The webhook to %q was added later and is gone. Add it again if it is needed.", w.Url))
+				m.report.add(webhookGone, w.Tenant, w.Id, fmt.Sprintf("The webhook to %q was added later and is gone. Add it again if it is needed.", w.Url))
 			}
 			return nil
 		}),
-		eachRow(h.newestRows, providers, func(k []byte, p *command.Provider) error {
+		eachRow(m.newestRows, providers, func(k []byte, p *command.Provider) error {
 			if gone(providers, k) {
-				h.report.add(providerGone, p.Tenant,
+				m.report.add(providerGone, p.Tenant,
 					"", fmt.Sprintf("The identity provider %q was set later and is gone. Set it again if it is needed.", p.Issuer))
 			}
 			return nil
 		}),
-		eachRow(h.newestRows, blocked, func(k []byte, b *command.Blocked) error {
+		eachRow(m.newestRows, blocked, func(k []byte, b *command.Blocked) error {
 			if gone(blocked, k) {
-				h.report.add(blocklistGone, b.Tenant, b.Id, "The blocklist entry was added later and is gone. Block the face again if it is needed.")
+				m.report.add(blocklistGone, b.Tenant, b.Id, "The blocklist entry was added later and is gone. Block the face again if it is needed.")
 			}
 			return nil
 		}),
-		eachRow(h.newestRows, lists, func(k []byte, now *command.List) error {
-			then, err := loadOptional[command.List](h.rows, lists, k)
+		eachRow(m.newestRows, lists, func(k []byte, now *command.List) error {
+			then, err := loadOptional[command.List](m.rows, lists, k)
 			if then.GetActive().GetId() != now.Active.GetId() || then.GetWaiting().GetId() != now.Waiting.GetId() {
-				h.report.add(listGone, now.Tenant, now.Name, "Later imports and activations of the screening list are undone. Import its current version.")
+				m.report.add(listGone, now.Tenant, now.Name, "Later imports and activations of the screening list are undone. Import its current version.")
 			}
 			return err
 		}),
-		eachRow(h.newestRows, policyStatuses, func(k []byte, now *command.Standing) error {
-			then, err := loadOptional[command.Standing](h.rows, policyStatuses, k)
+		eachRow(m.newestRows, policyStatuses, func(k []byte, now *command.Standing) error {
+			then, err := loadOptional[command.Standing](m.rows, policyStatuses, k)
 			if at := splitKey(k, 2); then.GetNumber() != now.Number || then.GetNewest() != now.Newest {
 				text := fmt.Sprintf("Later changes of the %s are undone: version %d is in force, and last it was version %d.",
 					at[1], then.GetNumber(), now.Number)
-				h.report.add(policyGone, at[0], at[1], text)
+				m.report.add(policyGone, at[0], at[1], text)
 			}
 			return err
 		}),
-		eachRow(h.newestRows, quotas, func(k []byte, q *command.Quota) error {
-			if !bytes.Equal(h.rows.get(quotas, k), h.newestRows.get(quotas, k)) {
-				h.report.add(quotaGone, q.Tenant, "", "A later change of the quota is undone.")
+		eachRow(m.newestRows, quotas, func(k []byte, q *command.Quota) error {
+			if !bytes.Equal(m.rows.get(quotas, k), m.newestRows.get(quotas, k)) {
+				m.report.add(quotaGone, q.Tenant, "", "A later change of the quota is undone.")
 			}
 			return nil
 		}),
-		eachRow(h.newestRows, retentions, func(k []byte, now *command.Retention) error {
-			then, err := loadRetention(h.rows, string(k))
+		eachRow(m.newestRows, retentions, func(k []byte, now *command.Retention) error {
+			then, err := loadRetention(m.rows, string(k))
 			if err == nil && now.Periods != nil && !proto.Equal(then.Periods, now.Periods) {
-				h.report.add(retentionGone, string(k), "",
+				m.report.add(retentionGone, string(k), "",
 					fmt.Sprintf("The retention periods set later (%s) are not in force. Propose them again.", describePeriods(now.Periods)))
 			}
 			return err
@@ -280,14 +280,14 @@ func describePeriods(p *command.Periods) string {
 
 // reportUser reports how a user differs from the restored row. Roles granted later are already removed from
 // now.
-func (h *restoreMerger) reportUser(then, now *command.User) {
+func (m *restoreMerger) reportUser(then, now *command.User) {
 	if then.Revision == now.Revision { // only a key rotation changes the row without a new revision
 		if !proto.Equal(then, now) {
-			h.reportKeys()
+			m.reportKeys()
 		}
 		return
 	}
-	add := func(text string) { h.report.add(userKept, now.Tenant, now.Id, text) }
+	add := func(text string) { m.report.add(userKept, now.Tenant, now.Id, text) }
 	add("The user signed in or was changed later, and keeps the newest name, password, second factors and invitation link.")
 	if lost := slices.DeleteFunc(slices.Clone(then.Roles), func(role string) bool { return slices.Contains(now.Roles, role) }); len(lost) > 0 {
 		add("The user does not get back these roles: " + strings.Join(lost, ", ") + ".")
@@ -301,13 +301,13 @@ func (h *restoreMerger) reportUser(then, now *command.User) {
 }
 
 // reportWebhook reports how a webhook differs from the restored row. now is nil if it was removed.
-func (h *restoreMerger) reportWebhook(then, now *command.Webhook) {
+func (m *restoreMerger) reportWebhook(then, now *command.Webhook) {
 	add := func(format string, args ...any) {
-		h.report.add(webhookKept, then.Tenant, then.Id, fmt.Sprintf(format, args...))
+		m.report.add(webhookKept, then.Tenant, then.Id, fmt.Sprintf(format, args...))
 	}
 	switch {
 	case now == nil:
-		h.report.add(webhookRemoved, then.Tenant, then.Id, fmt.Sprintf("The webhook to %q stays removed. Add it again if it is needed.", then.Url))
+		m.report.add(webhookRemoved, then.Tenant, then.Id, fmt.Sprintf("The webhook to %q stays removed. Add it again if it is needed.", then.Url))
 	case then.Url != now.Url:
 		add("The webhook still points to %q; it pointed to %q. Check that before the node sends to it.", now.Url, then.Url)
 	case then.Off != now.Off:
@@ -326,11 +326,11 @@ func describeHoldEnd(h *command.Hold) string {
 }
 
 // reportModels reports steps of a model migration that are undone. The packs go back with the templates that they made.
-func (h *restoreMerger) reportModels() error {
-	then, err1 := loadModels(h.rows)
-	now, err2 := loadModels(h.newestRows)
+func (m *restoreMerger) reportModels() error {
+	then, err1 := loadModels(m.rows)
+	now, err2 := loadModels(m.newestRows)
 	if then.GetRevision() != now.GetRevision() {
-		h.report.add(modelsGone, "", "", fmt.Sprintf("Later steps of a model migration are undone: the cluster uses %s, and last it used %s.",
+		m.report.add(modelsGone, "", "", fmt.Sprintf("Later steps of a model migration are undone: the cluster uses %s, and last it used %s.",
 			describeModels(then), describeModels(now)))
 	}
 	return errors.Join(err1, err2)

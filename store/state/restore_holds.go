@@ -11,30 +11,30 @@ import (
 
 // mergeHolds keeps the legal holds of both states, because the incident that led to the restore may have
 // lifted a hold. If both states have a hold on the same object, the hold that ends later applies.
-func (h *restoreMerger) mergeHolds() error {
-	if err := h.eachRestoredRow(holds, h.mergeRestoredHold); err != nil {
+func (m *restoreMerger) mergeHolds() error {
+	if err := m.eachRestoredRow(holds, m.mergeRestoredHold); err != nil {
 		return err
 	}
-	return eachRow(h.newestRows, holds, func(_ []byte, now *command.Hold) error {
+	return eachRow(m.newestRows, holds, func(_ []byte, now *command.Hold) error {
 		placed := false
 		// Subjects that are linked today may have been separate at the restore time, so each subject gets the
 		// hold.
-		for _, id := range linkedSubjects(h.newestRows, now.Tenant, now.Object) {
-			u, err := loadOptional[command.Subject](h.newestRows, subjects, key(now.Tenant, id))
+		for _, id := range linkedSubjects(m.newestRows, now.Tenant, now.Object) {
+			u, err := loadOptional[command.Subject](m.newestRows, subjects, key(now.Tenant, id))
 			if err != nil {
 				return err
 			}
 			if id != now.Object && u.GetErasedNs() != 0 { // version 4 can link a subject during its erasure
 				continue
 			}
-			err = h.mergeNewestHold(proto.CloneOf(now), id)
+			err = m.mergeNewestHold(proto.CloneOf(now), id)
 			if err != nil && !errors.Is(err, ErrNotFound) {
 				return err
 			}
 			placed = placed || err == nil
 		}
 		if !placed {
-			h.report.add(holdGone, now.Tenant, now.Object,
+			m.report.add(holdGone, now.Tenant, now.Object,
 				"This is under a legal hold, but was created later and is gone with its data. Keep the former disks or the backup.")
 		}
 		return nil
@@ -42,17 +42,17 @@ func (h *restoreMerger) mergeHolds() error {
 }
 
 // mergeRestoredHold keeps a hold of the restored state, unless it has expired or its person was erased since.
-func (h *restoreMerger) mergeRestoredHold(k, v []byte) error {
+func (m *restoreMerger) mergeRestoredHold(k, v []byte) error {
 	then := &command.Hold{}
 	if err := proto.Unmarshal(v, then); err != nil {
 		return corruptRowError(holds, k, err)
 	}
-	a := h.newApplier(then.Tenant)
+	a := m.newApplier(then.Tenant)
 	u, _, err := resolveHoldTarget(a, then.Tenant, then.Object)
 	if err != nil {
 		return corruptRowError(holds, k, err)
 	}
-	current, err := loadOptional[command.Subject](h.newestRows, subjects, key(u.Tenant, u.Id))
+	current, err := loadOptional[command.Subject](m.newestRows, subjects, key(u.Tenant, u.Id))
 	if err != nil {
 		return err
 	}
@@ -61,33 +61,33 @@ func (h *restoreMerger) mergeRestoredHold(k, v []byte) error {
 		if current.GetOutlived() {
 			how = "deleted by retention"
 		}
-		h.report.add(heldErased, then.Tenant, then.Object,
+		m.report.add(heldErased, then.Tenant, then.Object,
 			fmt.Sprintf("This was under a legal hold, but %s was %s after the hold ended, and cannot come back.", u.Id, how))
 		a.cancelHoldDeadline(then)
 		a.del(holds, k)
-		return h.flushWrites(&a.tx)
+		return m.flushWrites(&a.tx)
 	}
 	object := then.Object
 	if object == personID(u) {
 		object = personID(current)
 	}
-	now, err := loadOptional[command.Hold](h.newestRows, holds, key(u.Tenant, personID(current), object))
+	now, err := loadOptional[command.Hold](m.newestRows, holds, key(u.Tenant, personID(current), object))
 	switch {
 	case err != nil || now != nil && !holdEndsLater(then, now):
 		return err
 	case then.UntilNs != 0 && then.UntilNs <= a.monotonicTime():
-		h.report.add(holdExpired, then.Tenant, then.Object, "The legal hold stays ended: it was set "+describeHoldEnd(then)+".")
+		m.report.add(holdExpired, then.Tenant, then.Object, "The legal hold stays ended: it was set "+describeHoldEnd(then)+".")
 		a.cancelHoldDeadline(then)
-		return errors.Join(a.liftHold(u, then), h.flushWrites(&a.tx))
+		return errors.Join(a.liftHold(u, then), m.flushWrites(&a.tx))
 	}
-	h.report.add(holdRestored, then.Tenant, then.Object, "The legal hold was lifted or shortened later, and is in force again "+describeHoldEnd(then)+".")
+	m.report.add(holdRestored, then.Tenant, then.Object, "The legal hold was lifted or shortened later, and is in force again "+describeHoldEnd(then)+".")
 	return nil
 }
 
 // mergeNewestHold puts a hold from the newest state on a subject or session, unless that has a longer one. It
 // returns ErrNotFound if the subject or session is not in the restored state.
-func (h *restoreMerger) mergeNewestHold(now *command.Hold, id string) error {
-	a := h.newApplier(now.Tenant)
+func (m *restoreMerger) mergeNewestHold(now *command.Hold, id string) error {
+	a := m.newApplier(now.Tenant)
 	u, object, err := resolveHoldTarget(a, now.Tenant, id)
 	if err != nil {
 		return err
@@ -106,8 +106,8 @@ func (h *restoreMerger) mergeNewestHold(now *command.Hold, id string) error {
 	if now.Object = object; now.UntilNs != 0 {
 		a.put(deadlines, holdDeadlineKey(now), nil)
 	}
-	h.report.add(holdKept, now.Tenant, object, "The legal hold was set or extended later, and stays in force "+describeHoldEnd(now)+".")
-	return errors.Join(a.store(holds, k, now), h.flushWrites(&a.tx))
+	m.report.add(holdKept, now.Tenant, object, "The legal hold was set or extended later, and stays in force "+describeHoldEnd(now)+".")
+	return errors.Join(a.store(holds, k, now), m.flushWrites(&a.tx))
 }
 
 // holdEndsLater reports whether one hold ends after another.

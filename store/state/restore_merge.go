@@ -91,11 +91,11 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 
 // checkSameHistory refuses a point in time that an earlier restore has undone. The newest state knows nothing
 // about the people of that time, not even which of them were erased.
-func (h *restoreMerger) checkSameHistory() (err error) {
+func (m *restoreMerger) checkSameHistory() (err error) {
 	undone := fmt.Errorf("%w: an earlier restore has undone that time; choose a time up to that restore's target, or after that restore", ErrUnusable)
 	for _, t := range []table{users, subjects} {
-		h.rows.scan(t, nil, nil, func(k, _ []byte) bool {
-			if h.newestRows.get(t, k) == nil && (t == users || !h.isTransientSubject(k)) && !isTenantDeleted(h.newestRows, firstPart(k)) {
+		m.rows.scan(t, nil, nil, func(k, _ []byte) bool {
+			if m.newestRows.get(t, k) == nil && (t == users || !m.isTransientSubject(k)) && !isTenantDeleted(m.newestRows, firstPart(k)) {
 				err = undone
 			}
 			return err == nil
@@ -106,39 +106,39 @@ func (h *restoreMerger) checkSameHistory() (err error) {
 
 // isTransientSubject reports whether a subject is deleted without leaving a row, as those of lists and load
 // tests are.
-func (h *restoreMerger) isTransientSubject(subject []byte) bool {
-	u, err := load[command.Subject](h.rows, subjects, subject)
+func (m *restoreMerger) isTransientSubject(subject []byte) bool {
+	u, err := load[command.Subject](m.rows, subjects, subject)
 	if err != nil {
 		return false
 	}
-	t, err := load[command.Tenant](h.rows, tenants, key(u.Tenant))
+	t, err := load[command.Tenant](m.rows, tenants, key(u.Tenant))
 	return err == nil && (u.List != "" || t.Test == LoadTestTenant)
 }
 
 // newApplier returns an applier for a change that no command makes. No other node repeats the change, so it
 // follows the corrected rules regardless of the active version.
-func (h *restoreMerger) newApplier(tenant string) *applier {
-	return &applier{tx: tx{tableReader: h.rows, corrected: true}, entry: Entry{Index: h.index, Term: h.term}, answer: &command.Answer{},
-		segments: h.segments, entryCounters: entryCounters{rowBudget: math.MaxInt},
-		Command: &command.Command{Id: "restore", Tenant: tenant, ProposedAtNs: int64(metaUint64(h.newestRows, metaTime))}}
+func (m *restoreMerger) newApplier(tenant string) *applier {
+	return &applier{tx: tx{tableReader: m.rows, corrected: true}, entry: Entry{Index: m.index, Term: m.term}, answer: &command.Answer{},
+		segments: m.segments, entryCounters: entryCounters{rowBudget: math.MaxInt},
+		Command: &command.Command{Id: "restore", Tenant: tenant, ProposedAtNs: int64(metaUint64(m.newestRows, metaTime))}}
 }
 
-func (h *restoreMerger) flushWrites(t *tx) (err error) {
-	if h.hash, err = t.flush(h.hash, &h.scratch); err != nil {
+func (m *restoreMerger) flushWrites(t *tx) (err error) {
+	if m.hash, err = t.flush(m.hash, &m.scratch); err != nil {
 		return err
 	}
-	if h.pending++; h.pending < mergeCommitBatch {
+	if m.pending++; m.pending < mergeCommitBatch {
 		return nil
 	}
-	return errors.Join(h.commit(), h.begin())
+	return errors.Join(m.commit(), m.begin())
 }
 
 // eachRestoredRow calls do for every row of a restored table. do may change the table.
-func (h *restoreMerger) eachRestoredRow(t table, do func(k, v []byte) error) error {
+func (m *restoreMerger) eachRestoredRow(t table, do func(k, v []byte) error) error {
 	type row struct{ k, v []byte }
 	for after := []byte(nil); ; {
 		var some []row
-		h.rows.scan(t, nil, after, func(k, v []byte) bool {
+		m.rows.scan(t, nil, after, func(k, v []byte) bool {
 			if !bytes.Equal(k, after) {
 				some = append(some, row{bytes.Clone(k), bytes.Clone(v)})
 			}
@@ -157,39 +157,39 @@ func (h *restoreMerger) eachRestoredRow(t table, do func(k, v []byte) error) err
 }
 
 // copyNewestRows copies the rows that wanted selects from the newest state.
-func (h *restoreMerger) copyNewestRows(t table, wanted func(k []byte) bool) (err error) {
-	a := h.newApplier("")
-	h.newestRows.scan(t, nil, nil, func(k, v []byte) bool {
-		if old := h.rows.get(t, k); old != nil && bytes.Equal(old, v) || !wanted(k) {
+func (m *restoreMerger) copyNewestRows(t table, wanted func(k []byte) bool) (err error) {
+	a := m.newApplier("")
+	m.newestRows.scan(t, nil, nil, func(k, v []byte) bool {
+		if old := m.rows.get(t, k); old != nil && bytes.Equal(old, v) || !wanted(k) {
 			return true
 		}
 		a.put(t, k, v)
 		if len(a.writes) == mergeBatchRows {
-			err = h.flushWrites(&a.tx)
-			a = h.newApplier("")
+			err = m.flushWrites(&a.tx)
+			a = m.newApplier("")
 		}
 		return err == nil
 	})
 	if err != nil {
 		return err
 	}
-	return h.flushWrites(&a.tx)
+	return m.flushWrites(&a.tx)
 }
 
-func (h *restoreMerger) clearTable(t table) error {
-	return h.eachRestoredRow(t, func(k, _ []byte) error {
-		a := h.newApplier("")
+func (m *restoreMerger) clearTable(t table) error {
+	return m.eachRestoredRow(t, func(k, _ []byte) error {
+		a := m.newApplier("")
 		a.del(t, k)
-		return h.flushWrites(&a.tx)
+		return m.flushWrites(&a.tx)
 	})
 }
 
 func matchAnyKey([]byte) bool { return true }
 
 // mergeLogs takes the newest audit logs, which also record the changes that are undone.
-func (h *restoreMerger) mergeLogs() error {
+func (m *restoreMerger) mergeLogs() error {
 	for _, t := range []table{heads, leaves, hashes, cosignatures} {
-		if err := h.replaceTable(t); err != nil {
+		if err := m.replaceTable(t); err != nil {
 			return err
 		}
 	}
@@ -198,63 +198,63 @@ func (h *restoreMerger) mergeLogs() error {
 
 // mergeMembers takes the newest member list. Nodes that joined later have had the keys too, and erasure
 // certificates must name them.
-func (h *restoreMerger) mergeMembers() error {
-	h.rows.scan(invitations, nil, nil, func(_, _ []byte) bool {
-		h.report.add(clusterKept, "", "invitations", "The join tokens of that time no longer work.")
+func (m *restoreMerger) mergeMembers() error {
+	m.rows.scan(invitations, nil, nil, func(_, _ []byte) bool {
+		m.report.add(clusterKept, "", "invitations", "The join tokens of that time no longer work.")
 		return false
 	})
-	return errors.Join(h.replaceTable(members), h.clearTable(invitations))
+	return errors.Join(m.replaceTable(members), m.clearTable(invitations))
 }
 
 // replaceTable replaces a table with its content in the newest state.
-func (h *restoreMerger) replaceTable(t table) error {
-	err := h.eachRestoredRow(t, func(k, _ []byte) error {
-		if h.newestRows.get(t, k) != nil {
+func (m *restoreMerger) replaceTable(t table) error {
+	err := m.eachRestoredRow(t, func(k, _ []byte) error {
+		if m.newestRows.get(t, k) != nil {
 			return nil
 		}
-		a := h.newApplier("")
+		a := m.newApplier("")
 		a.del(t, k)
-		return h.flushWrites(&a.tx)
+		return m.flushWrites(&a.tx)
 	})
-	return errors.Join(err, h.copyNewestRows(t, matchAnyKey))
+	return errors.Join(err, m.copyNewestRows(t, matchAnyKey))
 }
 
 // mergeErasures copies the pending erasures from the newest state, including erasures of people who were
 // added later. It also copies the record of the keys destroyed for finished erasures.
-func (h *restoreMerger) mergeErasures() error {
+func (m *restoreMerger) mergeErasures() error {
 	for _, t := range []table{shards, renewals, erasures} {
-		if err := h.replaceTable(t); err != nil {
+		if err := m.replaceTable(t); err != nil {
 			return err
 		}
 	}
-	return h.eachRestoredRow(erasures, func(k, v []byte) error {
+	return m.eachRestoredRow(erasures, func(k, v []byte) error {
 		e, err := decodeErasure(k, v)
-		if err != nil || isTenantDeleted(h.newestRows, e.tenant) {
+		if err != nil || isTenantDeleted(m.newestRows, e.tenant) {
 			return err
 		}
-		a := h.newApplier(e.tenant)
-		a.put(subjects, key(e.tenant, e.subject), h.newestRows.get(subjects, key(e.tenant, e.subject)))
-		return h.flushWrites(&a.tx)
+		a := m.newApplier(e.tenant)
+		a.put(subjects, key(e.tenant, e.subject), m.newestRows.get(subjects, key(e.tenant, e.subject)))
+		return m.flushWrites(&a.tx)
 	})
 }
 
-func (h *restoreMerger) mergeMeta() error {
-	err := h.eachRestoredRow(meta, func(k, _ []byte) error {
-		if isRolledBack(k) || h.newestRows.get(meta, k) != nil {
+func (m *restoreMerger) mergeMeta() error {
+	err := m.eachRestoredRow(meta, func(k, _ []byte) error {
+		if isRolledBack(k) || m.newestRows.get(meta, k) != nil {
 			return nil
 		}
-		a := h.newApplier("")
+		a := m.newApplier("")
 		a.del(meta, k)
-		return h.flushWrites(&a.tx)
+		return m.flushWrites(&a.tx)
 	})
-	return errors.Join(err, h.copyNewestRows(meta, func(k []byte) bool { return !isRolledBack(k) }))
+	return errors.Join(err, m.copyNewestRows(meta, func(k []byte) bool { return !isRolledBack(k) }))
 }
 
 // mergeClients keeps the restored clients that have not been revoked since. It adds newer clients only for a
 // tenant created later, or if the cluster would have no administrator.
-func (h *restoreMerger) mergeClients() error {
+func (m *restoreMerger) mergeClients() error {
 	led := false
-	err := h.eachRestoredRow(clients, func(k, v []byte) error {
+	err := m.eachRestoredRow(clients, func(k, v []byte) error {
 		c := &command.Client{}
 		if err := proto.Unmarshal(v, c); err != nil {
 			return corruptRowError(clients, k, err)
@@ -262,52 +262,52 @@ func (h *restoreMerger) mergeClients() error {
 		if c.RevokedNs != 0 {
 			return nil
 		}
-		now, err := load[command.Client](h.newestRows, clients, k)
+		now, err := load[command.Client](m.newestRows, clients, k)
 		if err == nil && now.RevokedNs == 0 {
 			led = led || slices.Contains(c.Roles, PlatformAdmin)
-			return errors.Join(h.mergeClientLimits(c, now), h.mergeClientKeys(c, now))
+			return errors.Join(m.mergeClientLimits(c, now), m.mergeClientKeys(c, now))
 		}
-		h.report.add(clientRevoked, c.Tenant, c.Id, "The client stays revoked.")
-		a := h.newApplier(c.Tenant)
+		m.report.add(clientRevoked, c.Tenant, c.Id, "The client stays revoked.")
+		a := m.newApplier(c.Tenant)
 		a.unindexKeys(c)
 		a.del(credentials, key(byCertificate, string(c.Certificate)))
 		c.RevokedNs = max(now.GetRevokedNs(), 1)
 		if err := a.store(clients, k, c); err != nil {
 			return err
 		}
-		return h.flushWrites(&a.tx)
+		return m.flushWrites(&a.tx)
 	})
 	if err != nil {
 		return err
 	}
 	var more []*command.Client
-	h.newestRows.scan(clients, nil, nil, func(k, _ []byte) bool {
+	m.newestRows.scan(clients, nil, nil, func(k, _ []byte) bool {
 		var c *command.Client
-		if c, err = load[command.Client](h.newestRows, clients, k); err != nil {
+		if c, err = load[command.Client](m.newestRows, clients, k); err != nil {
 			return false
 		}
-		if h.rows.get(clients, k) == nil && c.RevokedNs == 0 && (h.rows.get(tenants, key(c.Tenant)) == nil || !led && slices.Contains(c.Roles, PlatformAdmin)) {
+		if m.rows.get(clients, k) == nil && c.RevokedNs == 0 && (m.rows.get(tenants, key(c.Tenant)) == nil || !led && slices.Contains(c.Roles, PlatformAdmin)) {
 			more = append(more, c)
 		}
 		return true
 	})
-	if err := errors.Join(err, h.mergeTenants()); err != nil {
+	if err := errors.Join(err, m.mergeTenants()); err != nil {
 		return err
 	}
-	return h.keepLaterClients(more)
+	return m.keepLaterClients(more)
 }
 
 // keepTenantAdmins adds the later administrators of each tenant that has no earlier one left.
-func (h *restoreMerger) keepTenantAdmins() (err error) {
+func (m *restoreMerger) keepTenantAdmins() (err error) {
 	var more []*command.Client
-	h.newestRows.scan(clients, nil, nil, func(k, _ []byte) bool {
+	m.newestRows.scan(clients, nil, nil, func(k, _ []byte) bool {
 		var c *command.Client
-		c, err = load[command.Client](h.newestRows, clients, k)
-		if err != nil || h.rows.get(clients, k) != nil || c.RevokedNs != 0 || !slices.Contains(c.Roles, TenantAdmin) || isTenantDeleted(h.rows, c.Tenant) {
+		c, err = load[command.Client](m.newestRows, clients, k)
+		if err != nil || m.rows.get(clients, k) != nil || c.RevokedNs != 0 || !slices.Contains(c.Roles, TenantAdmin) || isTenantDeleted(m.rows, c.Tenant) {
 			return err == nil
 		}
 		var led bool
-		if led, err = h.newApplier(c.Tenant).hasTenantAdmin(); !led {
+		if led, err = m.newApplier(c.Tenant).hasTenantAdmin(); !led {
 			more = append(more, c)
 		}
 		return err == nil
@@ -315,15 +315,15 @@ func (h *restoreMerger) keepTenantAdmins() (err error) {
 	if err != nil {
 		return err
 	}
-	return h.keepLaterClients(more)
+	return m.keepLaterClients(more)
 }
 
-func (h *restoreMerger) keepLaterClients(more []*command.Client) error {
+func (m *restoreMerger) keepLaterClients(more []*command.Client) error {
 	for _, c := range more {
-		h.report.add(clientKept, c.Tenant, c.Id,
+		m.report.add(clientKept, c.Tenant, c.Id,
 			"The client was created later and still works: its tenant is new, or no earlier administrator is left. Check who has its key.")
-		a := h.newApplier(c.Tenant)
-		if err := errors.Join(a.createClient(c.Tenant, c), h.flushWrites(&a.tx)); err != nil {
+		a := m.newApplier(c.Tenant)
+		if err := errors.Join(a.createClient(c.Tenant, c), m.flushWrites(&a.tx)); err != nil {
 			return err
 		}
 	}
@@ -332,44 +332,44 @@ func (h *restoreMerger) keepLaterClients(more []*command.Client) error {
 
 // mergeUsers keeps the restored users, with their newest secrets and the roles that they have in both states.
 // All users are signed out.
-func (h *restoreMerger) mergeUsers() error {
-	if err := h.clearTable(userNames); err != nil {
+func (m *restoreMerger) mergeUsers() error {
+	if err := m.clearTable(userNames); err != nil {
 		return err
 	}
-	err := h.eachRestoredRow(logins, func(k, v []byte) error {
+	err := m.eachRestoredRow(logins, func(k, v []byte) error {
 		l := &command.Login{}
 		if err := proto.Unmarshal(v, l); err != nil {
 			return corruptRowError(logins, k, err)
 		}
-		a := h.newApplier("")
-		h.report.add(signedOut, "", "", "All users are signed out of the console.")
+		a := m.newApplier("")
+		m.report.add(signedOut, "", "", "All users are signed out of the console.")
 		a.endLogin(loginRow{k, l})
-		return h.flushWrites(&a.tx)
+		return m.flushWrites(&a.tx)
 	})
 	if err != nil {
 		return err
 	}
-	return h.eachRestoredRow(users, func(k, v []byte) error {
+	return m.eachRestoredRow(users, func(k, v []byte) error {
 		then := &command.User{}
 		if err := proto.Unmarshal(v, then); err != nil {
 			return corruptRowError(users, k, err)
 		}
-		u, err := load[command.User](h.newestRows, users, k)
+		u, err := load[command.User](m.newestRows, users, k)
 		if err != nil {
 			return corruptRowError(users, k, err)
 		}
 		u.Roles = slices.DeleteFunc(u.Roles, func(role string) bool { return !slices.Contains(then.Roles, role) })
-		h.reportUser(then, u)
-		a := h.newApplier(u.Tenant)
+		m.reportUser(then, u)
+		a := m.newApplier(u.Tenant)
 		if err := errors.Join(a.updateNameIndex(u.Id, nil, u.Login), a.updateNameIndex(u.Id, nil, u.External), a.store(users, k, u)); err != nil {
 			return err
 		}
-		return h.flushWrites(&a.tx)
+		return m.flushWrites(&a.tx)
 	})
 }
 
 // mergeClientLimits gives a restored client the limits that were set later, so that a restore never widens its reach.
-func (h *restoreMerger) mergeClientLimits(c, now *command.Client) error {
+func (m *restoreMerger) mergeClientLimits(c, now *command.Client) error {
 	then := proto.CloneOf(c)
 	if c.MinApiVersion = max(c.MinApiVersion, now.MinApiVersion); now.OwnBranch {
 		c.Branch, c.OwnBranch = now.Branch, true
@@ -377,81 +377,81 @@ func (h *restoreMerger) mergeClientLimits(c, now *command.Client) error {
 	if proto.Equal(c, then) {
 		return nil
 	}
-	h.report.add(clientKept, c.Tenant, c.Id, "The client was limited later, to its branch or to newer API versions. The limit stays.")
-	a := h.newApplier(c.Tenant)
-	return errors.Join(a.store(clients, key(c.Tenant, c.Id), c), h.flushWrites(&a.tx))
+	m.report.add(clientKept, c.Tenant, c.Id, "The client was limited later, to its branch or to newer API versions. The limit stays.")
+	a := m.newApplier(c.Tenant)
+	return errors.Join(a.store(clients, key(c.Tenant, c.Id), c), m.flushWrites(&a.tx))
 }
 
 // mergeWebhooks keeps the webhooks that still exist, with their newest configuration.
-func (h *restoreMerger) mergeWebhooks() error {
-	return h.eachRestoredRow(webhooks, func(k, _ []byte) error {
-		then, err1 := load[command.Webhook](h.rows, webhooks, k)
-		now, err2 := loadOptional[command.Webhook](h.newestRows, webhooks, k)
+func (m *restoreMerger) mergeWebhooks() error {
+	return m.eachRestoredRow(webhooks, func(k, _ []byte) error {
+		then, err1 := load[command.Webhook](m.rows, webhooks, k)
+		now, err2 := loadOptional[command.Webhook](m.newestRows, webhooks, k)
 		if err := errors.Join(err1, err2); err != nil {
 			return err
 		}
-		h.reportWebhook(then, now)
-		a := h.newApplier(then.Tenant)
+		m.reportWebhook(then, now)
+		a := m.newApplier(then.Tenant)
 		if now != nil {
-			a.put(webhooks, k, h.newestRows.get(webhooks, k))
+			a.put(webhooks, k, m.newestRows.get(webhooks, k))
 		} else if err := a.removeWebhook(&command.RemoveWebhook{Webhook: then.Id}); err != nil {
 			return err
 		}
-		return h.flushWrites(&a.tx)
+		return m.flushWrites(&a.tx)
 	})
 }
 
 // mergeProviders keeps the identity providers whose issuer and client are unchanged.
-func (h *restoreMerger) mergeProviders() error {
-	return h.eachRestoredRow(providers, func(k, v []byte) error {
+func (m *restoreMerger) mergeProviders() error {
+	return m.eachRestoredRow(providers, func(k, v []byte) error {
 		then := &command.Provider{}
 		if err := proto.Unmarshal(v, then); err != nil {
 			return corruptRowError(providers, k, err)
 		}
-		a := h.newApplier(then.Tenant)
-		if now, err := load[command.Provider](h.newestRows, providers, k); err == nil && now.Issuer == then.Issuer && now.Client == then.Client {
+		a := m.newApplier(then.Tenant)
+		if now, err := load[command.Provider](m.newestRows, providers, k); err == nil && now.Issuer == then.Issuer && now.Client == then.Client {
 			if !proto.Equal(then, now) {
-				h.report.add(providerKept, then.Tenant,
+				m.report.add(providerKept, then.Tenant,
 					"", fmt.Sprintf("The identity provider %q keeps its newest secret, CA and mapping of groups to roles.", now.Issuer))
 			}
-			a.put(providers, k, h.newestRows.get(providers, k))
+			a.put(providers, k, m.newestRows.get(providers, k))
 		} else {
-			h.report.add(providerGone, then.Tenant, "",
+			m.report.add(providerGone, then.Tenant, "",
 				fmt.Sprintf("The identity provider %q was removed or replaced later, so the tenant has none. Set it again.", then.Issuer))
 			a.del(providers, k)
 		}
-		return h.flushWrites(&a.tx)
+		return m.flushWrites(&a.tx)
 	})
 }
 
 // mergeSubjects repeats the erasures that happened after the restore time, and gives the remaining subjects
 // their newest keys.
-func (h *restoreMerger) mergeSubjects() error {
-	return h.eachRestoredRow(subjects, func(k, v []byte) error {
+func (m *restoreMerger) mergeSubjects() error {
+	return m.eachRestoredRow(subjects, func(k, v []byte) error {
 		u := &command.Subject{}
 		if err := proto.Unmarshal(v, u); err != nil {
 			return corruptRowError(subjects, k, err)
 		}
-		a := h.newApplier(u.Tenant)
+		a := m.newApplier(u.Tenant)
 		is, err := load[command.Subject](a, subjects, k)
 		if err != nil {
 			return err
 		}
 		if is.ErasedNs != 0 { // possibly erased just now, along with a linked subject
-			return errors.Join(h.copyErasureTime(a, k), h.flushWrites(&a.tx))
+			return errors.Join(m.copyErasureTime(a, k), m.flushWrites(&a.tx))
 		}
-		now, err := load[command.Subject](h.newestRows, subjects, k)
+		now, err := load[command.Subject](m.newestRows, subjects, k)
 		switch {
 		case err == nil && now.ErasedNs == 0:
 			if !bytes.Equal(u.Key, now.Key) {
-				h.reportKeys()
+				m.reportKeys()
 				u.Key = now.Key
 				err = a.store(subjects, k, u)
 			}
 			// Keep the newest relationship, because the bank will not report it again.
 			if (now.Relationship != u.Relationship || now.RelationshipNs != u.RelationshipNs) && now.Relationship != "" && err == nil {
 				since := time.Unix(0, now.RelationshipNs).UTC().Format(time.DateOnly)
-				h.report.add(relationshipKept, u.Tenant, u.Id,
+				m.report.add(relationshipKept, u.Tenant, u.Id,
 					fmt.Sprintf("The relationship stays %s since %s, and retention goes by that.", now.Relationship, since))
 				err = a.setRelationship(&command.SetRelationship{Subject: u.Id, Relationship: now.Relationship, SinceNs: now.RelationshipNs})
 			}
@@ -464,17 +464,17 @@ func (h *restoreMerger) mergeSubjects() error {
 			err = a.eraseSubjectData(u)
 		}
 		if err == nil && now.GetErasedNs() != 0 {
-			err = h.copyErasureTime(a, k)
+			err = m.copyErasureTime(a, k)
 		}
-		return errors.Join(err, h.flushWrites(&a.tx))
+		return errors.Join(err, m.flushWrites(&a.tx))
 	})
 }
 
 // copyErasureTime gives a subject that was erased again the time and the entry of its real erasure, on which
 // its certificate depends.
-func (h *restoreMerger) copyErasureTime(a *applier, k []byte) error {
+func (m *restoreMerger) copyErasureTime(a *applier, k []byte) error {
 	u, err1 := load[command.Subject](a, subjects, k)
-	now, err2 := loadOptional[command.Subject](h.newestRows, subjects, k)
+	now, err2 := loadOptional[command.Subject](m.newestRows, subjects, k)
 	if err := errors.Join(err1, err2); err != nil || now.GetErasedNs() == 0 || u.ErasedNs == now.ErasedNs && u.ErasedIndex == now.ErasedIndex {
 		return err
 	}
@@ -483,9 +483,9 @@ func (h *restoreMerger) copyErasureTime(a *applier, k []byte) error {
 }
 
 // mergeOpenings copies the openings of audit events for the subjects that exist and are not erased.
-func (h *restoreMerger) mergeOpenings() error {
-	return h.copyNewestRows(openings, func(k []byte) bool {
-		u, err := load[command.Subject](h.rows, subjects, key(splitKey(k, 3)[:2]...))
+func (m *restoreMerger) mergeOpenings() error {
+	return m.copyNewestRows(openings, func(k []byte) bool {
+		u, err := load[command.Subject](m.rows, subjects, key(splitKey(k, 3)[:2]...))
 		return err == nil && u.ErasedNs == 0
 	})
 }

@@ -14,83 +14,83 @@ import (
 // A restore rolls back a tenant's settings, as long as that loses no data.
 
 // mergePolicies keeps the restored policies, as sealed under the newest keys.
-func (h *restoreMerger) mergePolicies() error {
-	return h.eachRestoredRow(policies, func(k, _ []byte) error {
-		then, err := load[command.Policy](h.rows, policies, k)
+func (m *restoreMerger) mergePolicies() error {
+	return m.eachRestoredRow(policies, func(k, _ []byte) error {
+		then, err := load[command.Policy](m.rows, policies, k)
 		if err != nil {
 			return err
 		}
-		now, err := load[command.Policy](h.newestRows, policies, k)
+		now, err := load[command.Policy](m.newestRows, policies, k)
 		if errors.Is(err, ErrNotFound) || err == nil && !bytes.Equal(then.Sum, now.Sum) {
 			return nil
 		}
 		if !proto.Equal(then, now) {
-			h.reportKeys()
+			m.reportKeys()
 		}
-		a := h.newApplier(then.Tenant)
-		a.put(policies, k, h.newestRows.get(policies, k))
-		return errors.Join(err, h.flushWrites(&a.tx))
+		a := m.newApplier(then.Tenant)
+		a.put(policies, k, m.newestRows.get(policies, k))
+		return errors.Join(err, m.flushWrites(&a.tx))
 	})
 }
 
 // mergeRetention keeps the longer of the restored and the newest retention periods. A pending proposal of
 // shorter ones is dropped, because it may have been withdrawn since.
-func (h *restoreMerger) mergeRetention() error {
-	return h.eachRestoredRow(retentions, func(k, _ []byte) error {
+func (m *restoreMerger) mergeRetention() error {
+	return m.eachRestoredRow(retentions, func(k, _ []byte) error {
 		tenant := string(k)
-		then, err1 := loadRetention(h.rows, tenant)
-		now, err2 := loadRetention(h.newestRows, tenant)
+		then, err1 := loadRetention(m.rows, tenant)
+		now, err2 := loadRetention(m.newestRows, tenant)
 		if err := errors.Join(err1, err2); err != nil {
 			return err
 		}
-		a := h.newApplier(tenant)
+		a := m.newApplier(tenant)
 		a.del(deadlines, periodsDeadlineKey(tenant, then))
 		if then.Next != nil {
-			h.report.add(retentionGone, tenant, "",
+			m.report.add(retentionGone, tenant, "",
 				fmt.Sprintf("The proposal of shorter retention periods (%s) is dropped. Propose them again.", describePeriods(then.Next)))
 		}
 		clearProposal(then)
 		if p, n := then.Periods, now.Periods; p != nil && n != nil && (n.Pictures > p.Pictures || n.Templates > p.Templates || n.Results > p.Results) {
 			p.Pictures, p.Templates, p.Results = max(p.Pictures, n.Pictures), max(p.Templates, n.Templates), max(p.Results, n.Results)
-			h.report.add(retentionKept, tenant, "", "Retention periods that were extended later stay so: "+describePeriods(p)+".")
+			m.report.add(retentionKept, tenant, "", "Retention periods that were extended later stay so: "+describePeriods(p)+".")
 		}
-		return errors.Join(a.store(retentions, k, then), h.flushWrites(&a.tx))
+		return errors.Join(a.store(retentions, k, then), m.flushWrites(&a.tx))
 	})
 }
 
 // mergeLists takes the newest copy of a list if one of its restored versions has since been deleted along
 // with its key. Everybody is then rescreened against the whole list.
-func (h *restoreMerger) mergeLists() error {
-	return h.eachRestoredRow(lists, func(k, _ []byte) error {
-		then, err := load[command.List](h.rows, lists, k)
+func (m *restoreMerger) mergeLists() error {
+	return m.eachRestoredRow(lists, func(k, _ []byte) error {
+		then, err := load[command.List](m.rows, lists, k)
 		if err != nil {
 			return err
 		}
 		owner := func(v *command.ListVersion) []byte { return key(then.Tenant, v.Subject) }
-		if !slices.ContainsFunc(listVersions(then), func(v *command.ListVersion) bool { return h.newestRows.get(subjects, owner(v)) == nil }) {
+		if !slices.ContainsFunc(listVersions(then), func(v *command.ListVersion) bool { return m.newestRows.get(subjects, owner(v)) == nil }) {
 			return nil
 		}
-		h.report.add(listKept, then.Tenant, then.Name, "The screening list stays as it was last, because a version of that time is no longer kept.")
-		a := h.newApplier(then.Tenant)
+		m.report.add(listKept, then.Tenant, then.Name, "The screening list stays as it was last, because a version of that time is no longer kept.")
+		a := m.newApplier(then.Tenant)
 		for _, v := range listVersions(then) {
 			a.deleteListVersion(v)
 		}
-		now, err := load[command.List](h.newestRows, lists, k)
+		now, err := load[command.List](m.newestRows, lists, k)
 		if errors.Is(err, ErrNotFound) {
 			a.del(lists, k)
-			return h.flushWrites(&a.tx)
+			return m.flushWrites(&a.tx)
 		}
 		if err != nil {
 			return err
 		}
 		for _, v := range listVersions(now) {
-			a.put(subjects, owner(v), h.newestRows.get(subjects, owner(v)))
+			a.put(subjects, owner(v), m.newestRows.get(subjects, owner(v)))
 		}
 		for _, f := range listFiles(now) {
 			a.put(blobs, key(f.Blob), k)
 		}
 		now.Without, now.Repeat = then.Without, nil
 		a.startRescreening(now)
-		return errors.Join(a.saveList(now), h.flushWrites(&a.tx))
+		return errors.Join(a.saveList(now), m.flushWrites(&a.tx))
 	})
 }

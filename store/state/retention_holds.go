@@ -52,7 +52,8 @@ func resolveHoldTarget(r reader, tenant, id string) (u *command.Subject, object 
 	return u, object, err
 }
 
-func (a *applier) setHold(h *command.Hold) error {
+func (a *applier) setHold(p *command.SetHold) error {
+	h := p.Hold
 	t, err := a.loadTenant()
 	if err != nil {
 		return err

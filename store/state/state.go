@@ -435,3 +435,13 @@ func (s *State) View(read func(*View) error) (err error) {
 	}
 	return read(&View{s.rows, s.index})
 }
+
+// Read is State.View for a function that returns one value. A method of View can be passed as it is:
+// Read(s, (*View).Tenants).
+func Read[T any](s *State, read func(*View) (T, error)) (value T, err error) {
+	err = s.View(func(v *View) (err error) {
+		value, err = read(v)
+		return err
+	})
+	return value, err
+}

@@ -81,6 +81,8 @@ func (a *applier) loadTenant() (*command.Tenant, error) {
 	return t, err
 }
 
+func (a *applier) addTenant(p *command.CreateTenant) error { return a.createTenant(p.Tenant, p.Admin) }
+
 // createTenant creates a tenant and its first client.
 func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	if _, err := audit.Origin(t.GetId(), t.GetId(), 1); err != nil || !isValidTestKind(t.GetTest()) || t.HsmKey != nil { // the id must also be a valid log name
@@ -98,6 +100,8 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	a.answer.Id = t.Id
 	return nil
 }
+
+func (a *applier) addClient(p *command.CreateClient) error { return a.createClient(a.Tenant, p.Client) }
 
 // createClient creates a client, which must belong to the given tenant.
 func (a *applier) createClient(tenant string, c *command.Client) error {
@@ -128,6 +132,10 @@ func (a *applier) createClient(tenant string, c *command.Client) error {
 }
 
 func (a *applier) revokeClient(p *command.RevokeClient) error {
+	return a.keepTenantAdmin(func() error { return a.markRevoked(p) })
+}
+
+func (a *applier) markRevoked(p *command.RevokeClient) error {
 	c, err := load[command.Client](a, clients, key(a.Tenant, p.Client))
 	if errors.Is(err, ErrNotFound) {
 		return refuse(NoClient)

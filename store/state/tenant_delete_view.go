@@ -80,27 +80,27 @@ func (v *View) CountDeletionBlockers(t *command.Tenant, after string, b *Deletio
 
 // dropDeletedTenants removes from the restored state all that is left of the tenants that were deleted later. It runs
 // before the other steps of the merge, which then need not know of them.
-func (h *restoreMerger) dropDeletedTenants() error {
-	return eachRow(h.newestRows, tenants, func(k []byte, now *command.Tenant) error {
-		then, err := loadOptional[command.Tenant](h.rows, tenants, k)
+func (m *restoreMerger) dropDeletedTenants() error {
+	return eachRow(m.newestRows, tenants, func(k []byte, now *command.Tenant) error {
+		then, err := loadOptional[command.Tenant](m.rows, tenants, k)
 		if err != nil {
 			return err
 		}
 		if now.Deletion == nil {
-			h.reportTenantStatus(then, now)
+			m.reportTenantStatus(then, now)
 			return nil
 		}
-		if !bytes.Equal(h.rows.get(tenants, k), h.newestRows.get(tenants, k)) {
-			h.report.add(tenantDeleted, now.Id, "", "The tenant stays deleted.")
+		if !bytes.Equal(m.rows.get(tenants, k), m.newestRows.get(tenants, k)) {
+			m.report.add(tenantDeleted, now.Id, "", "The tenant stays deleted.")
 		}
 		for name, from := purgeOrder()[0].name(), []byte(nil); name != ""; {
-			a := h.newApplier("")
+			a := m.newApplier("")
 			a.rowBudget = maxDeletedRows
-			a.put(tenants, k, h.newestRows.get(tenants, k))
+			a.put(tenants, k, m.newestRows.get(tenants, k))
 			if name, from, err = a.purgeTenantRows(now.Id, name, from); err != nil {
 				return err
 			}
-			if err := h.flushWrites(&a.tx); err != nil {
+			if err := m.flushWrites(&a.tx); err != nil {
 				return err
 			}
 		}
@@ -109,19 +109,19 @@ func (h *restoreMerger) dropDeletedTenants() error {
 }
 
 // reportTenantStatus reports that a tenant keeps its newest status. then is nil if it was created later.
-func (h *restoreMerger) reportTenantStatus(then, now *command.Tenant) {
+func (m *restoreMerger) reportTenantStatus(then, now *command.Tenant) {
 	switch {
 	case then.GetSuspendedNs() == now.SuspendedNs:
 	case now.SuspendedNs != 0:
-		h.report.add(tenantKept, now.Id, "suspended", "The tenant was suspended later, and stays suspended.")
+		m.report.add(tenantKept, now.Id, "suspended", "The tenant was suspended later, and stays suspended.")
 	default:
-		h.report.add(tenantKept, now.Id, "suspended", "The tenant was suspended at that time, and stays resumed.")
+		m.report.add(tenantKept, now.Id, "suspended", "The tenant was suspended at that time, and stays resumed.")
 	}
 	same := func(a, b *command.TenantRequest) bool {
 		return a.Id == b.Id && a.ApprovedNs == b.ApprovedNs && a.Checked == b.Checked
 	}
 	if !slices.EqualFunc(then.GetRequests(), now.Requests, same) {
-		h.report.add(tenantKept, now.Id, "requests", "The requests to export or delete the tenant are the newest ones.")
+		m.report.add(tenantKept, now.Id, "requests", "The requests to export or delete the tenant are the newest ones.")
 	}
 }
 

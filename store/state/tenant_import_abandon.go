@@ -80,37 +80,37 @@ func (a *applier) purgeAbandonedImports() error {
 
 // dropImports removes the unfinished imports from the restored and from the newest state. It runs before the other
 // steps of the merge, which then need not know of them.
-func (h *restoreMerger) dropImports(newest *State) error {
-	for _, m := range []*restoreMerger{h, {newest, newest.rows, h.report}} {
-		all, err := loadImports(m.rows)
+func (m *restoreMerger) dropImports(newest *State) error {
+	for _, merger := range []*restoreMerger{m, {newest, newest.rows, m.report}} {
+		all, err := loadImports(merger.rows)
 		if err != nil {
 			return err
 		}
 		for _, is := range all {
-			h.report.add(importDropped, is.Tenant, "", "An unfinished import is dropped, with the data that it had added.")
+			m.report.add(importDropped, is.Tenant, "", "An unfinished import is dropped, with the data that it had added.")
 			for done := false; !done; {
-				a := m.newApplier("")
+				a := merger.newApplier("")
 				a.rowBudget = maxDeletedRows
 				if done, err = a.purgeImport(is); err != nil {
 					return err
 				}
-				if err := m.flushWrites(&a.tx); err != nil {
+				if err := merger.flushWrites(&a.tx); err != nil {
 					return err
 				}
-				m.newestRows = newest.rows // a commit replaces the reader
+				merger.newestRows = newest.rows // a commit replaces the reader
 			}
 		}
 	}
-	h.newestRows = newest.rows
-	return h.reportLaterImports()
+	m.newestRows = newest.rows
+	return m.reportLaterImports()
 }
 
 // reportLaterImports warns of the tenants that the restore empties. Their rows in tenants stay for the audit logs, so
 // their exports would be refused.
-func (h *restoreMerger) reportLaterImports() error {
-	return eachRow(h.newestRows, tenants, func(_ []byte, now *command.Tenant) error {
-		if h.isImportedLater(now) {
-			h.report.add(importDropped, now.Id, "imported", fmt.Sprintf("The tenant was imported later. Its data, rules and screening lists are gone, "+
+func (m *restoreMerger) reportLaterImports() error {
+	return eachRow(m.newestRows, tenants, func(_ []byte, now *command.Tenant) error {
+		if m.isImportedLater(now) {
+			m.report.add(importDropped, now.Id, "imported", fmt.Sprintf("The tenant was imported later. Its data, rules and screening lists are gone, "+
 				"so it is suspended, and this cluster cannot import it again. To keep the data, restore to a time after %s.",
 				time.Unix(0, now.Imported.AtNs).UTC().Format(time.RFC3339Nano)))
 		}
@@ -118,27 +118,27 @@ func (h *restoreMerger) reportLaterImports() error {
 	})
 }
 
-func (h *restoreMerger) isImportedLater(now *command.Tenant) bool {
-	return now.Imported != nil && now.Deletion == nil && h.rows.get(tenants, key(now.Id)) == nil
+func (m *restoreMerger) isImportedLater(now *command.Tenant) bool {
+	return now.Imported != nil && now.Deletion == nil && m.rows.get(tenants, key(now.Id)) == nil
 }
 
 // mergeTenants takes the newest rows of the tenants, and suspends those that were imported later. Their clients still
 // work, and would otherwise have customers approved without the tenant's rules and screening lists.
-func (h *restoreMerger) mergeTenants() error {
+func (m *restoreMerger) mergeTenants() error {
 	var emptied []*command.Tenant
-	err := eachRow(h.newestRows, tenants, func(_ []byte, now *command.Tenant) error {
-		if h.isImportedLater(now) && now.SuspendedNs == 0 {
+	err := eachRow(m.newestRows, tenants, func(_ []byte, now *command.Tenant) error {
+		if m.isImportedLater(now) && now.SuspendedNs == 0 {
 			emptied = append(emptied, now)
 		}
 		return nil
 	})
-	if err := errors.Join(err, h.copyNewestRows(tenants, matchAnyKey)); err != nil {
+	if err := errors.Join(err, m.copyNewestRows(tenants, matchAnyKey)); err != nil {
 		return err
 	}
 	for _, t := range emptied {
-		a := h.newApplier(t.Id)
+		a := m.newApplier(t.Id)
 		t.SuspendedNs = max(a.ProposedAtNs, t.Imported.AtNs)
-		if err := errors.Join(a.store(tenants, key(t.Id), t), h.flushWrites(&a.tx)); err != nil {
+		if err := errors.Join(a.store(tenants, key(t.Id), t), m.flushWrites(&a.tx)); err != nil {
 			return err
 		}
 	}

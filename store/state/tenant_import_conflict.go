@@ -27,7 +27,7 @@ type ImportConflict struct {
 }
 
 // FindConflict returns the first reason why the cluster in target refuses the rows as CredentialTaken, or nil.
-func (g *Staging) FindConflict(target *View) (found *ImportConflict, err error) {
+func (s *Staging) FindConflict(target *View) (found *ImportConflict, err error) {
 	records, err1 := target.TenantRecords()
 	imports, err2 := target.Imports()
 	if err := errors.Join(err1, err2); err != nil {
@@ -36,10 +36,10 @@ func (g *Staging) FindConflict(target *View) (found *ImportConflict, err error) 
 	for _, is := range imports {
 		records = append(records, &command.Tenant{Id: is.Tenant})
 	}
-	err = g.state.View(func(own *View) error {
+	err = s.state.View(func(own *View) error {
 		for _, other := range records {
-			if found == nil && other.Id != g.Tenant {
-				found = g.conflictWith(own, target, other)
+			if found == nil && other.Id != s.Tenant {
+				found = s.conflictWith(own, target, other)
 			}
 		}
 		return nil
@@ -47,12 +47,12 @@ func (g *Staging) FindConflict(target *View) (found *ImportConflict, err error) 
 	return found, err
 }
 
-func (g *Staging) conflictWith(own, target *View, other *command.Tenant) (found *ImportConflict) {
-	if a, b := g.tenant.GetTokenIssuer(), other.TokenIssuer; a != nil && a.Issuer == b.GetIssuer() && a.Audience == b.GetAudience() {
+func (s *Staging) conflictWith(own, target *View, other *command.Tenant) (found *ImportConflict) {
+	if a, b := s.tenant.GetTokenIssuer(), other.TokenIssuer; a != nil && a.Issuer == b.GetIssuer() && a.Audience == b.GetAudience() {
 		return &ImportConflict{Kind: ConflictTokenIssuer, Item: a.Issuer, Tenant: other.Id}
 	}
 	findID := func(kind ConflictKind, ours, theirs table) {
-		own.scan(ours, tenantPrefix(g.Tenant), nil, func(k, _ []byte) bool {
+		own.scan(ours, tenantPrefix(s.Tenant), nil, func(k, _ []byte) bool {
 			if id := splitKey(k, 2)[1]; found == nil && target.get(theirs, key(other.Id, id)) != nil {
 				found = &ImportConflict{Kind: kind, Item: id, Tenant: other.Id}
 			}

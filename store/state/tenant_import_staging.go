@@ -74,74 +74,74 @@ func NewStaging(path string, c StagingConfig) (*Staging, error) {
 }
 
 // Close closes the scratch state.
-func (g *Staging) Close() error { return g.state.Close() }
+func (s *Staging) Close() error { return s.state.Close() }
 
 // write stores what do writes, unless it fails.
-func (g *Staging) write(do func(*applier) error) (err error) {
-	s := g.state
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	defer s.recoverBoltPanic(&err)()
-	if err := s.begin(); err != nil {
+func (s *Staging) write(do func(*applier) error) (err error) {
+	into := s.state
+	into.mu.Lock()
+	defer into.mu.Unlock()
+	defer into.recoverBoltPanic(&err)()
+	if err := into.begin(); err != nil {
 		return err
 	}
-	a := &applier{tx: tx{tableReader: s.rows, corrected: true}, Command: &command.Command{Tenant: g.Tenant}, answer: &command.Answer{}}
+	a := &applier{tx: tx{tableReader: into.rows, corrected: true}, Command: &command.Command{Tenant: s.Tenant}, answer: &command.Answer{}}
 	if err := do(a); err != nil {
 		return err
 	}
-	if _, err := a.flush(s.hash, &s.scratch); err != nil {
+	if _, err := a.flush(into.hash, &into.scratch); err != nil {
 		return err
 	}
-	if s.pending += len(a.writes); s.pending < stagingCommitRows {
+	if into.pending += len(a.writes); into.pending < stagingCommitRows {
 		return nil
 	}
-	return s.commit()
+	return into.commit()
 }
 
-func (g *Staging) addToDigest(parts ...[]byte) {
+func (s *Staging) addToDigest(parts ...[]byte) {
 	for _, p := range parts {
-		g.digest.Write([]byte(uint64Key(uint64(len(p)))))
-		g.digest.Write(p)
+		s.digest.Write([]byte(uint64Key(uint64(len(p)))))
+		s.digest.Write(p)
 	}
 }
 
 // AddRow adds a row of the source's state. For a subject that is not erased it calls wrapKey, which must return the
 // subject's key wrapped for this cluster. Error: ErrNotImportable.
-func (g *Staging) AddRow(name string, k, v []byte, wrapKey func(subject string) ([]byte, error)) error {
-	g.addToDigest([]byte(name), k, v)
+func (s *Staging) AddRow(name string, k, v []byte, wrapKey func(subject string) ([]byte, error)) error {
+	s.addToDigest([]byte(name), k, v)
 	t, ok := tableByName(name)
 	switch {
 	case !ok:
 		return notImportable("it has the table %.64q of a newer release", name)
 	case t == tenants:
-		return g.setTenant(k, v)
+		return s.setTenant(k, v)
 	case staysBehind(t, k) || t == heads || t == leaves || t == hashes: // AddLeaf rebuilds the logs
 		return nil
 	}
-	k = g.adaptKey(t, k)
-	m, err := decodeImportedRow(g.Tenant, t, k, v)
+	k = s.adaptKey(t, k)
+	m, err := decodeImportedRow(s.Tenant, t, k, v)
 	if err == nil && m != nil {
-		if err := g.adapt(m, wrapKey); err != nil {
+		if err := s.adapt(m, wrapKey); err != nil {
 			return err
 		}
 		v, err = proto.MarshalOptions{Deterministic: true}.Marshal(m)
 	}
 	if err == nil {
-		_, err = checkImportedRow(g.Tenant, t, k, v)
+		_, err = checkImportedRow(s.Tenant, t, k, v)
 	}
 	if err != nil {
 		return notImportable("row %.200s is refused because %v", describeRow(t, k), err)
 	}
-	return g.write(func(a *applier) error { a.put(t, bytes.Clone(k), bytes.Clone(v)); return nil })
+	return s.write(func(a *applier) error { a.put(t, bytes.Clone(k), bytes.Clone(v)); return nil })
 }
 
 // setTenant keeps of the tenant's row what belongs to the tenant. Its status and its keys are the source's.
-func (g *Staging) setTenant(k, v []byte) error {
+func (s *Staging) setTenant(k, v []byte) error {
 	t := &command.Tenant{}
-	if proto.Unmarshal(v, t) != nil || t.Id != g.Tenant || string(k) != g.Tenant || t.Deletion != nil || !isValidTestKind(t.Test) {
+	if proto.Unmarshal(v, t) != nil || t.Id != s.Tenant || string(k) != s.Tenant || t.Deletion != nil || !isValidTestKind(t.Test) {
 		return notImportable("the tenant's row is malformed")
 	}
-	for _, l := range g.Logs { // after an earlier transfer, the cluster that wrote a log is not the one that signs it now
+	for _, l := range s.Logs { // after an earlier transfer, the cluster that wrote a log is not the one that signs it now
 		for _, earlier := range t.Imported.GetLogs() {
 			if earlier.Origin == l.Origin {
 				// Each cluster on the way has signed bundles of this log, so the keys of all of them stay.
@@ -152,40 +152,40 @@ func (g *Staging) setTenant(k, v []byte) error {
 			return notImportable("audit log %s lists a public key that is not its own", l.Origin)
 		}
 	}
-	t.Key, t.SuspendedNs, t.Requests, t.Exports, t.Imported = nil, 0, nil, nil, &command.TenantOrigin{Logs: g.Logs}
+	t.Key, t.SuspendedNs, t.Requests, t.Exports, t.Imported = nil, 0, nil, nil, &command.TenantOrigin{Logs: s.Logs}
 	t.HsmKey = nil // the exported keys need no HSM
-	if err := checkImportedMessage(g.Tenant, t.ProtoReflect()); err != nil {
+	if err := checkImportedMessage(s.Tenant, t.ProtoReflect()); err != nil {
 		return notImportable("the tenant's row is refused because %v", err)
 	}
 	if proto.Size(t) > maxImportBatch { // FINISH_IMPORT carries it, and would fail only after the whole upload
 		return notImportable("the tenant's row is refused because it is too long")
 	}
-	g.tenant = t
+	s.tenant = t
 	return nil
 }
 
 // logName returns this cluster's name for a log of the source, or "" if the export does not have it.
-func (g *Staging) logName(inSource string) string {
-	if i := slices.Index(g.LogNames, inSource); i >= 0 {
-		return ImportedLogName(g.Logs[i].Origin)
+func (s *Staging) logName(inSource string) string {
+	if i := slices.Index(s.LogNames, inSource); i >= 0 {
+		return ImportedLogName(s.Logs[i].Origin)
 	}
 	return ""
 }
 
-func (g *Staging) adaptKey(t table, k []byte) []byte {
+func (s *Staging) adaptKey(t table, k []byte) []byte {
 	switch t {
 	case openings:
 		parts := splitKey(k, 4)
-		return key(parts[0], parts[1], g.logName(parts[2]), parts[3])
+		return key(parts[0], parts[1], s.logName(parts[2]), parts[3])
 	case cosignatures:
 		parts := splitKey(k, 2)
-		return key(g.logName(parts[0]), parts[1])
+		return key(s.logName(parts[0]), parts[1])
 	}
 	return k
 }
 
 // adapt replaces what a row says about the source cluster.
-func (g *Staging) adapt(m proto.Message, wrapKey func(subject string) ([]byte, error)) (err error) {
+func (s *Staging) adapt(m proto.Message, wrapKey func(subject string) ([]byte, error)) (err error) {
 	isPlatformRole := func(role string) bool { return role == PlatformAdmin }
 	switch m := m.(type) {
 	case *command.Client:
@@ -197,39 +197,39 @@ func (g *Staging) adapt(m proto.Message, wrapKey func(subject string) ([]byte, e
 			m.Key, err = wrapKey(m.Id)
 		}
 	case *command.Session:
-		if g.stored += storedBytes(m.Evidence); m.State == Submitted {
-			m.Node = g.Node
+		if s.stored += storedBytes(m.Evidence); m.State == Submitted {
+			m.Node = s.Node
 		}
 	case *command.Case:
-		g.stored += storedBytes(m.Earlier)
-		for _, s := range m.Steps {
-			if !s.Secret {
+		s.stored += storedBytes(m.Earlier)
+		for _, step := range m.Steps {
+			if !step.Secret {
 				continue
 			}
-			if s.Log = g.logName(s.Log); s.Log == "" {
+			if step.Log = s.logName(step.Log); step.Log == "" {
 				return notImportable("a vote on session %.64q is in an audit log that it does not have", m.Session)
 			}
 		}
 	case *command.Template:
 		m.NoPicture = 0
 	case *command.Usage:
-		g.usage = m
+		s.usage = m
 	}
 	return err
 }
 
 // DropBlob removes the evidence whose blob the source deleted while it wrote the export. Error: ErrNotImportable.
-func (g *Staging) DropBlob(name string) error {
-	g.addToDigest([]byte(name))
-	return g.write(func(a *applier) error {
+func (s *Staging) DropBlob(name string) error {
+	s.addToDigest([]byte(name))
+	return s.write(func(a *applier) error {
 		owner := bytes.Clone(a.get(blobs, key(name)))
-		s, err := load[command.Session](a, sessions, owner)
+		session, err := load[command.Session](a, sessions, owner)
 		if err != nil {
 			return notImportable("a screening list or the trust store changed while it was written: export the tenant again")
 		}
 		isGone := func(e *command.Evidence) bool {
 			if e.Blob == name {
-				g.stored -= e.Stored
+				s.stored -= e.Stored
 			}
 			return e.Blob == name
 		}
@@ -240,20 +240,20 @@ func (g *Staging) DropBlob(name string) error {
 				return err
 			}
 		}
-		s.Evidence = slices.DeleteFunc(s.Evidence, isGone)
-		return a.store(sessions, owner, s)
+		session.Evidence = slices.DeleteFunc(session.Evidence, isGone)
+		return a.store(sessions, owner, session)
 	})
 }
 
 // AddLeaf appends an event to the n-th of the tenant's logs. Error: ErrNotImportable.
-func (g *Staging) AddLeaf(n int, leaf []byte) error {
-	g.addToDigest(leaf)
-	log := ImportedLogName(g.Logs[n].Origin)
+func (s *Staging) AddLeaf(n int, leaf []byte) error {
+	s.addToDigest(leaf)
+	log := ImportedLogName(s.Logs[n].Origin)
 	decoded, err := audit.DecodeLeaf(leaf)
 	if err != nil {
-		return notImportable("an event of audit log %s cannot be read: %v", g.Logs[n].Origin, err)
+		return notImportable("an event of audit log %s cannot be read: %v", s.Logs[n].Origin, err)
 	}
-	return g.write(func(a *applier) error {
+	return s.write(func(a *applier) error {
 		head, err := loadOptional[command.Head](a, heads, key(log))
 		if err != nil {
 			return err
@@ -272,41 +272,41 @@ func (g *Staging) AddLeaf(n int, leaf []byte) error {
 }
 
 // Check checks that the rows are a consistent tenant. It ends the input. Error: ErrNotImportable.
-func (g *Staging) Check(ctx context.Context) error {
-	if g.tenant == nil {
+func (s *Staging) Check(ctx context.Context) error {
+	if s.tenant == nil {
 		return notImportable("it has no tenant")
 	}
-	err := g.write(func(a *applier) error {
-		if g.usage.Bytes = uint64(max(0, g.stored)); g.stored > 0 || a.get(usages, key(g.Tenant)) != nil {
-			if err := a.store(usages, key(g.Tenant), g.usage); err != nil {
+	err := s.write(func(a *applier) error {
+		if s.usage.Bytes = uint64(max(0, s.stored)); s.stored > 0 || a.get(usages, key(s.Tenant)) != nil {
+			if err := a.store(usages, key(s.Tenant), s.usage); err != nil {
 				return err
 			}
 		}
-		return a.store(tenants, key(g.Tenant), g.tenant)
+		return a.store(tenants, key(s.Tenant), s.tenant)
 	})
 	if err != nil {
 		return err
 	}
-	findings, err := g.state.Check(ctx, nil, nil)
+	findings, err := s.state.Check(ctx, nil, nil)
 	if err == nil && len(findings) > 0 {
 		return notImportable("its rows contradict each other (%.400s): run 'gatehouse data check' on the source", findings[0])
 	}
 	if err != nil {
 		return err
 	}
-	return g.eachRow(func(table, []byte, []byte) error { g.rows++; return ctx.Err() })
+	return s.eachRow(func(table, []byte, []byte) error { s.rows++; return ctx.Err() })
 }
 
 // Rows returns the number of rows to import. It is known after Check.
-func (g *Staging) Rows() uint64 { return g.rows }
+func (s *Staging) Rows() uint64 { return s.rows }
 
 // eachRow calls do for the rows to import, in an order that depends only on the input. Deadlines come last, because
 // every TICK has to pass over those that are due until the import is finished.
-func (g *Staging) eachRow(do func(t table, k, v []byte) error) error {
+func (s *Staging) eachRow(do func(t table, k, v []byte) error) error {
 	order := slices.DeleteFunc(tenantTables(), func(t table) bool { return t == tenants || t == deadlines })
-	return g.state.View(func(v *View) (err error) {
+	return s.state.View(func(v *View) (err error) {
 		for _, t := range append(order, deadlines) {
-			scanTenantRows(v, t, g.Tenant, nil, func(k, row []byte, own bool) bool {
+			scanTenantRows(v, t, s.Tenant, nil, func(k, row []byte, own bool) bool {
 				if own {
 					err = do(t, k, row)
 				}
@@ -324,10 +324,10 @@ func (g *Staging) eachRow(do func(t table, k, v []byte) error) error {
 const maxImportBatch = command.MaxSize - 32<<10
 
 // Commands calls propose with the payloads of the IMPORT_ROWS commands that an unfinished import still needs.
-func (g *Staging) Commands(is *command.TenantImport, propose func(*command.ImportRows) error) error {
+func (s *Staging) Commands(is *command.TenantImport, propose func(*command.ImportRows) error) error {
 	next, size := uint64(0), 0
 	newBatch := func() *command.ImportRows {
-		return &command.ImportRows{Tenant: g.Tenant, Attempt: is.Attempt, From: max(next, is.Rows), Digest: g.digest.Sum(nil)}
+		return &command.ImportRows{Tenant: s.Tenant, Attempt: is.Attempt, From: max(next, is.Rows), Digest: s.digest.Sum(nil)}
 	}
 	batch := newBatch()
 	flush := func() error {
@@ -335,7 +335,7 @@ func (g *Staging) Commands(is *command.TenantImport, propose func(*command.Impor
 		batch, size = newBatch(), 0
 		return err
 	}
-	return g.eachRow(func(t table, k, v []byte) error {
+	return s.eachRow(func(t table, k, v []byte) error {
 		if next < is.Rows {
 			next++
 			return nil
@@ -353,7 +353,7 @@ func (g *Staging) Commands(is *command.TenantImport, propose func(*command.Impor
 		}
 		row := &command.ImportedRow{Table: t.name(), Key: k, Value: v}
 		batch.Rows, size, next = append(batch.Rows, row), size+proto.Size(row)+4, next+1
-		if next == g.rows { // while the rows are still mapped
+		if next == s.rows { // while the rows are still mapped
 			return flush()
 		}
 		return nil
@@ -361,8 +361,8 @@ func (g *Staging) Commands(is *command.TenantImport, propose func(*command.Impor
 }
 
 // Finish returns the payload of the FINISH_IMPORT that follows Commands. wrapped is the tenant's key, wrapped for this cluster.
-func (g *Staging) Finish(is *command.TenantImport, wrapped []byte) *command.FinishImport {
-	t := proto.CloneOf(g.tenant)
+func (s *Staging) Finish(is *command.TenantImport, wrapped []byte) *command.FinishImport {
+	t := proto.CloneOf(s.tenant)
 	t.Name, t.Key = is.Name, wrapped
-	return &command.FinishImport{Tenant: t, Attempt: is.Attempt, Rows: g.rows, Digest: g.digest.Sum(nil)}
+	return &command.FinishImport{Tenant: t, Attempt: is.Attempt, Rows: s.rows, Digest: s.digest.Sum(nil)}
 }

@@ -17,7 +17,8 @@ var metaUsage = []byte("usage_counted")
 // tenants running.
 const MaxReserved = 80
 
-func (a *applier) setQuota(q *command.Quota) error {
+func (a *applier) setQuota(p *command.SetQuota) error {
+	q := p.Quota
 	if _, err := a.loadTenant(); err != nil {
 		return err
 	}

@@ -12,7 +12,8 @@ func IsCurrency(code string) bool {
 }
 
 // setTariff replaces the tenant's prices. They are kept apart from its settings, so that neither change voids the other.
-func (a *applier) setTariff(tariff *command.Tariff) error {
+func (a *applier) setTariff(p *command.SetTariff) error {
+	tariff := p.Tariff
 	t, err := a.loadTenant()
 	if err != nil {
 		return err

@@ -50,6 +50,13 @@ func tickStages() []tickStage {
 	}
 }
 
+func (a *applier) applyTick(p *command.Tick) error {
+	if err := a.recordProbe(p.Probe); err != nil {
+		return err
+	}
+	return a.tick()
+}
+
 // tick runs the scheduled work that is due. It uses the command's time, never the node's clock.
 func (a *applier) tick() error {
 	if a.isVersionActive(sinceRetention) {

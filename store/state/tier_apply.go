@@ -147,15 +147,15 @@ func (a *applier) reportTier(p *command.TierReport) error {
 
 // mergeTier takes the newest marks and deletions, because they describe what the targets hold now. Pictures
 // that the restored state does not have are queued for deletion.
-func (h *restoreMerger) mergeTier() error {
-	if err := errors.Join(h.replaceTable(tiered), h.replaceTable(tierDeletions)); err != nil {
+func (m *restoreMerger) mergeTier() error {
+	if err := errors.Join(m.replaceTable(tiered), m.replaceTable(tierDeletions)); err != nil {
 		return err
 	}
-	return h.eachRestoredRow(tiered, func(k, _ []byte) error {
-		if h.rows.get(blobs, k) != nil {
+	return m.eachRestoredRow(tiered, func(k, _ []byte) error {
+		if m.rows.get(blobs, k) != nil {
 			return nil
 		}
-		a := h.newApplier("")
-		return errors.Join(a.unmarkTiered(string(k)), h.flushWrites(&a.tx))
+		a := m.newApplier("")
+		return errors.Join(a.unmarkTiered(string(k)), m.flushWrites(&a.tx))
 	})
 }

@@ -107,43 +107,43 @@ func (v *View) DescribeStaleTrust(ns int64) (string, error) {
 
 // mergeTrust keeps the newest trust stores, so that a restore neither brings back a removed CSCA nor drops a CRL.
 // It must run before mergeClients copies the newest tenant rows, which name the versions.
-func (h *restoreMerger) mergeTrust() error {
-	return eachRow(h.newestRows, tenants, func(k []byte, now *command.Tenant) error {
-		then, err := loadOptional[command.Tenant](h.rows, tenants, k)
+func (m *restoreMerger) mergeTrust() error {
+	return eachRow(m.newestRows, tenants, func(k []byte, now *command.Tenant) error {
+		then, err := loadOptional[command.Tenant](m.rows, tenants, k)
 		if err != nil || len(trustVersions(then))+len(trustVersions(now)) == 0 {
 			return err
 		}
 		if !proto.Equal(then.GetTrust(), now.Trust) || !proto.Equal(then.GetTrustWaiting(), now.TrustWaiting) {
-			h.report.add(trustKept, now.Id, "", "The trust store is the newest one.")
+			m.report.add(trustKept, now.Id, "", "The trust store is the newest one.")
 		}
-		a := h.newApplier(now.Id)
+		a := m.newApplier(now.Id)
 		for _, v := range trustVersions(then) {
 			a.deleteTrustVersion(v)
 		}
 		for _, v := range trustVersions(now) {
-			a.put(subjects, key(now.Id, v.Subject), h.newestRows.get(subjects, key(now.Id, v.Subject)))
+			a.put(subjects, key(now.Id, v.Subject), m.newestRows.get(subjects, key(now.Id, v.Subject)))
 			a.put(blobs, key(v.Blob), key(now.Id, trustOwner))
-			if old := h.rows.get(subjects, key(now.Id, v.Subject)); old != nil && !slices.Equal(old, a.get(subjects, key(now.Id, v.Subject))) {
-				h.reportKeys()
+			if old := m.rows.get(subjects, key(now.Id, v.Subject)); old != nil && !slices.Equal(old, a.get(subjects, key(now.Id, v.Subject))) {
+				m.reportKeys()
 			}
 		}
-		return h.flushWrites(&a.tx)
+		return m.flushWrites(&a.tx)
 	})
 }
 
 // dropTrustProposals drops the pending versions. Their proposer may be gone from the restored state, and with it
 // what the four-eyes check knows about who issued the credential.
-func (h *restoreMerger) dropTrustProposals() error {
-	return h.eachRestoredRow(tenants, func(k, _ []byte) error {
-		t, err := load[command.Tenant](h.rows, tenants, k)
+func (m *restoreMerger) dropTrustProposals() error {
+	return m.eachRestoredRow(tenants, func(k, _ []byte) error {
+		t, err := load[command.Tenant](m.rows, tenants, k)
 		if err != nil || t.TrustWaiting == nil {
 			return err
 		}
-		h.report.add(trustGone, t.Id, "", "The pending change of the trust store is dropped. Propose it again.")
-		a := h.newApplier(t.Id)
+		m.report.add(trustGone, t.Id, "", "The pending change of the trust store is dropped. Propose it again.")
+		a := m.newApplier(t.Id)
 		a.deleteTrustVersion(t.TrustWaiting)
 		t.TrustWaiting = nil
-		return errors.Join(a.store(tenants, k, t), h.flushWrites(&a.tx))
+		return errors.Join(a.store(tenants, k, t), m.flushWrites(&a.tx))
 	})
 }
 

@@ -305,9 +305,13 @@ func backoffDeadlineKey(row, until []byte) []byte {
 	return key(string(until)+deadlineBackoff, string(row))
 }
 
-// setProvider replaces or removes the tenant's identity provider. Logins through the previous one are ended,
-// because the mapping of roles may have changed.
 func (a *applier) setProvider(p *command.SetProvider) error {
+	return a.keepTenantAdmin(func() error { return a.storeProvider(p) })
+}
+
+// storeProvider replaces or removes the tenant's identity provider. Logins through the previous one are ended,
+// because the mapping of roles may have changed.
+func (a *applier) storeProvider(p *command.SetProvider) error {
 	if _, err := a.loadTenant(); err != nil {
 		return err
 	}

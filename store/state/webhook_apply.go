@@ -19,7 +19,8 @@ const (
 	maxSecrets = 2
 )
 
-func (a *applier) addWebhook(w *command.Webhook) error {
+func (a *applier) addWebhook(p *command.AddWebhook) error {
+	w := p.Webhook
 	if _, err := a.loadTenant(); err != nil {
 		return err
 	}

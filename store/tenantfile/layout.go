@@ -2,6 +2,7 @@ package tenantfile
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"hash"
 	"io"
@@ -99,3 +100,13 @@ func trailerText(m *Manifest, s Summary) string {
 func isBlobName(s string) bool {
 	return len(s) == 2*sha256.Size && strings.Trim(s, "0123456789abcdef") == ""
 }
+
+// Errors of this package, wrapped with the details.
+var (
+	ErrNotExport  = errors.New("the file is not a tenant export")
+	ErrIdentity   = errors.New("the export is encrypted to another key: use the identity file of one of its recipients")
+	ErrIncomplete = errors.New("the export is cut off or damaged: copy or download it again")
+	ErrDamaged    = errors.New("the export is not valid")
+	ErrVersion    = errors.New("the export is from a newer release: upgrade this program")
+	ErrRecipient  = errors.New("invalid recipient")
+)

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"errors"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -23,9 +22,7 @@ import (
 
 // TokenConfig holds the dependencies of a Service.
 type TokenConfig struct {
-	*proposal.Proposer
-	State  *state.State
-	Log    *slog.Logger
+	proposal.Backend
 	Allow  egress.Networks // from which signing keys may be fetched; nil means egress.PrivateNetworks
 	Dialer egress.Dialer
 }
@@ -103,8 +100,8 @@ func (s *Tokens) accept(ctx context.Context, c *access.Caller, tenant *command.T
 // accept it: real tenants before test tenants, and then the one that has had its audience longest. So no later setting
 // can take a token away from a tenant. The token is not verified yet.
 func (s *Tokens) tenantsOf(t *token) ([]*command.Tenant, error) {
-	var all []*command.Tenant
-	if err := s.State.View(func(v *state.View) (err error) { all, err = v.Tenants(); return err }); err != nil {
+	all, err := state.Read(s.State, (*state.View).Tenants)
+	if err != nil {
 		return nil, err
 	}
 	all = slices.DeleteFunc(all, func(row *command.Tenant) bool { return row.TokenIssuer == nil || row.TokenIssuer.Issuer != t.Issuer })
@@ -132,8 +129,7 @@ func clientID(tenant, subject string) string {
 // enrol refuses a revoked client, applies its limits, and records a new one or a new role before it is used.
 func (s *Tokens) enrol(ctx context.Context, c *access.Caller, t *token) error {
 	revoked := invalid("the access token's client was revoked").WithAdvice("use another client of the identity provider")
-	var row *command.Client
-	err := s.State.View(func(v *state.View) (err error) { row, err = v.Client(c.Tenant, c.Client); return err })
+	row, err := state.Read(s.State, func(v *state.View) (*command.Client, error) { return v.Client(c.Tenant, c.Client) })
 	switch c.SetLimits(row); {
 	case err != nil && !errors.Is(err, state.ErrNotFound):
 		return err

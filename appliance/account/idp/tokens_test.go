@@ -67,7 +67,7 @@ func keySet(keys ...jose.JSONWebKey) string {
 }
 
 func (b *bank) newService(allow ...netip.Prefix) *idp.Tokens {
-	return idp.NewTokens(idp.TokenConfig{Proposer: b.Store.Proposer, State: b.Store.State, Log: b.Store.Log,
+	return idp.NewTokens(idp.TokenConfig{Backend: b.Store.Backend,
 		Allow: egress.Networks(allow), Dialer: b.network.Dialer()})
 }
 

@@ -48,11 +48,10 @@ func (s *Service) EndProviderLogins(ctx context.Context, c access.Caller, tenant
 	if err != nil {
 		return err
 	}
-	var ends []*command.EndLogins
-	if err := s.State.View(func(v *state.View) (err error) {
-		ends, err = findProviderLogins(v, one.tenant.Id, user, session, token.IssuedAt)
-		return err
-	}); err != nil {
+	ends, err := state.Read(s.State, func(v *state.View) ([]*command.EndLogins, error) {
+		return findProviderLogins(v, one.tenant.Id, user, session, token.IssuedAt)
+	})
+	if err != nil {
 		return err
 	}
 	c.Client, c.Tenant, c.Authn = "", one.tenant.Id, access.ByProvider

@@ -74,8 +74,7 @@ func (s *Service) discoverProvider(ctx context.Context, tenant string) (*provide
 	if err != nil {
 		return nil, err
 	}
-	var row *command.Provider
-	err = s.State.View(func(v *state.View) (err error) { row, err = v.Provider(t.Id); return err })
+	row, err := state.Read(s.State, func(v *state.View) (*command.Provider, error) { return v.Provider(t.Id) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil, problem.New(problem.NotFound, "this organisation has no identity provider").WithAdvice("sign in with a password or a passkey")
 	}

@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -115,10 +116,7 @@ func (u *loginActivity) record(p authToken, at time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.seen[string(hash[:])] = &command.Seen{Tenant: p.tenant, User: p.user, Secret: hash[:], AtNs: at.UnixNano()}
-	select {
-	case u.woken <- struct{}{}:
-	default:
-	}
+	task.Signal(u.woken)
 }
 
 // drain removes and returns all buffered uses, sorted by tenant and user.
@@ -144,10 +142,8 @@ func (s *Service) Run(ctx context.Context) {
 			return
 		case <-s.uses.woken:
 		}
-		select {
-		case <-ctx.Done():
+		if task.Sleep(ctx, activityDelay) != nil {
 			return
-		case <-time.After(activityDelay):
 		}
 		s.recordActivity(ctx, s.uses.drain())
 	}

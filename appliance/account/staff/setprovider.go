@@ -42,7 +42,7 @@ func (s *Service) Provider(ctx context.Context, c access.Caller) (row *command.P
 	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	err = s.State.View(func(v *state.View) (err error) { row, err = v.Provider(c.Tenant); return err })
+	row, err = state.Read(s.State, func(v *state.View) (*command.Provider, error) { return v.Provider(c.Tenant) })
 	if errors.Is(err, state.ErrNotFound) {
 		err = problem.New(problem.NotFound, "no identity provider is set").WithAdvice("set one with 'gatehouse user provider set'")
 	}
@@ -156,8 +156,7 @@ func providerChangeEvent(c access.Caller, how string) *command.Event {
 // that issuer and client are unchanged.
 func (s *Service) providerSecret(c access.Caller, n ProviderSettings) ([]byte, error) {
 	if n.Secret == nil {
-		var old *command.Provider
-		err := s.State.View(func(v *state.View) (err error) { old, err = v.Provider(c.Tenant); return err })
+		old, err := state.Read(s.State, func(v *state.View) (*command.Provider, error) { return v.Provider(c.Tenant) })
 		if errors.Is(err, state.ErrNotFound) || err == nil && (old.Issuer != n.Issuer || old.Client != n.Client) {
 			return nil, nil
 		}

@@ -209,8 +209,8 @@ func (s *Service) countAttempt(from Visitor, p *userRecord, name []byte) (*count
 		_, err := s.backoff.beginAttempt(now, g.account, accountPolicy())
 		return g, err
 	}
-	var until int64
-	if err := s.State.View(func(v *state.View) error { until = v.BackoffUntil(p.Tenant, name); return nil }); err != nil {
+	until, err := state.Read(s.State, func(v *state.View) (int64, error) { return v.BackoffUntil(p.Tenant, name), nil })
+	if err != nil {
 		return nil, err
 	}
 	if left := time.Unix(0, until).Sub(now); left > 0 {

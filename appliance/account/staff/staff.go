@@ -6,18 +6,21 @@
 package staff
 
 import (
-	"context"
-	"log/slog"
 	"slices"
+	"strings"
 	"time"
+	"unicode"
 
+	"golang.org/x/text/secure/precis"
+	"golang.org/x/text/unicode/norm"
 	"golang.org/x/time/rate"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/egress"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/command"
-	"gatehouse/store/keys"
+	"gatehouse/store/id"
 	"gatehouse/store/state"
 )
 
@@ -40,19 +43,12 @@ const (
 	DemoPath     = "/console/demo"
 )
 
-// Cluster provides the read barrier that precedes reading the state for a caller.
-type Cluster interface{ Read(context.Context) error }
-
 // Config configures a Service. Zero fields take the defaults in parentheses.
 type Config struct {
-	*proposal.Proposer
-	Cluster Cluster
-	State   *state.State
-	Keys    *keys.Store
-	Log     *slog.Logger
-	Allow   egress.Networks // networks a provider may be in (egress.PrivateNetworks)
-	Dialer  egress.Dialer
-	Pause   time.Duration // duration of a failed sign-in (1 s)
+	proposal.Backend
+	Allow  egress.Networks // networks a provider may be in (egress.PrivateNetworks)
+	Dialer egress.Dialer
+	Pause  time.Duration // duration of a failed sign-in (1 s)
 	// DemoSecret opens the demo sign-in. It is empty unless the node runs as a demo.
 	DemoSecret string
 }
@@ -115,4 +111,54 @@ func (s *Service) tenant(id string) (*command.Tenant, error) {
 		return err
 	})
 	return t, err
+}
+
+// ActorName returns the name of one of the tenant's users or API clients, or "" for any other actor.
+func (s *Service) ActorName(tenant, actor string) (name string) {
+	if id.Check(id.User, actor) == nil {
+		if name = s.Name(tenant, actor); name == actor { // a user of another tenant
+			return ""
+		}
+		return name
+	}
+	_ = s.State.View(func(v *state.View) error { // without a name, the caller still has the ID
+		c, err := v.Client(tenant, actor)
+		name = c.GetName()
+		return err
+	})
+	return name
+}
+
+// maxName is the maximum length in bytes, as for other names in the API.
+const maxName = 128
+
+// checkName validates and normalises a display name. Any single line of text is allowed.
+func checkName(field, name string) (string, error) {
+	name = strings.TrimSpace(norm.NFC.String(name))
+	if len(name) > maxName || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) || r == unicode.ReplacementChar }) {
+		return "", problem.New(problem.BadValue, "%s must be one line of at most %d bytes", field, maxName).WithField(field)
+	}
+	return name, nil
+}
+
+// checkLogin returns the canonical form of a login name: letters, digits and symbols without spaces, such as
+// anna.meyer or anna@bank.example (RFC 8265, UsernameCaseMapped).
+func checkLogin(name string) (string, error) {
+	kept, err := precis.UsernameCaseMapped.String(strings.TrimSpace(name))
+	if err != nil || len(kept) > maxName {
+		return "", problem.New(problem.BadValue,
+			"a login name may contain letters, digits and symbols, no spaces, and at most %d bytes: for example anna.meyer",
+			maxName).WithField("login")
+	}
+	return kept, nil
+}
+
+// normaliseLogin is like checkLogin for a name typed at sign-in. An invalid name becomes "", which matches
+// nobody.
+func normaliseLogin(name string) string {
+	kept, err := checkLogin(name)
+	if err != nil {
+		return ""
+	}
+	return kept
 }

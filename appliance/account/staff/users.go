@@ -178,8 +178,8 @@ func (s *Service) Users(ctx context.Context, c access.Caller, after string, limi
 	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	var rows []*command.User
-	if err := s.State.View(func(v *state.View) (err error) { rows, err = v.Users(c.Tenant, after, limit); return err }); err != nil {
+	rows, err := state.Read(s.State, func(v *state.View) ([]*command.User, error) { return v.Users(c.Tenant, after, limit) })
+	if err != nil {
 		return nil, err
 	}
 	for _, row := range rows {

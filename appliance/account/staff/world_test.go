@@ -98,9 +98,10 @@ func found(t testing.TB) *world {
 func (w *world) node() *staff.Service {
 	network := egresstest.New()
 	network.Admit("127.0.0.1") // the tests' own providers
-	return staff.New(staff.Config{Proposer: &proposal.Proposer{Node: "nod_a", Cluster: w, Now: w.clock, Rand: rand.Reader},
-		Cluster: w, State: w.s, Keys: w.keys, Dialer: network.Dialer(),
-		Log: slog.New(slog.NewTextHandler(&w.log, nil)), Pause: time.Nanosecond, Allow: egress.Networks{netip.MustParsePrefix("127.0.0.1/32")}})
+	return staff.New(staff.Config{Backend: proposal.Backend{Proposer: &proposal.Proposer{Node: "nod_a", Cluster: w, Now: w.clock, Rand: rand.Reader},
+		Cluster: w, State: w.s, Keys: w.keys, Log: slog.New(slog.NewTextHandler(&w.log, nil))},
+		Dialer: network.Dialer(),
+		Pause:  time.Nanosecond, Allow: egress.Networks{netip.MustParsePrefix("127.0.0.1/32")}})
 }
 
 func (w *world) newTenant(name string) *command.Tenant {

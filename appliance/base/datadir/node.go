@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"syscall"
 
+	"golang.org/x/sys/unix"
+
 	"gatehouse/store/disk"
 	"gatehouse/store/id"
 )
@@ -148,4 +150,56 @@ func (n *NodeFile) Write(dir string) error {
 		return err
 	}
 	return disk.WriteFile(filepath.Join(dir, "node.json"), append(b, '\n'), 0o600)
+}
+
+// Harden protects the process's memory: it disables core dumps and stops other processes of the same user from
+// reading it (prctl(2), PR_SET_DUMPABLE). As a side effect, root becomes the owner of /proc/PID.
+func Harden() error {
+	if err := unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{}); err != nil {
+		return fmt.Errorf("cannot disable core dumps: %w; run 'ulimit -c 0' first", err)
+	}
+	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
+		return fmt.Errorf("cannot protect memory from other processes: %w; this system does not allow prctl(PR_SET_DUMPABLE)", err)
+	}
+	return nil
+}
+
+// KeyFilePath returns the path of a node's first key file.
+func KeyFilePath(given, data string) (string, error) {
+	if given == "" {
+		return data + ".seal", nil
+	}
+	return filepath.Abs(given)
+}
+
+// CheckNewKeyFile returns an error if no key file can be created at path.
+func CheckNewKeyFile(path string) error {
+	if _, err := os.Lstat(path); err == nil {
+		return fmt.Errorf("%w: the key file %s already exists and may belong to another node: mount that node's disk if it is missing, "+
+			"or name a new one with --seal-file", ErrData, path)
+	}
+	if err := unix.Access(filepath.Dir(path), unix.W_OK|unix.X_OK); err != nil {
+		return fmt.Errorf("the key file %s cannot be created: %w: name a place where this user may write with --seal-file", path, err)
+	}
+	return nil
+}
+
+// StandbyFile exists in place of node.json while the directory belongs to a standby.
+const StandbyFile = "standby.json"
+
+// FenceFile holds the signed fence that has stopped a node for good.
+const FenceFile = "fenced"
+
+// ErrStandby is returned, with ErrData, to a tool that expects a node's directory.
+var ErrStandby = errors.New("belongs to a standby, which is no node until it is promoted")
+
+// IsStandby reports whether dir belongs to a standby whose promotion is not complete.
+func IsStandby(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, StandbyFile))
+	return err == nil
+}
+
+// CheckOwnership returns an error unless this user owns every file in dir.
+func CheckOwnership(dir, sealFile string) error {
+	return (&NodeFile{SealFile: sealFile}).checkOwnership(dir)
 }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -44,6 +45,16 @@ type Proposer struct {
 	Rand    io.Reader
 	// Location holds the node's zone, site and country.
 	Location audit.Location
+}
+
+// Backend is what most services need of their node. Their configurations embed it.
+type Backend struct {
+	*Proposer
+	// Cluster provides the read barrier that precedes a read of the state for a caller.
+	Cluster interface{ Read(context.Context) error }
+	State   *state.State
+	Keys    *keys.Store
+	Log     *slog.Logger
 }
 
 // Here returns this node's location, as a decision records it.
@@ -407,10 +418,8 @@ func LookupReplay(s *state.State, principal string, idem *Idempotency) (*command
 	if idem == nil {
 		return nil, nil
 	}
-	var r *command.Replay
-	err := s.View(func(v *state.View) (err error) {
-		r, err = v.IdempotencyRecord(principal, [32]byte(idem.Key))
-		return err
+	r, err := state.Read(s, func(v *state.View) (*command.Replay, error) {
+		return v.IdempotencyRecord(principal, [32]byte(idem.Key))
 	})
 	switch {
 	case err == nil && string(r.Request) != string(idem.Request):

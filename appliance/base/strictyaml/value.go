@@ -1,6 +1,8 @@
 package strictyaml
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"math"
 	"reflect"
@@ -8,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/agnivade/levenshtein"
 	"go.yaml.in/yaml/v4"
 )
 
@@ -150,4 +153,18 @@ func collectFields(t reflect.Type, all map[string]reflect.Type) {
 			all[name] = f.Type
 		}
 	}
+}
+
+// DidYouMean returns a suggestion of the known word closest to wrong, or "" if none is close.
+func DidYouMean(wrong string, known []string) string {
+	if len(known) == 0 || len(wrong) > 100 {
+		return ""
+	}
+	best := slices.MinFunc(known, func(a, b string) int {
+		return cmp.Compare(levenshtein.ComputeDistance(wrong, a), levenshtein.ComputeDistance(wrong, b))
+	})
+	if levenshtein.ComputeDistance(wrong, best) > max(len(wrong), len(best))/2 { // more than half differs
+		return ""
+	}
+	return fmt.Sprintf("; did you mean %q?", best)
 }

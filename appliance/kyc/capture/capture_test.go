@@ -52,7 +52,7 @@ func newBank(t *testing.T, version uint32) *bank {
 	c := kyctest.NewAt(t, version)
 	pool, err := jobs.New(jobs.Config{Dir: t.TempDir(), Workers: 1, Limit: 100})
 	must(t, err)
-	policies, err := policy.New(policy.Config{Proposer: c.Store.Proposer, Cluster: c, State: c.Store.State, Keys: c.Store.Keys})
+	policies, err := policy.New(policy.Config{Backend: c.Store.Backend})
 	must(t, err)
 	sessions := session.New(session.Config{Store: c.Store, Policies: policies, Jobs: pool, Nodes: otherNode{}, Engine: enginetest.Cached(t),
 		Models: otherNode{}, Pipeline: verification.NewPipeline(verification.Config{Store: c.Store})})

@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
@@ -163,3 +164,53 @@ func (c *Certificate) addBackups(backups state.Backups, retired []*command.Retir
 }
 
 func truncateToSecond(ns int64) time.Time { return time.Unix(0, ns).UTC().Truncate(time.Second) }
+
+// addExports lists exports that may hold the erased data and its keys, which no erasure reaches.
+func (c *Certificate) addExports(exports []*command.TenantExport) {
+	for _, x := range exports {
+		c.Exports = append(c.Exports, audit.TenantExportCopy{ID: x.Id, At: truncateToSecond(x.Last.GetTimeNs())})
+	}
+}
+
+// addStandbys lists each standby like a node, because it holds the same data and keys. A standby that was made
+// after the rotation r counts too: it may have started from an older copy of the state.
+func (c *Certificate) addStandbys(standbys []*command.Standby, u *command.Subject, r *command.Renewal) {
+	for _, s := range standbys {
+		c.Names[s.Id] = "standby " + s.Name
+		if s.RemovedNs == 0 {
+			c.Standbys = append(c.Standbys, s.Id)
+		}
+		wiped := r.EndedNs != 0 && s.WipedUntil >= r.Until
+		switch {
+		case s.RemovedNs == 0 && wiped:
+			c.Nodes = append(c.Nodes, audit.NodeErasure{Node: s.Id, At: truncateToSecond(max(s.WipedNs, r.EndedNs))})
+		case s.RemovedNs == 0:
+			c.Nodes = append(c.Nodes, audit.NodeErasure{Node: s.Id})
+		case !wiped && s.RemovedNs > u.CreatedNs:
+			c.Removed = append(c.Removed, audit.NodeErasure{Node: s.Id, At: truncateToSecond(s.RemovedNs)})
+			c.FormerDisks = append(c.FormerDisks, state.DataDirRecord{Node: s.Id, Name: c.Names[s.Id], SinceNs: s.SinceNs, UntilNs: s.RemovedNs})
+		}
+	}
+}
+
+// TenantCertificate returns a certificate of what has happened to a deleted tenant's data. It is signed with the keys
+// of the system log, which the policies of the platform and of the former tenant both trust.
+func (s *Service) TenantCertificate(ctx context.Context, c access.Caller, tenant string) (*Certificate, error) {
+	if err := id.Check(id.Tenant, tenant); err != nil {
+		return nil, proposal.Refusal(state.NoTenant)
+	}
+	return s.issueCertificate(ctx, c, audit.System, tenant, func(out *Certificate, v *state.View, disks []state.DataDirRecord) error {
+		t, err := v.TenantRecord(tenant)
+		switch {
+		case errors.Is(err, state.ErrNotFound):
+			return proposal.Refusal(state.NoTenant)
+		case err != nil:
+			return err
+		case t.Deletion == nil:
+			return problem.New(problem.NotFound, "the tenant was not deleted").WithAdvice("'gatehouse tenant list' shows its status")
+		}
+		out.addExports(t.Exports)
+		// The state treats the purged tenant as one erased subject.
+		return out.fillErasure(v, &command.Subject{CreatedNs: t.CreatedNs, ErasedNs: t.Deletion.AtNs, ErasedIndex: t.Deletion.Purged}, disks)
+	})
+}

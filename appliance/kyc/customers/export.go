@@ -162,8 +162,7 @@ func (s *Service) exportRecord(tenant, session string) (*sessionExport, error) {
 	for _, e := range history.Entered {
 		r.Entered = append(r.Entered, e.Identity)
 	}
-	var result *command.Result
-	err = s.store.State.View(func(v *state.View) (err error) { result, err = v.Result(tenant, row.Id); return err })
+	result, err := state.Read(s.store.State, func(v *state.View) (*command.Result, error) { return v.Result(tenant, row.Id) })
 	if err != nil && !errors.Is(err, state.ErrNotFound) {
 		return nil, err
 	}
@@ -193,8 +192,8 @@ func (s *Service) stateWithoutScreening(u *keys.Subject, row *command.Session, r
 	case result == nil:
 		return row.State, nil
 	}
-	var held bool
-	if err := s.store.State.View(func(v *state.View) (err error) { held, err = v.IsOnlyHeldByScreening(row); return err }); err != nil || held {
+	held, err := state.Read(s.store.State, func(v *state.View) (bool, error) { return v.IsOnlyHeldByScreening(row) })
+	if err != nil || held {
 		return state.Approved, err
 	}
 	d, err := records.OpenDecision(u, row, result)

@@ -142,12 +142,7 @@ func (s *Service) Blocklist(ctx context.Context, c access.Caller, after string, 
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	var rows []*command.Blocked
-	err := s.store.State.View(func(v *state.View) (err error) {
-		rows, err = v.Blocklist(c.Tenant, after, limit)
-		return err
-	})
-	return rows, err
+	return state.Read(s.store.State, func(v *state.View) ([]*command.Blocked, error) { return v.Blocklist(c.Tenant, after, limit) })
 }
 
 // CountBlocked returns how many blocklist entries were made from the given sessions.
@@ -237,12 +232,7 @@ func (s *Service) Unblock(ctx context.Context, c access.Caller, entry, reason st
 	if err := s.galleries.SyncRemoval(c.Tenant); err != nil {
 		return nil, err
 	}
-	var gone *command.Subject
-	err = s.store.State.View(func(v *state.View) (err error) {
-		gone, err = v.Subject(c.Tenant, row.Subject)
-		return err
-	})
-	return gone, err
+	return state.Read(s.store.State, func(v *state.View) (*command.Subject, error) { return v.Subject(c.Tenant, row.Subject) })
 }
 
 // loadBlocked reads a blocklist entry of a tenant.
@@ -251,11 +241,7 @@ func (s *Service) loadBlocked(tenant, entry string) (*command.Blocked, error) {
 	if id.Check(id.Block, entry) != nil {
 		return nil, nothing
 	}
-	var row *command.Blocked
-	err := s.store.State.View(func(v *state.View) (err error) {
-		row, err = v.BlocklistEntry(tenant, entry)
-		return err
-	})
+	row, err := state.Read(s.store.State, func(v *state.View) (*command.Blocked, error) { return v.BlocklistEntry(tenant, entry) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil, nothing
 	}

@@ -34,27 +34,27 @@ func readSealedFace(v *state.View, tenant string, e state.NumberedEnrolment) (f 
 }
 
 // unwrapTenantKey returns the key of a tenant as the view has it.
-func (k *Manager) unwrapTenantKey(v *state.View, tenant string) (*keys.Tenant, error) {
+func (m *Manager) unwrapTenantKey(v *state.View, tenant string) (*keys.Tenant, error) {
 	row, err := v.Tenant(tenant)
 	if err != nil {
 		return nil, err
 	}
-	return k.Keys.Tenant(tenant, row.Key)
+	return m.Keys.Tenant(tenant, row.Key)
 }
 
 // decryptTemplate decrypts a face's template by t's model. It returns nil if the face has none, and errRemoved if the
 // face is no longer enrolled.
-func (k *Manager) decryptTemplate(t *modelGalleries, e state.NumberedEnrolment) ([]float32, error) {
+func (m *Manager) decryptTemplate(t *modelGalleries, e state.NumberedEnrolment) ([]float32, error) {
 	if !state.HasModel(e.Enrolment, t.model) {
 		return nil, nil
 	}
 	var f sealedFace
 	var u *keys.Subject
-	err := k.State.View(func(v *state.View) (err error) {
+	err := m.State.View(func(v *state.View) (err error) {
 		if f, err = readSealedFace(v, t.id, e); err != nil {
 			return err
 		}
-		key, err := k.unwrapTenantKey(v, t.id)
+		key, err := m.unwrapTenantKey(v, t.id)
 		if err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func (k *Manager) decryptTemplate(t *modelGalleries, e state.NumberedEnrolment) 
 }
 
 // decryptTemplates is decryptTemplate for many faces, on all workers.
-func (k *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedEnrolment) ([][]float32, []error) {
+func (m *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedEnrolment) ([][]float32, []error) {
 	vectors, errs := make([][]float32, len(enrolled)), make([]error, len(enrolled))
 	var next atomic.Int64
 	work := func() {
@@ -79,16 +79,16 @@ func (k *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedE
 				return
 			}
 			to := min(from+decryptBatch, len(enrolled))
-			k.decryptUnlocked(t, enrolled[from:to], vectors[from:to])
+			m.decryptUnlocked(t, enrolled[from:to], vectors[from:to])
 			for i := from; i < to; i++ {
 				if vectors[i] == nil {
-					vectors[i], errs[i] = k.decryptTemplate(t, enrolled[i])
+					vectors[i], errs[i] = m.decryptTemplate(t, enrolled[i])
 				}
 			}
 		}
 	}
 	var group sync.WaitGroup
-	for range min(k.Workers-1, (len(enrolled)-1)/decryptBatch) {
+	for range min(m.Workers-1, (len(enrolled)-1)/decryptBatch) {
 		group.Go(work)
 	}
 	work()
@@ -99,10 +99,10 @@ func (k *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedE
 // decryptUnlocked reads the rows of some faces in one view, and unwraps their keys after it, because views exclude each
 // other. A rotation may replace a key in between, so a failure proves nothing: the face's vector stays nil, and
 // decryptTemplate must decide.
-func (k *Manager) decryptUnlocked(t *modelGalleries, enrolled []state.NumberedEnrolment, vectors [][]float32) {
+func (m *Manager) decryptUnlocked(t *modelGalleries, enrolled []state.NumberedEnrolment, vectors [][]float32) {
 	faces := make([]sealedFace, len(enrolled))
 	var key *keys.Tenant
-	if err := k.State.View(func(v *state.View) (err error) {
+	if err := m.State.View(func(v *state.View) (err error) {
 		for i, e := range enrolled {
 			if !state.HasModel(e.Enrolment, t.model) {
 				continue
@@ -111,7 +111,7 @@ func (k *Manager) decryptUnlocked(t *modelGalleries, enrolled []state.NumberedEn
 				faces[i] = f
 			}
 		}
-		key, err = k.unwrapTenantKey(v, t.id)
+		key, err = m.unwrapTenantKey(v, t.id)
 		return err
 	}); err != nil {
 		return

@@ -7,7 +7,6 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -15,16 +14,16 @@ import (
 // hash covers each enrolment's number, list, ID and model, in order. The model is t's if the face has
 // that template, so the other templates of a migration do not change the hash. The enrolments are reconstructed
 // from the current ones and the later removals.
-func (k *Manager) hashEnrolments(ctx context.Context, t *modelGalleries, index uint64) ([]byte, *enrolmentCounts, error) {
+func (m *Manager) hashEnrolments(ctx context.Context, t *modelGalleries, index uint64) ([]byte, *enrolmentCounts, error) {
 	tenant, c := t.id, &enrolmentCounts{missing: newMissingFaces()}
-	var migration *command.Migration
-	if err := k.State.View(func(v *state.View) (err error) { migration, err = v.Migration(); return err }); err != nil {
+	migration, err := state.Read(m.State, (*state.View).Migration)
+	if err != nil {
 		return nil, nil, err
 	}
 	var gone []state.Removal
 	for after := index; ; {
-		var page []state.Removal
-		if err := k.State.View(func(v *state.View) (err error) { page, err = v.Removals(tenant, after, batchSize); return err }); err != nil {
+		page, err := state.Read(m.State, func(v *state.View) ([]state.Removal, error) { return v.Removals(tenant, after, batchSize) })
+		if err != nil {
 			return nil, nil, err
 		}
 		if len(page) == 0 {
@@ -61,8 +60,8 @@ func (k *Manager) hashEnrolments(ctx context.Context, t *modelGalleries, index u
 		if err := ctx.Err(); err != nil {
 			return nil, nil, err
 		}
-		var page []state.NumberedEnrolment
-		if err := k.State.View(func(v *state.View) (err error) { page, err = v.Enrolments(tenant, after, batchSize); return err }); err != nil {
+		page, err := state.Read(m.State, func(v *state.View) ([]state.NumberedEnrolment, error) { return v.Enrolments(tenant, after, batchSize) })
+		if err != nil {
 			return nil, nil, err
 		}
 		if len(page) == 0 {

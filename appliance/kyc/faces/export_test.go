@@ -4,23 +4,23 @@ import "context"
 
 // MergeRuns does for the other model's galleries what maintenance does when a snapshot is due, and returns the
 // number of runs that its customers are in afterwards.
-func (k *Manager) MergeRuns(ctx context.Context, tenant string) (int, error) {
-	_, all, err := k.getGalleries(tenant)
+func (m *Manager) MergeRuns(ctx context.Context, tenant string) (int, error) {
+	_, all, err := m.getGalleries(tenant)
 	if err != nil {
 		return 0, err
 	}
-	if err := k.mergeRuns(ctx, all[1].modelGalleries); err != nil {
+	if err := m.mergeRuns(ctx, all[1].modelGalleries); err != nil {
 		return 0, err
 	}
-	view, err := k.syncedView(all[1])
+	view, err := m.syncedView(all[1])
 	return len(view.lists[subjects].all()), err
 }
 
 // RebuildNow rebuilds the active model's galleries in the caller's goroutine. report is called after each face.
-func (k *Manager) RebuildNow(ctx context.Context, tenant string, report func(done, of int)) error {
-	_, all, err := k.getGalleries(tenant)
+func (m *Manager) RebuildNow(ctx context.Context, tenant string, report func(done, of int)) error {
+	_, all, err := m.getGalleries(tenant)
 	if err != nil {
 		return err
 	}
-	return k.rebuild(ctx, all[0].modelGalleries, report)
+	return m.rebuild(ctx, all[0].modelGalleries, report)
 }

@@ -15,17 +15,17 @@ import (
 
 // readSnapshots loads a tenant's two persisted lists, and concurrently checks them against the enrolments in
 // the state. It returns errSnapshot or gallery.ErrSnapshot if they differ, or ctx's error.
-func (k *Manager) readSnapshots(ctx context.Context, id string, s Space, slot int) (_ *modelGalleries, err error) {
-	t, err := k.newGalleries(id, s.Model, s.Dimension, slot)
+func (m *Manager) readSnapshots(ctx context.Context, id string, s Space, slot int) (_ *modelGalleries, err error) {
+	t, err := m.newGalleries(id, s.Model, s.Dimension, slot)
 	if err != nil {
 		return nil, err
 	}
-	files, err := k.openSnapshots(id, slot)
+	files, err := m.openSnapshots(id, slot)
 	if err != nil {
 		return nil, err
 	}
 	defer files.close()
-	p := &k.reading
+	p := &m.reading
 	t.keyGeneration, t.progress = files.keyGeneration, p
 	defer func() {
 		if err != nil {
@@ -35,14 +35,14 @@ func (k *Manager) readSnapshots(ctx context.Context, id string, s Space, slot in
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	index, gone := files.index, uint64(0)
-	if err := k.State.View(func(v *state.View) error { gone = v.RemovalsPrunedUpTo(id); return nil }); err != nil {
+	if err := m.State.View(func(v *state.View) error { gone = v.RemovalsPrunedUpTo(id); return nil }); err != nil {
 		return nil, err
 	}
 	var c *enrolmentCounts
 	var walk sync.WaitGroup
-	walk.Go(func() { _ = k.State.PrefetchEnrolments(ctx) }) // only an optimisation
+	walk.Go(func() { _ = m.State.PrefetchEnrolments(ctx) }) // only an optimisation
 	walk.Go(func() {
-		digest, found, err := k.hashEnrolments(ctx, t, index)
+		digest, found, err := m.hashEnrolments(ctx, t, index)
 		if err == nil && !slices.Equal(digest, files.digest) {
 			err = fmt.Errorf("%w: enrolment digest mismatch at log entry %d", errSnapshot, index)
 		}
@@ -96,12 +96,12 @@ func (o *snapshotFiles) close() {
 	}
 }
 
-func (k *Manager) openSnapshots(id string, slot int) (_ *snapshotFiles, err error) {
-	var now uint64
-	if err := k.State.View(func(v *state.View) (err error) { now, err = v.Serial(id); return err }); err != nil {
+func (m *Manager) openSnapshots(id string, slot int) (_ *snapshotFiles, err error) {
+	now, err := state.Read(m.State, func(v *state.View) (uint64, error) { return v.Serial(id) })
+	if err != nil {
 		return nil, err
 	}
-	of, err := k.tenantKey(id)
+	of, err := m.tenantKey(id)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (k *Manager) openSnapshots(id string, slot int) (_ *snapshotFiles, err erro
 		}
 	}()
 	for list := range persistedLists {
-		f, err := os.Open(k.snapshotPath(id, slot, list))
+		f, err := os.Open(m.snapshotPath(id, slot, list))
 		if err != nil {
 			return nil, err
 		}
@@ -146,8 +146,8 @@ func (k *Manager) openSnapshots(id string, slot int) (_ *snapshotFiles, err erro
 
 // load returns a tenant's up-to-date galleries of one model. It uses the snapshots if they are valid, and rebuilds from
 // the templates otherwise.
-func (k *Manager) load(ctx context.Context, id string, s Space, slot int) (*modelGalleries, error) {
-	t, err := k.readSnapshots(ctx, id, s, slot)
+func (m *Manager) load(ctx context.Context, id string, s Space, slot int) (*modelGalleries, error) {
+	t, err := m.readSnapshots(ctx, id, s, slot)
 	switch {
 	case err == nil:
 	case ctx.Err() != nil:
@@ -156,19 +156,19 @@ func (k *Manager) load(ctx context.Context, id string, s Space, slot int) (*mode
 		return nil, err
 	default:
 		if errors.Is(err, keys.ErrErased) {
-			k.Log.Info("an erasure invalidated a gallery's snapshot; the gallery is rebuilt from the templates", "tenant", id)
-		} else if !errors.Is(err, os.ErrNotExist) || k.hasSnapshot(id, slot) { // also warn if only one of the two files exists
-			k.Log.Warn("a gallery's snapshot cannot be used; the gallery is rebuilt from the templates", "tenant", id, "error", err)
+			m.Log.Info("an erasure invalidated a gallery's snapshot; the gallery is rebuilt from the templates", "tenant", id)
+		} else if !errors.Is(err, os.ErrNotExist) || m.hasSnapshot(id, slot) { // also warn if only one of the two files exists
+			m.Log.Warn("a gallery's snapshot cannot be used; the gallery is rebuilt from the templates", "tenant", id, "error", err)
 		}
-		if t, err = k.newGalleries(id, s.Model, s.Dimension, slot); err != nil {
+		if t, err = m.newGalleries(id, s.Model, s.Dimension, slot); err != nil {
 			return nil, err
 		}
-		t.stale, t.progress = true, &k.reading
+		t.stale, t.progress = true, &m.reading
 	}
-	if err := k.removeTempFiles(t); err != nil {
+	if err := m.removeTempFiles(t); err != nil {
 		return nil, err
 	}
-	if err := k.catchUp(ctx, t); err != nil {
+	if err := m.catchUp(ctx, t); err != nil {
 		t.close()
 		return nil, err
 	}
@@ -176,9 +176,9 @@ func (k *Manager) load(ctx context.Context, id string, s Space, slot int) (*mode
 }
 
 // hasSnapshot reports whether a tenant has a snapshot of any list.
-func (k *Manager) hasSnapshot(id string, slot int) bool {
+func (m *Manager) hasSnapshot(id string, slot int) bool {
 	for list := range persistedLists {
-		if _, err := os.Lstat(k.snapshotPath(id, slot, list)); err == nil {
+		if _, err := os.Lstat(m.snapshotPath(id, slot, list)); err == nil {
 			return true
 		}
 	}
@@ -186,9 +186,9 @@ func (k *Manager) hasSnapshot(id string, slot int) bool {
 }
 
 // removeTempFiles removes the files left by an interrupted save.
-func (k *Manager) removeTempFiles(t *modelGalleries) error {
+func (m *Manager) removeTempFiles(t *modelGalleries) error {
 	for list := range persistedLists {
-		if err := os.Remove(k.snapshotPath(t.id, t.slot, list) + tempSuffix); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := os.Remove(m.snapshotPath(t.id, t.slot, list) + tempSuffix); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
 	}
@@ -196,25 +196,27 @@ func (k *Manager) removeTempFiles(t *modelGalleries) error {
 }
 
 // catchUp is like syncLocked, but reports progress and can be cancelled.
-func (k *Manager) catchUp(ctx context.Context, t *modelGalleries) error {
+func (m *Manager) catchUp(ctx context.Context, t *modelGalleries) error {
 	if t.enrolled == 0 {
 		if t.removed > 0 { // an unusable snapshot may still hold a removed face
-			if err := k.deleteSnapshots(t); err != nil {
+			if err := m.deleteSnapshots(t); err != nil {
 				return err
 			}
 		}
-		_, c, err := k.hashEnrolments(ctx, t, maxIndex)
+		_, c, err := m.hashEnrolments(ctx, t, maxIndex)
 		if err != nil {
 			return err
 		}
 		t.progress.total.Add(int64(c.count))
 	}
 	for before := t.enrolled; ctx.Err() == nil; before = t.enrolled {
-		var page []state.NumberedEnrolment
-		if err := k.State.View(func(v *state.View) (err error) { page, err = v.Enrolments(t.id, t.enrolled, batchSize); return err }); err != nil {
+		page, err := state.Read(m.State, func(v *state.View) ([]state.NumberedEnrolment, error) {
+			return v.Enrolments(t.id, t.enrolled, batchSize)
+		})
+		if err != nil {
 			return err
 		}
-		if err := k.enrol(t, page, t.countLoaded); err != nil {
+		if err := m.enrol(t, page, t.countLoaded); err != nil {
 			return err
 		}
 		if t.enrolled == before {
@@ -224,7 +226,7 @@ func (k *Manager) catchUp(ctx context.Context, t *modelGalleries) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	_, err := k.syncLocked(t)
+	_, err := m.syncLocked(t)
 	return err
 }
 

@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/engine/gallery"
-	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
@@ -77,54 +77,54 @@ func NewManager(c ManagerConfig) *Manager {
 
 // Load reads all galleries in the background and calls Loaded when they are complete, or at once if they
 // already are. If it fails, Ready reports why and Run retries.
-func (k *Manager) Load() {
+func (m *Manager) Load() {
 	ctx, cancel := context.WithCancel(context.Background())
-	k.mu.Lock()
-	if k.loading != nil || k.ready {
-		ready := k.ready
-		k.mu.Unlock()
+	m.mu.Lock()
+	if m.loading != nil || m.ready {
+		ready := m.ready
+		m.mu.Unlock()
 		cancel()
 		if ready {
-			k.Loaded()
+			m.Loaded()
 		}
 		return
 	}
-	k.loading = cancel
-	k.loads.Add(1)
-	k.mu.Unlock()
+	m.loading = cancel
+	m.loads.Add(1)
+	m.mu.Unlock()
 	go func() {
-		defer k.loads.Done()
-		if k.AwaitUnlock != nil {
-			k.AwaitUnlock(ctx)
+		defer m.loads.Done()
+		if m.AwaitUnlock != nil {
+			m.AwaitUnlock(ctx)
 		}
 		start := time.Now()
-		n, err := k.loadAll(ctx)
-		k.mu.Lock()
-		k.loading, k.ready = nil, err == nil && ctx.Err() == nil
+		n, err := m.loadAll(ctx)
+		m.mu.Lock()
+		m.loading, m.ready = nil, err == nil && ctx.Err() == nil
 		if ctx.Err() == nil { // otherwise Drop cancelled the load
-			k.loadErr = err
+			m.loadErr = err
 		}
-		k.mu.Unlock()
+		m.mu.Unlock()
 		switch {
 		case ctx.Err() != nil || errors.Is(err, keys.ErrSealed):
 		case err != nil:
-			k.Log.Error("the face galleries could not be loaded; verifications are on hold", "error", err)
-		case !k.Keys.Sealed(): // otherwise the galleries are about to be dropped
-			k.Log.Info("the face galleries are complete", "templates", n, "seconds", time.Since(start).Seconds())
-			if !k.isMemoryLocked() {
-				k.Log.Warn("face templates may be written to swap: raise the limit of locked memory (LimitMEMLOCK=infinity in the unit, or ulimit -l)")
+			m.Log.Error("the face galleries could not be loaded; verifications are on hold", "error", err)
+		case !m.Keys.Sealed(): // otherwise the galleries are about to be dropped
+			m.Log.Info("the face galleries are complete", "templates", n, "seconds", time.Since(start).Seconds())
+			if !m.isMemoryLocked() {
+				m.Log.Warn("face templates may be written to swap: raise the limit of locked memory (LimitMEMLOCK=infinity in the unit, or ulimit -l)")
 			}
-			k.Loaded()
-			k.wakeIfLocked()
+			m.Loaded()
+			m.wakeIfLocked()
 		}
 		cancel()
 	}()
 }
 
 // loadAll loads every tenant that has no galleries yet.
-func (k *Manager) loadAll(ctx context.Context) (templates int, err error) {
+func (m *Manager) loadAll(ctx context.Context) (templates int, err error) {
 	var ids []string
-	if err := k.State.View(func(v *state.View) error {
+	if err := m.State.View(func(v *state.View) error {
 		all, err := v.Tenants()
 		for _, t := range all {
 			ids = append(ids, t.Id)
@@ -133,100 +133,100 @@ func (k *Manager) loadAll(ctx context.Context) (templates int, err error) {
 	}); err != nil {
 		return 0, err
 	}
-	k.reading.done.Store(0)
-	k.reading.total.Store(0)
+	m.reading.done.Store(0)
+	m.reading.total.Store(0)
 	for _, id := range ids {
-		k.mu.Lock()
-		t := k.tenants[id]
-		k.mu.Unlock()
+		m.mu.Lock()
+		t := m.tenants[id]
+		m.mu.Unlock()
 		if t == nil {
-			if err := k.addTenant(ctx, id); err != nil {
+			if err := m.addTenant(ctx, id); err != nil {
 				return templates, fmt.Errorf("tenant %s: %w", id, err)
 			}
 		}
 	}
-	templates, _ = k.Size()
+	templates, _ = m.Size()
 	return templates, nil
 }
 
 // Drop wipes all galleries from memory. It is called when the node is sealed or stopped.
-func (k *Manager) Drop() {
-	k.mu.Lock()
-	if k.loading != nil {
-		k.loading()
+func (m *Manager) Drop() {
+	m.mu.Lock()
+	if m.loading != nil {
+		m.loading()
 	}
-	if k.unlocking != nil {
-		k.unlocking()
+	if m.unlocking != nil {
+		m.unlocking()
 	}
-	k.ready = false
-	all := k.tenants
-	k.tenants = map[string]*tenant{}
+	m.ready = false
+	all := m.tenants
+	m.tenants = map[string]*tenant{}
 	for _, t := range all {
 		if t.stop != nil {
 			t.stop()
 		}
 	}
-	k.mu.Unlock()
-	k.loads.Wait()
+	m.mu.Unlock()
+	m.loads.Wait()
 	for _, t := range all {
 		t.drop()
 	}
 }
 
 // Ready reports whether every gallery is complete, and if not, why.
-func (k *Manager) Ready() (bool, string) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (m *Manager) Ready() (bool, string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	switch {
-	case k.ready:
+	case m.ready:
 		return true, ""
-	case k.loading != nil:
-		return false, k.reading.String()
-	case k.loadErr != nil:
-		return false, k.loadErr.Error()
+	case m.loading != nil:
+		return false, m.reading.String()
+	case m.loadErr != nil:
+		return false, m.loadErr.Error()
 	}
 	return false, "the galleries are not loaded"
 }
 
 // getTenant returns a fully loaded tenant. A new tenant has no galleries yet.
-func (k *Manager) getTenant(id string) (*tenant, error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if t := k.tenants[id]; t != nil {
+func (m *Manager) getTenant(id string) (*tenant, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if t := m.tenants[id]; t != nil {
 		return t, nil
 	}
-	if !k.ready {
+	if !m.ready {
 		return nil, ErrLoading
 	}
-	if k.isLocked(id) {
+	if m.isLocked(id) {
 		return nil, keys.ErrLocked
 	}
-	if k.locked[id] {
+	if m.locked[id] {
 		return nil, ErrTenantLoading
 	}
-	if err := k.State.View(func(v *state.View) error { _, err := v.Tenant(id); return err }); err != nil {
+	if err := m.State.View(func(v *state.View) error { _, err := v.Tenant(id); return err }); err != nil {
 		return nil, err
 	}
-	k.tenants[id] = &tenant{id: id} // the tenant was created after the load
-	return k.tenants[id], nil
+	m.tenants[id] = &tenant{id: id} // the tenant was created after the load
+	return m.tenants[id], nil
 }
 
 // getGalleries returns a tenant with its galleries for each template space in use, the active one first.
-func (k *Manager) getGalleries(id string) (*tenant, []spaceGalleries, error) {
+func (m *Manager) getGalleries(id string) (*tenant, []spaceGalleries, error) {
 	for {
-		t, err := k.getTenant(id)
+		t, err := m.getTenant(id)
 		if err != nil {
 			return nil, nil, err
 		}
-		if all, err := k.inUse(t); !errors.Is(err, gallery.ErrClosed) { // otherwise getTenant fails next, or has loaded it again
+		if all, err := m.inUse(t); !errors.Is(err, gallery.ErrClosed) { // otherwise getTenant fails next, or has loaded it again
 			return t, all, err
 		}
 	}
 }
 
 // listStats returns the statistics of every list in memory.
-func (k *Manager) listStats() (all []gallery.Stats) {
-	for _, t := range k.loadedTenants() {
+func (m *Manager) listStats() (all []gallery.Stats) {
+	for _, t := range m.loadedTenants() {
 		for _, g := range t.galleries() {
 			g.mu.Lock()
 			for _, l := range g.lists {
@@ -239,51 +239,46 @@ func (k *Manager) listStats() (all []gallery.Stats) {
 }
 
 // isMemoryLocked reports whether all templates are kept out of swap.
-func (k *Manager) isMemoryLocked() bool {
-	return !slices.ContainsFunc(k.listStats(), func(s gallery.Stats) bool { return !s.Locked })
+func (m *Manager) isMemoryLocked() bool {
+	return !slices.ContainsFunc(m.listStats(), func(s gallery.Stats) bool { return !s.Locked })
 }
 
 // Size returns the number of templates and the memory use of all galleries. During a migration a face has two.
-func (k *Manager) Size() (templates int, bytes int64) {
-	for _, s := range k.listStats() {
+func (m *Manager) Size() (templates int, bytes int64) {
+	for _, s := range m.listStats() {
 		templates, bytes = templates+s.Templates, bytes+s.Bytes+s.GraphSize
 	}
 	return templates, bytes
 }
 
 // Wake makes Run attend to the galleries now, because the model packs have changed or a tenant was unlocked.
-func (k *Manager) Wake() {
-	select {
-	case k.wake <- struct{}{}:
-	default:
-	}
-}
+func (m *Manager) Wake() { task.Signal(m.wake) }
 
 // retryInterval is the time between attempts to load, and between maintenance runs.
 const retryInterval = 30 * time.Second
 
 // Run writes snapshots, compacts galleries and retries failed loads until ctx is done.
-func (k *Manager) Run(ctx context.Context) {
+func (m *Manager) Run(ctx context.Context) {
 	tick := time.NewTicker(retryInterval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-k.wake:
+		case <-m.wake:
 		case <-tick.C:
-			if ready, _ := k.Ready(); !ready && !k.Keys.Sealed() {
-				k.Load()
+			if ready, _ := m.Ready(); !ready && !m.Keys.Sealed() {
+				m.Load()
 			}
 		}
-		if k.Keys.Sealed() {
+		if m.Keys.Sealed() {
 			continue
 		}
-		k.adoptImported()
-		k.loadUnlocked(ctx)
-		for _, t := range k.loadedTenants() {
-			if err := k.maintain(ctx, t); err != nil && ctx.Err() == nil && !isDropped(err) && !errors.Is(err, packs.ErrNotLoaded) {
-				k.Log.Warn("maintenance of a gallery failed", "tenant", t.id, "error", err)
+		m.adoptImported()
+		m.loadUnlocked(ctx)
+		for _, t := range m.loadedTenants() {
+			if err := m.maintain(ctx, t); err != nil && ctx.Err() == nil && !isDropped(err) && !errors.Is(err, packs.ErrNotLoaded) {
+				m.Log.Warn("maintenance of a gallery failed", "tenant", t.id, "error", err)
 			}
 		}
 	}
@@ -291,33 +286,32 @@ func (k *Manager) Run(ctx context.Context) {
 
 // adoptImported lets Run fill the galleries of the tenants that were imported since the load, so that their first search
 // need not. That search reports any error.
-func (k *Manager) adoptImported() {
-	var all []*command.Tenant
-	_ = k.State.View(func(v *state.View) (err error) { all, err = v.Tenants(); return err })
+func (m *Manager) adoptImported() {
+	all, _ := state.Read(m.State, (*state.View).Tenants)
 	for _, t := range all {
 		if t.Imported != nil {
-			_, _ = k.getTenant(t.Id)
+			_, _ = m.getTenant(t.Id)
 		}
 	}
 }
 
-func (k *Manager) loadedTenants() []*tenant {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return slices.Collect(maps.Values(k.tenants))
+func (m *Manager) loadedTenants() []*tenant {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Collect(maps.Values(m.tenants))
 }
 
-func (k *Manager) maintain(ctx context.Context, t *tenant) error {
-	all, err := k.inUse(t)
+func (m *Manager) maintain(ctx context.Context, t *tenant) error {
+	all, err := m.inUse(t)
 	for _, g := range all {
-		err = errors.Join(err, k.maintainModel(ctx, g.modelGalleries))
+		err = errors.Join(err, m.maintainModel(ctx, g.modelGalleries))
 	}
 	return err
 }
 
 // maintainModel syncs and compacts one model's galleries, and writes a snapshot if one is due.
-func (k *Manager) maintainModel(ctx context.Context, t *modelGalleries) error {
-	if err := k.sync(t); err != nil {
+func (m *Manager) maintainModel(ctx context.Context, t *modelGalleries) error {
+	if err := m.sync(t); err != nil {
 		return err
 	}
 	t.mu.Lock()
@@ -330,31 +324,42 @@ func (k *Manager) maintainModel(ctx context.Context, t *modelGalleries) error {
 			}
 		}
 	}
-	if !k.isSnapshotDue(t) {
+	if !m.isSnapshotDue(t) {
 		return nil
 	}
 	if isFragmented(lists) {
-		if err := k.mergeRuns(ctx, t); err != nil {
+		if err := m.mergeRuns(ctx, t); err != nil {
 			return err
 		}
 	}
-	return k.saveSnapshots(ctx, t)
+	return m.saveSnapshots(ctx, t)
 }
 
 // Close writes the snapshots that are worth saving and wipes all galleries.
-func (k *Manager) Close(ctx context.Context) {
-	for _, t := range k.loadedTenants() {
-		all, _ := k.inUse(t) // snapshots are only a cache
+func (m *Manager) Close(ctx context.Context) {
+	for _, t := range m.loadedTenants() {
+		all, _ := m.inUse(t) // snapshots are only a cache
 		for _, g := range all {
-			if k.Keys.Sealed() || ctx.Err() != nil {
+			if m.Keys.Sealed() || ctx.Err() != nil {
 				break
 			}
-			if err := k.sync(g.modelGalleries); err == nil && k.shouldSaveOnClose(g.modelGalleries) {
-				if err := k.saveSnapshots(ctx, g.modelGalleries); err != nil {
-					k.Log.Warn("a gallery's snapshot could not be written; the next start will rebuild the gallery", "tenant", t.id, "error", err)
+			if err := m.sync(g.modelGalleries); err == nil && m.shouldSaveOnClose(g.modelGalleries) {
+				if err := m.saveSnapshots(ctx, g.modelGalleries); err != nil {
+					m.Log.Warn("a gallery's snapshot could not be written; the next start will rebuild the gallery", "tenant", t.id, "error", err)
 				}
 			}
 		}
 	}
-	k.Drop()
+	m.Drop()
 }
+
+// Errors of this package.
+var (
+	// ErrLoading means that the galleries are incomplete. A partial gallery is never searched.
+	ErrLoading = errors.New("the gallery is being loaded")
+	// ErrBusy means that another gallery task is running.
+	ErrBusy = errors.New("the gallery or its HNSW index is being built: wait until it is finished")
+
+	errRemoved  = errors.New("the template is no longer enrolled")
+	errSnapshot = errors.New("the snapshot cannot be used")
+)

@@ -25,8 +25,7 @@ type OnFile struct {
 
 // StoredTemplate returns a session's template by the first of the packs that has one, or nil. A pack may be nil.
 func StoredTemplate(store *records.Store, row *command.Session, packs ...*packs.Pack) (*OnFile, error) {
-	var stored *command.Template
-	err := store.State.View(func(v *state.View) (err error) { stored, err = v.Template(row.Tenant, row.Id); return err })
+	stored, err := state.Read(store.State, func(v *state.View) (*command.Template, error) { return v.Template(row.Tenant, row.Id) })
 	if err != nil {
 		return nil, ignoreGone(err)
 	}

@@ -60,18 +60,18 @@ type Result struct {
 
 // Identify searches all of a tenant's lists for similar faces, excluding the subject's own. Errors:
 // ErrLoading, keys.ErrSealed, face.ErrModelMismatch, and those of ctx and package gallery.
-func (k *Manager) Identify(ctx context.Context, tenant, subject string, t Probe) (*Result, error) {
-	return k.identifyExcluding(ctx, tenant, subject, "", t)
+func (m *Manager) Identify(ctx context.Context, tenant, subject string, t Probe) (*Result, error) {
+	return m.identifyExcluding(ctx, tenant, subject, "", t)
 }
 
-func (k *Manager) identifyExcluding(ctx context.Context, tenant, subject, sameAs string, t Probe) (*Result, error) {
-	return k.Search(ctx, tenant, t, Query{K: maxCandidates, Subject: subject, deciding: true, sameAs: sameAs})
+func (m *Manager) identifyExcluding(ctx context.Context, tenant, subject, sameAs string, t Probe) (*Result, error) {
+	return m.Search(ctx, tenant, t, Query{K: maxCandidates, Subject: subject, deciding: true, sameAs: sameAs})
 }
 
 // RecogniseReturning detects a customer who has returned under another subject: a candidate in the earlier
 // result, was, who has the same document. Face or document alone is not enough. It then repeats the search
 // without that person's faces, so that they do not displace other candidates. Errors: as Identify.
-func (k *Manager) RecogniseReturning(ctx context.Context, tenant, subject string, t Probe, was *Result, document []byte) (*Result, error) {
+func (m *Manager) RecogniseReturning(ctx context.Context, tenant, subject string, t Probe, was *Result, document []byte) (*Result, error) {
 	if len(document) == 0 || was.SameAs != "" {
 		return was, nil
 	}
@@ -79,13 +79,13 @@ func (k *Manager) RecogniseReturning(ctx context.Context, tenant, subject string
 	if i < 0 {
 		return was, nil
 	}
-	return k.identifyExcluding(ctx, tenant, subject, was.Subjects.Candidates[i].Subject, t)
+	return m.identifyExcluding(ctx, tenant, subject, was.Subjects.Candidates[i].Subject, t)
 }
 
 // UpdateSearch updates an earlier result of Identify, comparing only the faces enrolled since. Errors: as
 // Identify.
-func (k *Manager) UpdateSearch(ctx context.Context, tenant, subject string, t Probe, was *Result) (*Result, error) {
-	f, err := k.Search(ctx, tenant, t, Query{K: maxCandidates, Subject: subject, deciding: true, since: was.Searched, sameAs: was.SameAs})
+func (m *Manager) UpdateSearch(ctx context.Context, tenant, subject string, t Probe, was *Result) (*Result, error) {
+	f, err := m.Search(ctx, tenant, t, Query{K: maxCandidates, Subject: subject, deciding: true, since: was.Searched, sameAs: was.SameAs})
 	if err != nil {
 		return nil, err
 	}
@@ -94,10 +94,10 @@ func (k *Manager) UpdateSearch(ctx context.Context, tenant, subject string, t Pr
 		if l.is.Threshold < l.was.Threshold || l.is.Compared < l.was.Compared || l.is.Others < l.was.Others {
 			// Faces were removed, so one that missed the threshold or the top candidates may qualify now; or a face
 			// that could not be compared has been recomputed.
-			return k.identifyExcluding(ctx, tenant, subject, was.SameAs, t)
+			return m.identifyExcluding(ctx, tenant, subject, was.SameAs, t)
 		}
 		for _, c := range l.was.Candidates {
-			there, err := k.hasTemplate(tenant, c.ID)
+			there, err := m.hasTemplate(tenant, c.ID)
 			if err != nil {
 				return nil, err
 			}
@@ -105,7 +105,7 @@ func (k *Manager) UpdateSearch(ctx context.Context, tenant, subject string, t Pr
 				continue // enrolled during the earlier search
 			}
 			if !there {
-				return k.identifyExcluding(ctx, tenant, subject, was.SameAs, t)
+				return m.identifyExcluding(ctx, tenant, subject, was.SameAs, t)
 			}
 			calibration := was.calibrations[c.Model]
 			if threshold, _ := thresholdOf(calibration, list, l.is.FPIR, l.is.Compared); c.Similarity >= threshold { // the gallery may have grown
@@ -121,9 +121,9 @@ func (k *Manager) UpdateSearch(ctx context.Context, tenant, subject string, t Pr
 
 // Search searches all of a tenant's lists. It sees every enrolment and removal applied before the call.
 // Errors: as Identify; gallery.ErrNoGraph, gallery.ErrQuery.
-func (k *Manager) Search(ctx context.Context, id string, probe Probe, q Query) (*Result, error) {
-	if q.deciding && k.FPIR != nil {
-		fpir, err := k.FPIR(id)
+func (m *Manager) Search(ctx context.Context, id string, probe Probe, q Query) (*Result, error) {
+	if q.deciding && m.FPIR != nil {
+		fpir, err := m.FPIR(id)
 		if err != nil {
 			return nil, err
 		}
@@ -133,11 +133,11 @@ func (k *Manager) Search(ctx context.Context, id string, probe Probe, q Query) (
 		q.FPIR = pack.DefaultFPIR
 	}
 	for {
-		_, all, err := k.getGalleries(id)
+		_, all, err := m.getGalleries(id)
 		if err != nil {
 			return nil, err
 		}
-		f, err := k.searchLists(ctx, id, all, probe, q)
+		f, err := m.searchLists(ctx, id, all, probe, q)
 		if !errors.Is(err, gallery.ErrClosed) {
 			return f, err
 		}
@@ -154,21 +154,21 @@ type galleryView struct {
 	probe       gallery.Template
 }
 
-func (k *Manager) syncedView(g spaceGalleries) (*galleryView, error) {
+func (m *Manager) syncedView(g spaceGalleries) (*galleryView, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	position, err := k.syncLocked(g.modelGalleries)
+	position, err := m.syncLocked(g.modelGalleries)
 	return &galleryView{syncPosition: position, lists: g.lists, missing: g.missing, calibration: g.calibration}, err
 }
 
 // viewsFor returns the galleries of the probe's model, and the other model's if they are needed and can be searched.
 // The latter are synced last, so that they know every face that the former lack.
-func (k *Manager) viewsFor(all []spaceGalleries, probe Probe) (first, second *galleryView, err error) {
+func (m *Manager) viewsFor(all []spaceGalleries, probe Probe) (first, second *galleryView, err error) {
 	i := slices.IndexFunc(all, func(g spaceGalleries) bool { return g.model == probe.Model })
 	if i < 0 {
 		return nil, nil, fmt.Errorf("%w: %q, the gallery has %q", face.ErrModelMismatch, probe.Model, all[0].model)
 	}
-	if first, err = k.syncedView(all[i]); err != nil {
+	if first, err = m.syncedView(all[i]); err != nil {
 		return nil, nil, err
 	}
 	first.probe = gallery.Template{Model: probe.Model, Vector: probe.Vector}
@@ -182,18 +182,18 @@ func (k *Manager) viewsFor(all []spaceGalleries, probe Probe) (first, second *ga
 	if t.Model != all[1-i].model {
 		return first, nil, nil
 	}
-	second, err = k.syncedView(all[1-i])
+	second, err = m.syncedView(all[1-i])
 	second.probe = gallery.Template{Model: t.Model, Vector: t.Vector}
 	return first, second, err
 }
 
-func (k *Manager) searchLists(ctx context.Context, tenant string, all []spaceGalleries, probe Probe, q Query) (*Result, error) {
-	first, second, err := k.viewsFor(all, probe)
+func (m *Manager) searchLists(ctx context.Context, tenant string, all []spaceGalleries, probe Probe, q Query) (*Result, error) {
+	first, second, err := m.viewsFor(all, probe)
 	if err != nil {
 		return nil, err
 	}
 	if q.sameAs != "" {
-		if err := k.State.View(func(v *state.View) error {
+		if err := m.State.View(func(v *state.View) error {
 			u, err := v.Subject(tenant, q.sameAs)
 			if err == nil && u.ErasedNs != 0 { // erased since the last search
 				q.sameAs = ""
@@ -203,7 +203,7 @@ func (k *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 			return nil, err
 		}
 	}
-	own, err := k.lookupPerson(tenant, q.Subject, q.sameAs)
+	own, err := m.lookupPerson(tenant, q.Subject, q.sameAs)
 	if err != nil {
 		return nil, err
 	}
@@ -235,11 +235,11 @@ func (k *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 		if second != nil && missing[list] > 0 {
 			exact := q
 			exact.Engine = gallery.Exact
-			if rest, err = k.searchList(ctx, tenant, second, list, to.Compared, exact, own, first.missing); err != nil {
+			if rest, err = m.searchList(ctx, tenant, second, list, to.Compared, exact, own, first.missing); err != nil {
 				return nil, err
 			}
 		}
-		found, err := k.searchList(ctx, tenant, first, list, to.Compared, q, own, nil)
+		found, err := m.searchList(ctx, tenant, first, list, to.Compared, q, own, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -270,7 +270,7 @@ func bestCandidates(all []measurement.Candidate, k int) []measurement.Candidate 
 
 // searchList searches one model's part of a list of size faces. If only is not nil, the other faces are skipped. It
 // returns gallery.ErrClosed if the gallery was closed meanwhile.
-func (k *Manager) searchList(ctx context.Context, tenant string, g *galleryView, list, size int, q Query, own *person,
+func (m *Manager) searchList(ctx context.Context, tenant string, g *galleryView, list, size int, q Query, own *person,
 	only *missingFaces) ([]measurement.Candidate, error) {
 	query := gallery.Query{K: q.K, Since: q.since, Engine: q.Engine}
 	query.Min, _ = thresholdOf(g.calibration, list, q.FPIR, size)
@@ -281,7 +281,7 @@ func (k *Manager) searchList(ctx context.Context, tenant string, g *galleryView,
 	if err != nil {
 		return nil, err
 	}
-	return k.resolveCandidates(tenant, g, found, own, size)
+	return m.resolveCandidates(tenant, g, found, own, size)
 }
 
 // person holds all subjects of one person, and their enrolments.
@@ -291,9 +291,9 @@ type person struct {
 }
 
 // lookupPerson returns the given subjects, those linked to them, and their enrolments.
-func (k *Manager) lookupPerson(tenant string, subjects ...string) (*person, error) {
+func (m *Manager) lookupPerson(tenant string, subjects ...string) (*person, error) {
 	p := &person{map[string]bool{}, map[uint64]bool{}}
-	err := k.State.View(func(v *state.View) error {
+	err := m.State.View(func(v *state.View) error {
 		for _, subject := range subjects {
 			if subject == "" {
 				continue
@@ -322,9 +322,9 @@ const maxSessions = 1 << 20
 
 // resolveCandidates resolves enrolment numbers to candidates. It filters out the subject's own faces again,
 // because a face may have been enrolled since own was looked up.
-func (k *Manager) resolveCandidates(tenant string, g *galleryView, found []gallery.Candidate, own *person, compared int) ([]measurement.Candidate, error) {
+func (m *Manager) resolveCandidates(tenant string, g *galleryView, found []gallery.Candidate, own *person, compared int) ([]measurement.Candidate, error) {
 	all := []measurement.Candidate{}
-	err := k.State.View(func(v *state.View) error {
+	err := m.State.View(func(v *state.View) error {
 		for _, c := range found {
 			e, err := v.Enrolment(tenant, c.Number)
 			if errors.Is(err, state.ErrNotFound) {
@@ -354,8 +354,8 @@ func (k *Manager) resolveCandidates(tenant string, g *galleryView, found []galle
 }
 
 // hasTemplate reports whether a template still exists.
-func (k *Manager) hasTemplate(tenant, id string) (bool, error) {
-	err := k.State.View(func(v *state.View) error { _, err := v.Template(tenant, id); return err })
+func (m *Manager) hasTemplate(tenant, id string) (bool, error) {
+	err := m.State.View(func(v *state.View) error { _, err := v.Template(tenant, id); return err })
 	if errors.Is(err, state.ErrNotFound) {
 		return false, nil
 	}
@@ -364,8 +364,8 @@ func (k *Manager) hasTemplate(tenant, id string) (bool, error) {
 
 // LockTenant serialises a tenant's decisions. A decision holds the lock from its last search until its face
 // is enrolled, so that the later of two verifications of a new face finds the earlier one.
-func (k *Manager) LockTenant(id string) (leave func(), err error) {
-	t, err := k.getTenant(id)
+func (m *Manager) LockTenant(id string) (leave func(), err error) {
+	t, err := m.getTenant(id)
 	if err != nil {
 		return nil, err
 	}
@@ -375,16 +375,16 @@ func (k *Manager) LockTenant(id string) (leave func(), err error) {
 
 // Sync updates a tenant's galleries of the active model now, if they are in memory. It leaves the other model's to the
 // next search that needs them, so that a decision does not wait while they are filled.
-func (k *Manager) Sync(id string) error {
-	k.mu.Lock()
-	t := k.tenants[id]
-	k.mu.Unlock()
+func (m *Manager) Sync(id string) error {
+	m.mu.Lock()
+	t := m.tenants[id]
+	m.mu.Unlock()
 	if t == nil {
 		return nil
 	}
-	all, err := k.inUse(t)
+	all, err := m.inUse(t)
 	if err == nil {
-		err = k.sync(all[0].modelGalleries)
+		err = m.sync(all[0].modelGalleries)
 	}
 	if isDropped(err) || errors.Is(err, packs.ErrNotLoaded) {
 		return nil
@@ -399,15 +399,15 @@ func isDropped(err error) bool {
 
 // SyncRemoval updates all of a tenant's galleries after a removal. When it returns, the face is wiped from the live
 // galleries of every model and is in no snapshot.
-func (k *Manager) SyncRemoval(id string) error {
-	k.mu.Lock()
-	t := k.tenants[id]
-	k.mu.Unlock()
+func (m *Manager) SyncRemoval(id string) error {
+	m.mu.Lock()
+	t := m.tenants[id]
+	m.mu.Unlock()
 	if t != nil {
-		if err := k.syncAll(t); !isDropped(err) {
+		if err := m.syncAll(t); !isDropped(err) {
 			return err // the removal has already deleted the snapshots
 		}
 	}
 	// The snapshots may hold the face.
-	return errors.Join(k.deleteSnapshots(&modelGalleries{id: id}), k.deleteSnapshots(&modelGalleries{id: id, slot: 1}))
+	return errors.Join(m.deleteSnapshots(&modelGalleries{id: id}), m.deleteSnapshots(&modelGalleries{id: id, slot: 1}))
 }

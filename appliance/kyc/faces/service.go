@@ -183,11 +183,7 @@ func (s *Service) loadSessionTemplates(row *command.Session) (all []face.Templat
 	if err != nil {
 		return nil, err
 	}
-	var kept *command.Template
-	err = s.store.State.View(func(v *state.View) (err error) {
-		kept, err = v.Template(row.Tenant, row.Id)
-		return err
-	})
+	kept, err := state.Read(s.store.State, func(v *state.View) (*command.Template, error) { return v.Template(row.Tenant, row.Id) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil, problem.New(problem.NotFound,
 			"the session has no face template: it is not decided yet, showed no face, or was not approved and its face is no longer kept").WithField("session")

@@ -26,30 +26,30 @@ const (
 	saveEvery = 5 * time.Minute
 )
 
-func (k *Manager) snapshotPath(tenant string, slot, list int) string {
-	return filepath.Join(k.Dir, tenant+"."+listName(list)+[]string{"", "-2"}[slot])
+func (m *Manager) snapshotPath(tenant string, slot, list int) string {
+	return filepath.Join(m.Dir, tenant+"."+listName(list)+[]string{"", "-2"}[slot])
 }
 
 const tempSuffix = ".new"
 
 // isSnapshotDue reports whether it is time to write a snapshot.
-func (k *Manager) isSnapshotDue(t *modelGalleries) bool {
+func (m *Manager) isSnapshotDue(t *modelGalleries) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	n := t.lists[subjects].len() + t.lists[blocklist].len()
-	return time.Since(t.saved) >= saveEvery && (t.changes >= max(dueChanges, n/duePart) || n >= dueChanges && (t.stale || k.isKeyExpired(t)))
+	return time.Since(t.saved) >= saveEvery && (t.changes >= max(dueChanges, n/duePart) || n >= dueChanges && (t.stale || m.isKeyExpired(t)))
 }
 
-func (k *Manager) shouldSaveOnClose(t *modelGalleries) bool {
+func (m *Manager) shouldSaveOnClose(t *modelGalleries) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	n := t.lists[subjects].len() + t.lists[blocklist].len()
-	return t.changes >= shutdownChanges || n >= shutdownChanges && (t.stale || k.isKeyExpired(t))
+	return t.changes >= shutdownChanges || n >= shutdownChanges && (t.stale || m.isKeyExpired(t))
 }
 
 // isKeyExpired reports whether an erasure has destroyed the snapshots' key.
-func (k *Manager) isKeyExpired(t *modelGalleries) bool {
-	of, err := k.tenantKey(t.id)
+func (m *Manager) isKeyExpired(t *modelGalleries) bool {
+	of, err := m.tenantKey(t.id)
 	if err != nil {
 		return false
 	}
@@ -58,10 +58,10 @@ func (k *Manager) isKeyExpired(t *modelGalleries) bool {
 }
 
 // deleteSnapshots deletes a tenant's snapshots, which may hold removed faces.
-func (k *Manager) deleteSnapshots(t *modelGalleries) error {
+func (m *Manager) deleteSnapshots(t *modelGalleries) error {
 	found := false
 	for list := range persistedLists {
-		for _, name := range []string{k.snapshotPath(t.id, t.slot, list), k.snapshotPath(t.id, t.slot, list) + tempSuffix} {
+		for _, name := range []string{m.snapshotPath(t.id, t.slot, list), m.snapshotPath(t.id, t.slot, list) + tempSuffix} {
 			err := os.Remove(name)
 			if err != nil && !errors.Is(err, os.ErrNotExist) {
 				return err
@@ -72,28 +72,28 @@ func (k *Manager) deleteSnapshots(t *modelGalleries) error {
 	if !found {
 		return nil
 	}
-	return k.checkFsync(disk.SyncDir(k.Dir))
+	return m.checkFsync(disk.SyncDir(m.Dir))
 }
 
 // checkFsync calls Fatal if err is a failed fsync, and returns err.
-func (k *Manager) checkFsync(err error) error {
+func (m *Manager) checkFsync(err error) error {
 	if errors.Is(err, disk.ErrSync) {
-		k.Fatal(err)
+		m.Fatal(err)
 	}
 	return err
 }
 
 // saveSnapshots writes snapshots of both persisted lists. It discards the snapshots if a face was removed
 // meanwhile.
-func (k *Manager) saveSnapshots(ctx context.Context, t *modelGalleries) error {
+func (m *Manager) saveSnapshots(ctx context.Context, t *modelGalleries) error {
 	t.mu.Lock()
 	t.saved = time.Now() // also on failure, to delay the retry
 	rows := t.lists[subjects].len() + t.lists[blocklist].len()
-	if !k.HasSpace(uint64(rows) * uint64(8+4*t.dimension)) {
+	if !m.HasSpace(uint64(rows) * uint64(8+4*t.dimension)) {
 		t.mu.Unlock()
 		return nil
 	}
-	if _, err := k.syncLocked(t); err != nil {
+	if _, err := m.syncLocked(t); err != nil {
 		t.mu.Unlock()
 		return err
 	}
@@ -103,7 +103,7 @@ func (k *Manager) saveSnapshots(ctx context.Context, t *modelGalleries) error {
 	if isFragmented(lists) {
 		return nil
 	}
-	of, err := k.tenantKey(t.id)
+	of, err := m.tenantKey(t.id)
 	if err != nil {
 		return err
 	}
@@ -111,30 +111,30 @@ func (k *Manager) saveSnapshots(ctx context.Context, t *modelGalleries) error {
 	if err != nil {
 		return err
 	}
-	digest, _, err := k.hashEnrolments(ctx, t, index)
+	digest, _, err := m.hashEnrolments(ctx, t, index)
 	if err != nil {
 		return err
 	}
 	for list, l := range lists[:persistedLists] {
 		h := &header{Format: fileFormat, Tenant: t.id, List: listName(list), Model: t.model, Index: index, Digest: digest}
-		if err := k.writeSnapshotFile(ctx, l.all()[0], h, k.snapshotPath(t.id, t.slot, list)+tempSuffix); err != nil {
-			return errors.Join(err, k.removeTempFiles(t)) // the previous snapshot is still valid
+		if err := m.writeSnapshotFile(ctx, l.all()[0], h, m.snapshotPath(t.id, t.slot, list)+tempSuffix); err != nil {
+			return errors.Join(err, m.removeTempFiles(t)) // the previous snapshot is still valid
 		}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if _, err := k.syncLocked(t); err != nil {
-		return errors.Join(err, k.removeTempFiles(t))
+	if _, err := m.syncLocked(t); err != nil {
+		return errors.Join(err, m.removeTempFiles(t))
 	}
 	if t.wiped != wiped || t.lists != lists {
-		return k.deleteSnapshots(t)
+		return m.deleteSnapshots(t)
 	}
 	for list := range persistedLists {
-		if err := os.Rename(k.snapshotPath(t.id, t.slot, list)+tempSuffix, k.snapshotPath(t.id, t.slot, list)); err != nil {
+		if err := os.Rename(m.snapshotPath(t.id, t.slot, list)+tempSuffix, m.snapshotPath(t.id, t.slot, list)); err != nil {
 			return err
 		}
 	}
-	if err := k.checkFsync(disk.SyncDir(k.Dir)); err != nil {
+	if err := m.checkFsync(disk.SyncDir(m.Dir)); err != nil {
 		return err
 	}
 	t.changes -= changes
@@ -150,14 +150,14 @@ func isFragmented(lists [3]*faceList) bool {
 // lastIndex returns the log index of the newest enrolment or removal in the galleries.
 func (t *modelGalleries) lastIndex() uint64 { return max(t.enrolled, t.removed) }
 
-func (k *Manager) writeSnapshotFile(ctx context.Context, g *gallery.Gallery, h *header, path string) (err error) {
-	of, err := k.tenantKey(h.Tenant)
+func (m *Manager) writeSnapshotFile(ctx context.Context, g *gallery.Gallery, h *header, path string) (err error) {
+	of, err := m.tenantKey(h.Tenant)
 	if err != nil {
 		return err
 	}
 	key := make([]byte, 32)
 	defer clear(key)
-	if _, err := io.ReadFull(k.Rand, key); err != nil {
+	if _, err := io.ReadFull(m.Rand, key); err != nil {
 		return err
 	}
 	if h.Key, err = of.SealTransient(h.place(), key); err != nil {
@@ -189,20 +189,19 @@ func (k *Manager) writeSnapshotFile(ctx context.Context, g *gallery.Gallery, h *
 		return err
 	}
 	if err := f.Sync(); err != nil {
-		return k.checkFsync(fmt.Errorf("%w: fsync of %s: %w", disk.ErrSync, path, err))
+		return m.checkFsync(fmt.Errorf("%w: fsync of %s: %w", disk.ErrSync, path, err))
 	}
 	return nil
 }
 
 // tenantKey unwraps a tenant's key.
-func (k *Manager) tenantKey(tenant string) (key *keys.Tenant, err error) {
-	err = k.State.View(func(v *state.View) (err error) { key, err = k.unwrapTenantKey(v, tenant); return err })
-	return key, err
+func (m *Manager) tenantKey(tenant string) (*keys.Tenant, error) {
+	return state.Read(m.State, func(v *state.View) (*keys.Tenant, error) { return m.unwrapTenantKey(v, tenant) })
 }
 
 // snapshotHeader returns the unverified header of a tenant's snapshot, which is empty if there is none.
-func (k *Manager) snapshotHeader(id string, slot int) *header {
-	f, err := os.Open(k.snapshotPath(id, slot, subjects))
+func (m *Manager) snapshotHeader(id string, slot int) *header {
+	f, err := os.Open(m.snapshotPath(id, slot, subjects))
 	if err != nil {
 		return &header{}
 	}

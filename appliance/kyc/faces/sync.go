@@ -14,18 +14,18 @@ import (
 const batchSize = 512
 
 // syncAll syncs a tenant's galleries of every model.
-func (k *Manager) syncAll(t *tenant) (err error) {
+func (m *Manager) syncAll(t *tenant) (err error) {
 	for _, g := range t.galleries() {
-		err = errors.Join(err, k.sync(g))
+		err = errors.Join(err, m.sync(g))
 	}
 	return err
 }
 
 // sync updates a tenant's galleries to the current state, applying removals first.
-func (k *Manager) sync(t *modelGalleries) error {
+func (m *Manager) sync(t *modelGalleries) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	_, err := k.syncLocked(t)
+	_, err := m.syncLocked(t)
 	return err
 }
 
@@ -36,7 +36,7 @@ type syncPosition struct {
 }
 
 // syncLocked is sync for a caller that holds t.mu. It returns the position reached.
-func (k *Manager) syncLocked(t *modelGalleries) (n syncPosition, err error) {
+func (m *Manager) syncLocked(t *modelGalleries) (n syncPosition, err error) {
 	if t.closed {
 		return n, gallery.ErrClosed
 	}
@@ -46,7 +46,7 @@ func (k *Manager) syncLocked(t *modelGalleries) (n syncPosition, err error) {
 		var enrolled, applied []state.NumberedEnrolment
 		var removed []state.Removal
 		missed := false
-		if err := k.State.View(func(v *state.View) (err error) {
+		if err := m.State.View(func(v *state.View) (err error) {
 			n = syncPosition{v.NewestEnrolment(t.id), v.NewestApplicant(t.id), v.SupportsApplicants()}
 			if missed = v.RemovalsPrunedUpTo(t.id) > t.removed; missed {
 				return nil
@@ -66,13 +66,13 @@ func (k *Manager) syncLocked(t *modelGalleries) (n syncPosition, err error) {
 			return n, err
 		}
 		if missed {
-			if err := k.reset(t); err != nil {
+			if err := m.reset(t); err != nil {
 				return n, err
 			}
 			continue
 		}
 		if migration.Id != t.migration.Id || cursors != t.recomputed {
-			if err := k.followMigration(t, migration, cursors); err != nil {
+			if err := m.followMigration(t, migration, cursors); err != nil {
 				return n, err
 			}
 			continue
@@ -80,10 +80,10 @@ func (k *Manager) syncLocked(t *modelGalleries) (n syncPosition, err error) {
 		if len(removed)+len(enrolled)+len(applied) == 0 {
 			return n, nil
 		}
-		if err := k.applyRemovals(t, removed); err != nil {
+		if err := m.applyRemovals(t, removed); err != nil {
 			return n, err
 		}
-		if err := k.enrol(t, append(enrolled, applied...), nil); err != nil {
+		if err := m.enrol(t, append(enrolled, applied...), nil); err != nil {
 			return n, err
 		}
 	}
@@ -91,17 +91,17 @@ func (k *Manager) syncLocked(t *modelGalleries) (n syncPosition, err error) {
 
 // reset empties galleries that may hold templates which the state lacks, such as after they have missed removals that
 // the state has since pruned.
-func (k *Manager) reset(t *modelGalleries) error {
-	fresh, err := k.newGalleries(t.id, t.model, t.dimension, t.slot)
+func (m *Manager) reset(t *modelGalleries) error {
+	fresh, err := m.newGalleries(t.id, t.model, t.dimension, t.slot)
 	if err != nil {
 		return err
 	}
 	t.close()
 	t.contents, t.stale = fresh.contents, true
-	return k.deleteSnapshots(t)
+	return m.deleteSnapshots(t)
 }
 
-func (k *Manager) applyRemovals(t *modelGalleries, removed []state.Removal) error {
+func (m *Manager) applyRemovals(t *modelGalleries, removed []state.Removal) error {
 	wiped := t.wiped
 	for _, r := range removed {
 		list := listIndex(r.List)
@@ -117,14 +117,14 @@ func (k *Manager) applyRemovals(t *modelGalleries, removed []state.Removal) erro
 		}
 	}
 	if t.wiped > wiped {
-		return k.deleteSnapshots(t)
+		return m.deleteSnapshots(t)
 	}
 	return nil
 }
 
 // enrol decrypts templates in parallel and adds them in order. If progress is not nil, it is called for each.
-func (k *Manager) enrol(t *modelGalleries, enrolled []state.NumberedEnrolment, progress func()) error {
-	vectors, errs := k.decryptTemplates(t, enrolled)
+func (m *Manager) enrol(t *modelGalleries, enrolled []state.NumberedEnrolment, progress func()) error {
+	vectors, errs := m.decryptTemplates(t, enrolled)
 	for i, e := range enrolled {
 		switch v := vectors[i]; {
 		case errors.Is(errs[i], errRemoved): // its removal comes next
@@ -144,7 +144,7 @@ func (k *Manager) enrol(t *modelGalleries, enrolled []state.NumberedEnrolment, p
 			case errors.Is(err, gallery.ErrClosed), errors.Is(err, gallery.ErrOrder):
 				return fmt.Errorf("template of %s: %w", e.Id, err)
 			case err != nil: // damaged or over capacity: skip it; others are still compared, but no face is known to be new
-				k.Log.Error("a template cannot be used", "tenant", t.id, "of", e.Id, "error", err)
+				m.Log.Error("a template cannot be used", "tenant", t.id, "of", e.Id, "error", err)
 				t.missing.add(e.Index, listIndex(e.List))
 			default: // only now, so that a concurrent search finds the face in one place or the other
 				t.missing.remove(e.Index)

@@ -13,8 +13,8 @@ import (
 	"gatehouse/store/state"
 )
 
-// task is a long-running background operation on a tenant's galleries.
-type task struct {
+// galleryTask is a long-running background operation on a tenant's galleries.
+type galleryTask struct {
 	mu    sync.Mutex
 	name  string // name of the current or last task
 	busy  bool
@@ -23,13 +23,13 @@ type task struct {
 	err   error
 }
 
-func (t *task) setProgress(done, of int) {
+func (t *galleryTask) setProgress(done, of int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.done, t.total = done, of
 }
 
-func (t *task) status() TaskStatus {
+func (t *galleryTask) status() TaskStatus {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := TaskStatus{Name: t.name, Busy: t.busy, Done: t.done, Of: t.total}
@@ -50,30 +50,30 @@ type TaskStatus struct {
 
 // Start starts a background task that rebuilds the galleries from the templates or, if graph is set, builds
 // the subjects' HNSW index. Stats reports its progress. Errors: ErrLoading, ErrBusy.
-func (k *Manager) Start(id string, graph bool) error {
-	t, all, err := k.getGalleries(id)
+func (m *Manager) Start(id string, graph bool) error {
+	t, all, err := m.getGalleries(id)
 	if err != nil {
 		return err
 	}
-	name, work := "rebuild", k.rebuild
+	name, work := "rebuild", m.rebuild
 	if graph {
-		name, work, all = "graph", k.buildIndex, all[:1]
+		name, work, all = "graph", m.buildIndex, all[:1]
 	}
 	t.task.mu.Lock()
 	defer t.task.mu.Unlock()
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.working { // one task per node, because each needs as much memory as a gallery
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.working { // one task per node, because each needs as much memory as a gallery
 		return ErrBusy
 	}
-	if k.tenants[id] != t {
+	if m.tenants[id] != t {
 		return keys.ErrSealed
 	}
-	k.working = true
+	m.working = true
 	t.task.name, t.task.busy, t.task.done, t.task.total, t.task.err = name, true, 0, 0, nil
 	ctx, cancel := context.WithCancel(context.Background())
 	t.stop = cancel
-	k.loads.Go(func() {
+	m.loads.Go(func() {
 		defer cancel()
 		var err error
 		for i := 0; i < len(all) && err == nil; i++ {
@@ -81,25 +81,25 @@ func (k *Manager) Start(id string, graph bool) error {
 		}
 		// Both flags change together, so that whoever sees this task finished can start the next.
 		t.task.mu.Lock()
-		k.mu.Lock()
-		t.task.busy, t.task.err, k.working = false, err, false
-		k.mu.Unlock()
+		m.mu.Lock()
+		t.task.busy, t.task.err, m.working = false, err, false
+		m.mu.Unlock()
 		t.task.mu.Unlock()
 		if err != nil && ctx.Err() == nil {
-			k.Log.Error("a gallery task failed", "tenant", id, "task", name, "error", err)
+			m.Log.Error("a gallery task failed", "tenant", id, "task", name, "error", err)
 		}
 	})
 	return nil
 }
 
 // rebuild builds new galleries while the old ones keep serving, then swaps them in.
-func (k *Manager) rebuild(ctx context.Context, t *modelGalleries, report func(done, of int)) error {
-	fresh, err := k.newGalleries(t.id, t.model, t.dimension, t.slot)
+func (m *Manager) rebuild(ctx context.Context, t *modelGalleries, report func(done, of int)) error {
+	fresh, err := m.newGalleries(t.id, t.model, t.dimension, t.slot)
 	if err != nil {
 		return err
 	}
 	fresh.report = report
-	if err := k.catchUp(ctx, fresh); err != nil {
+	if err := m.catchUp(ctx, fresh); err != nil {
 		fresh.close()
 		return err
 	}
@@ -111,43 +111,43 @@ func (k *Manager) rebuild(ctx context.Context, t *modelGalleries, report func(do
 	}
 	t.close()
 	t.contents, t.changes, t.stale = fresh.contents, fresh.changes, true
-	if err := k.deleteSnapshots(t); err != nil {
+	if err := m.deleteSnapshots(t); err != nil {
 		return err
 	}
-	_, err = k.syncLocked(t) // remove faces erased meanwhile now, not at the next search
+	_, err = m.syncLocked(t) // remove faces erased meanwhile now, not at the next search
 	return err
 }
 
 // mergeRuns rebuilds galleries that a recomputation has left in several runs, once it has finished and no task needs
 // the memory.
-func (k *Manager) mergeRuns(ctx context.Context, t *modelGalleries) error {
-	if busy, err := k.isRecomputing(t.id); busy || err != nil {
+func (m *Manager) mergeRuns(ctx context.Context, t *modelGalleries) error {
+	if busy, err := m.isRecomputing(t.id); busy || err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	k.mu.Lock()
-	owner := k.tenants[t.id]
-	if k.working || owner == nil {
-		k.mu.Unlock()
+	m.mu.Lock()
+	owner := m.tenants[t.id]
+	if m.working || owner == nil {
+		m.mu.Unlock()
 		return nil
 	}
-	k.working, owner.stop = true, cancel
-	k.loads.Add(1)
-	k.mu.Unlock()
+	m.working, owner.stop = true, cancel
+	m.loads.Add(1)
+	m.mu.Unlock()
 	defer func() {
-		k.mu.Lock()
-		k.working = false
-		k.mu.Unlock()
-		k.loads.Done()
+		m.mu.Lock()
+		m.working = false
+		m.mu.Unlock()
+		m.loads.Done()
 	}()
-	if err := k.rebuild(ctx, t, nil); !errors.Is(err, context.Canceled) {
+	if err := m.rebuild(ctx, t, nil); !errors.Is(err, context.Canceled) {
 		return err
 	}
 	return gallery.ErrClosed
 }
 
-func (k *Manager) buildIndex(ctx context.Context, t *modelGalleries, report func(done, of int)) error {
+func (m *Manager) buildIndex(ctx context.Context, t *modelGalleries, report func(done, of int)) error {
 	t.mu.Lock()
 	g := t.lists[subjects].largest()
 	t.mu.Unlock()
@@ -174,22 +174,22 @@ type ListStats struct {
 }
 
 // Stats returns the statistics of a tenant's galleries.
-func (k *Manager) Stats(id string) (*Stats, error) {
-	t, all, err := k.getGalleries(id)
+func (m *Manager) Stats(id string) (*Stats, error) {
+	t, all, err := m.getGalleries(id)
 	if err != nil {
 		return nil, err
 	}
 	// The task's status is read first: if it is reported as finished, the statistics must include its result.
 	active := all[0]
 	s := &Stats{Model: active.model, Task: t.task.status()}
-	own, err := k.syncedView(active)
+	own, err := m.syncedView(active)
 	if err != nil {
 		return nil, err
 	}
 	missing := own.missing.count()
 	others := missing
 	if missing.sum() > 0 && len(all) > 1 {
-		other, err := k.syncedView(all[1])
+		other, err := m.syncedView(all[1])
 		if err != nil {
 			return nil, err
 		}
@@ -205,7 +205,7 @@ func (k *Manager) Stats(id string) (*Stats, error) {
 		to.Threshold, _ = thresholdOf(active.calibration, list, pack.DefaultFPIR, to.Templates+to.Fallback)
 		to.Recall, _, _ = own.lists[list].largest().GraphRecall()
 	}
-	s.Snapshot = k.snapshotHeader(id, active.slot).Index
+	s.Snapshot = m.snapshotHeader(id, active.slot).Index
 	return s, nil
 }
 
@@ -229,15 +229,15 @@ func (r *Report) OK() bool { return r.Damaged+r.Missing+r.Different+r.Extra == 0
 
 // Verify decrypts every template in the state and compares it, bit for bit, with the gallery's. Errors: as
 // Search.
-func (k *Manager) Verify(ctx context.Context, id string) (*Report, error) {
-	_, all, err := k.getGalleries(id)
+func (m *Manager) Verify(ctx context.Context, id string) (*Report, error) {
+	_, all, err := m.getGalleries(id)
 	if err != nil {
 		return nil, err
 	}
 	r := &Report{}
 	for _, g := range slices.Backward(all) { // the active model comes last, so that its counts of faces remain
 		r.Templates, r.Others = 0, 0
-		if err := k.verifyModel(ctx, g.modelGalleries, r); err != nil {
+		if err := m.verifyModel(ctx, g.modelGalleries, r); err != nil {
 			return nil, err
 		}
 		if g.model != all[0].model {
@@ -247,26 +247,26 @@ func (k *Manager) Verify(ctx context.Context, id string) (*Report, error) {
 	return r, nil
 }
 
-func (k *Manager) verifyModel(ctx context.Context, t *modelGalleries, r *Report) (err error) {
+func (m *Manager) verifyModel(ctx context.Context, t *modelGalleries, r *Report) (err error) {
 	for after, more := uint64(0), true; more; {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		t.mu.Lock() // keeps the galleries unchanged while a page is compared
-		after, more, err = k.verifyPage(t, after, r)
+		after, more, err = m.verifyPage(t, after, r)
 		t.mu.Unlock()
 		if err != nil {
 			return err
 		}
 	}
-	return k.countExtra(ctx, t, r)
+	return m.countExtra(ctx, t, r)
 }
 
 // verifyPage verifies the next batch of templates, starting after the given number, and returns the last
 // number verified.
-func (k *Manager) verifyPage(t *modelGalleries, after uint64, r *Report) (last uint64, more bool, err error) {
+func (m *Manager) verifyPage(t *modelGalleries, after uint64, r *Report) (last uint64, more bool, err error) {
 	var page []state.NumberedEnrolment
-	if err := k.State.View(func(v *state.View) (err error) {
+	if err := m.State.View(func(v *state.View) (err error) {
 		if page, err = v.Enrolments(t.id, after, batchSize); err == nil && len(page) == 0 {
 			page, err = v.Applicants(t.id, after, batchSize) // applicants have higher numbers than all enrolments
 		}
@@ -274,7 +274,7 @@ func (k *Manager) verifyPage(t *modelGalleries, after uint64, r *Report) (last u
 	}); err != nil {
 		return 0, false, err
 	}
-	if _, err := k.syncLocked(t); err != nil { // after the page was read, so that the galleries have all that it names
+	if _, err := m.syncLocked(t); err != nil { // after the page was read, so that the galleries have all that it names
 		return 0, false, err
 	}
 	for _, e := range page {
@@ -287,7 +287,7 @@ func (k *Manager) verifyPage(t *modelGalleries, after uint64, r *Report) (last u
 			}
 			continue
 		}
-		v, err := k.decryptTemplate(t, e)
+		v, err := m.decryptTemplate(t, e)
 		switch {
 		case errors.Is(err, keys.ErrSealed):
 			return 0, false, err
@@ -316,7 +316,7 @@ func (k *Manager) verifyPage(t *modelGalleries, after uint64, r *Report) (last u
 }
 
 // countExtra counts the templates that are in the galleries but not in the state.
-func (k *Manager) countExtra(ctx context.Context, t *modelGalleries, r *Report) error {
+func (m *Manager) countExtra(ctx context.Context, t *modelGalleries, r *Report) error {
 	t.mu.Lock()
 	lists := t.lists
 	t.mu.Unlock()
@@ -329,7 +329,7 @@ func (k *Manager) countExtra(ctx context.Context, t *modelGalleries, r *Report) 
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			if err := k.State.View(func(v *state.View) error {
+			if err := m.State.View(func(v *state.View) error {
 				for _, n := range part {
 					if e, err := v.Enrolment(t.id, n); err != nil || listIndex(e.List) != list || !state.HasModel(e, t.model) {
 						suspect = append(suspect, n)
@@ -340,7 +340,7 @@ func (k *Manager) countExtra(ctx context.Context, t *modelGalleries, r *Report) 
 				return err
 			}
 		}
-		if err := k.sync(t); err != nil { // templates may have been removed meanwhile
+		if err := m.sync(t); err != nil { // templates may have been removed meanwhile
 			return err
 		}
 		for _, n := range suspect {

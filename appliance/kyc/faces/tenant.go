@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/pack"
@@ -50,7 +51,7 @@ type tenant struct {
 	dropped bool
 
 	decisionMu sync.Mutex // serialises decisions
-	task       task
+	task       galleryTask
 	stop       context.CancelFunc // cancels the task
 }
 
@@ -107,11 +108,11 @@ func listIndex(name string) int { return max(subjects, slices.Index(listNames(),
 func listName(list int) string { return listNames()[list] }
 
 // newGalleries returns empty galleries, which the first sync fills.
-func (k *Manager) newGalleries(id, model string, dimension, slot int) (*modelGalleries, error) {
+func (m *Manager) newGalleries(id, model string, dimension, slot int) (*modelGalleries, error) {
 	t := &modelGalleries{id: id, model: model, dimension: dimension, slot: slot, saved: time.Now(), progress: &progress{}}
 	t.missing = newMissingFaces()
 	for list := range t.lists {
-		c := gallery.Config{Name: id + "/" + listName(list), Model: model, Dimension: dimension, Workers: k.Workers}
+		c := gallery.Config{Name: id + "/" + listName(list), Model: model, Dimension: dimension, Workers: m.Workers}
 		g, err := gallery.New(c)
 		if err != nil {
 			return nil, err
@@ -119,7 +120,7 @@ func (k *Manager) newGalleries(id, model string, dimension, slot int) (*modelGal
 		t.lists[list] = newFaceList(c, g)
 	}
 	// Earlier removals and recomputations do not affect galleries that start empty.
-	return t, k.State.View(func(v *state.View) (err error) {
+	return t, m.State.View(func(v *state.View) (err error) {
 		t.removed = max(v.NewestRemoval(id), v.RemovalsPrunedUpTo(id))
 		t.migration, t.recomputed, err = recomputedUpTo(v, id)
 		return err
@@ -168,13 +169,13 @@ type spaceGalleries struct {
 
 // inUse returns a tenant's galleries for each template space in use, the active one first. It wipes those of a retired
 // model, and starts empty ones for an imported model.
-func (k *Manager) inUse(t *tenant) (all []spaceGalleries, err error) {
+func (m *Manager) inUse(t *tenant) (all []spaceGalleries, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.dropped {
 		return nil, gallery.ErrClosed
 	}
-	spaces, err := k.Spaces()
+	spaces, err := m.Spaces()
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +185,7 @@ func (k *Manager) inUse(t *tenant) (all []spaceGalleries, err error) {
 	for slot, g := range t.slots {
 		if g != nil && !slices.ContainsFunc(spaces, func(s Space) bool { return serves(g, s) }) {
 			g.drop()
-			if err := k.deleteSnapshots(g); err != nil {
+			if err := m.deleteSnapshots(g); err != nil {
 				return nil, err
 			}
 			t.slots[slot] = nil
@@ -194,7 +195,7 @@ func (k *Manager) inUse(t *tenant) (all []spaceGalleries, err error) {
 		slot := slices.IndexFunc(t.slots[:], func(g *modelGalleries) bool { return serves(g, s) })
 		if slot < 0 {
 			slot = slices.Index(t.slots[:], nil)
-			g, err := k.newGalleries(t.id, s.Model, s.Dimension, slot)
+			g, err := m.newGalleries(t.id, s.Model, s.Dimension, slot)
 			if err != nil {
 				return nil, err
 			}
@@ -209,38 +210,36 @@ func (k *Manager) inUse(t *tenant) (all []spaceGalleries, err error) {
 const spacesPoll = 100 * time.Millisecond
 
 // awaitSpaces returns the template spaces in use. A restored or returning node may still be fetching the active pack.
-func (k *Manager) awaitSpaces(ctx context.Context) ([]Space, error) {
+func (m *Manager) awaitSpaces(ctx context.Context) ([]Space, error) {
 	for {
-		if spaces, err := k.Spaces(); !errors.Is(err, packs.ErrNotLoaded) {
+		if spaces, err := m.Spaces(); !errors.Is(err, packs.ErrNotLoaded) {
 			return spaces, err
 		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(spacesPoll):
+		if err := task.Sleep(ctx, spacesPoll); err != nil {
+			return nil, err
 		}
 	}
 }
 
 // loadTenant returns a tenant with up-to-date galleries for each template space in use.
-func (k *Manager) loadTenant(ctx context.Context, id string) (_ *tenant, err error) {
-	spaces, err := k.awaitSpaces(ctx)
+func (m *Manager) loadTenant(ctx context.Context, id string) (_ *tenant, err error) {
+	spaces, err := m.awaitSpaces(ctx)
 	if err != nil {
 		return nil, err
 	}
 	t, first := &tenant{id: id}, 0
-	if k.snapshotHeader(id, 1).Model == spaces[0].Model || len(spaces) > 1 && k.snapshotHeader(id, 0).Model == spaces[1].Model {
+	if m.snapshotHeader(id, 1).Model == spaces[0].Model || len(spaces) > 1 && m.snapshotHeader(id, 0).Model == spaces[1].Model {
 		first = 1
 	}
 	for i, s := range spaces {
 		slot := first ^ i
-		if t.slots[slot], err = k.load(ctx, id, s, slot); err != nil {
+		if t.slots[slot], err = m.load(ctx, id, s, slot); err != nil {
 			t.drop()
 			return nil, err
 		}
 	}
 	if len(spaces) == 1 { // a pack may have been retired while the node was down
-		if err := k.deleteSnapshots(&modelGalleries{id: id, slot: first ^ 1}); err != nil {
+		if err := m.deleteSnapshots(&modelGalleries{id: id, slot: first ^ 1}); err != nil {
 			t.drop()
 			return nil, err
 		}

@@ -51,8 +51,9 @@ func New(t testing.TB) *Cluster { return NewAt(t, command.Version) }
 func NewAt(t testing.TB, version uint32) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, Dir: t.TempDir(), now: time.Date(2026, 11, 20, 9, 0, 0, 0, time.UTC)}
-	s := &records.Store{Proposer: &proposal.Proposer{Node: "nod_a", Cluster: c, Now: c.Now, Rand: rand.Reader}, Cluster: c,
-		Log: slog.New(slog.DiscardHandler), Memory: semaphore.NewWeighted(records.MaxEvidence())}
+	s := &records.Store{Backend: proposal.Backend{Proposer: &proposal.Proposer{Node: "nod_a", Cluster: c, Now: c.Now, Rand: rand.Reader}, Cluster: c,
+		Log: slog.New(slog.DiscardHandler)},
+		Memory: semaphore.NewWeighted(records.MaxEvidence())}
 	c.Store = s
 	var err error
 	s.Keys, err = keys.Create(c.Dir, "clu_a", rand.Reader, func(k *keys.Store) error {
@@ -83,7 +84,7 @@ func (c *Cluster) newTenant(name string) (*command.Tenant, *command.Client) {
 		&command.Client{Id: "cli_" + name, Tenant: name, Name: "x", Roles: []string{state.PlatformAdmin}, Key: hash(name), CreatedNs: 1}
 }
 
-// Read implements records.Cluster. The only node is always up to date.
+// Read is the read barrier. The only node is always up to date.
 func (c *Cluster) Read(ctx context.Context) error { return ctx.Err() }
 
 // Propose implements proposal.Cluster.

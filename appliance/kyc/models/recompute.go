@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/kyc/verification/measurement"
@@ -31,7 +32,7 @@ const (
 	batchTime = 10 * time.Second
 )
 
-// RecomputerConfig holds the dependencies of a Service.
+// RecomputerConfig holds the dependencies of a Recomputer.
 type RecomputerConfig struct {
 	Store    *records.Store
 	Models   packs.Source
@@ -51,43 +52,37 @@ type Recomputer struct {
 	meter meter
 }
 
-// NewRecomputer returns a service. Run starts it.
+// NewRecomputer returns a Recomputer. Run starts it.
 func NewRecomputer(c RecomputerConfig) *Recomputer {
 	return &Recomputer{RecomputerConfig: c, pacer: pacer{jobs: c.Jobs}}
 }
 
 // Run recomputes templates whenever this node leads and is unsealed, until ctx is done. On every node it measures the
 // rate.
-func (s *Recomputer) Run(ctx context.Context, isLeader func() bool) {
-	for pause := pollInterval; sleep(ctx, pause) == nil; {
-		var moved bool
-		var err error
-		if isLeader() && !s.Store.Keys.Sealed() {
-			moved, err = s.Step(ctx)
-		}
-		if ctx.Err() != nil || errors.Is(err, keys.ErrSealed) {
-			continue
-		}
-		if isNew := s.meter.setProblem(err); isNew {
-			s.Store.Log.Warn("the recomputation of face templates waits", "error", err)
-		}
-		_, _ = s.Estimate() // takes a sample
-		switch {
-		case moved:
-			pause = 0
-		case err != nil:
-			pause = retryDelay
-		default:
-			pause = pollInterval
-		}
+func (r *Recomputer) Run(ctx context.Context, isLeader func() bool) {
+	sample := func(err error) {
+		r.meter.setProblem(err)
+		_, _ = r.Estimate()
 	}
+	task.Job{When: task.UnsealedLeader(isLeader, r.Store.Keys), Every: pollInterval,
+		Trouble: "the recomputation of face templates waits", Log: r.Store.Log,
+		Rest: func(context.Context) { sample(nil) },
+		Step: func(ctx context.Context) (moved bool, err error) {
+			if moved, err = r.Step(ctx); ctx.Err() != nil || errors.Is(err, keys.ErrSealed) {
+				return false, err
+			}
+			if sample(err); err != nil && !moved {
+				_ = task.Sleep(ctx, retryDelay)
+			}
+			return moved, err
+		}}.Run(ctx)
 }
 
 // Step recomputes one batch of each tenant, and reports whether any got further. A tenant's error does not hold up the
 // others.
-func (s *Recomputer) Step(ctx context.Context) (moved bool, err error) {
+func (r *Recomputer) Step(ctx context.Context) (moved bool, err error) {
 	var tenants []*command.Tenant
-	if err := s.Store.State.View(func(v *state.View) error {
+	if err := r.Store.State.View(func(v *state.View) error {
 		m, err := v.Migration()
 		if err == nil && m.Next != "" {
 			tenants, err = v.Tenants()
@@ -97,10 +92,10 @@ func (s *Recomputer) Step(ctx context.Context) (moved bool, err error) {
 		return false, err
 	}
 	for _, t := range tenants {
-		if s.Store.Keys.TenantLocked(t.Id, t.Key) {
+		if r.Store.Keys.TenantLocked(t.Id, t.Key) {
 			continue
 		}
-		committed, failure := s.recomputeBatch(ctx, t)
+		committed, failure := r.recomputeBatch(ctx, t)
 		if moved = moved || committed; err == nil && failure != nil {
 			err = fmt.Errorf("tenant %s: %w", t.Id, failure)
 		}
@@ -109,16 +104,16 @@ func (s *Recomputer) Step(ctx context.Context) (moved bool, err error) {
 }
 
 // recomputeBatch recomputes a tenant's next faces. If one of them has to wait, it commits those before it.
-func (s *Recomputer) recomputeBatch(ctx context.Context, tenant *command.Tenant) (committed bool, err error) {
+func (r *Recomputer) recomputeBatch(ctx context.Context, tenant *command.Tenant) (committed bool, err error) {
 	var faces []state.WaitingFace
 	var cmd *command.RecomputeTemplates
-	if err := s.Store.State.View(func(v *state.View) (err error) {
+	if err := r.Store.State.View(func(v *state.View) (err error) {
 		faces, cmd, err = v.WaitingFaces(tenant.Id)
 		return err
 	}); err != nil || cmd == nil {
 		return false, err
 	}
-	cmd.Faces, err = s.recomputeFaces(onnx.Claim{Owner: tenant.Id, Background: true}.Context(ctx), tenant, faces)
+	cmd.Faces, err = r.recomputeFaces(onnx.Claim{Owner: tenant.Id, Background: true}.Context(ctx), tenant, faces)
 	done := len(cmd.Faces)
 	if done < len(faces) {
 		if done == 0 {
@@ -131,24 +126,24 @@ func (s *Recomputer) recomputeBatch(ctx context.Context, tenant *command.Tenant)
 	if done > 0 {
 		e.Facts = map[string]string{"first": faces[0].Id, "last": faces[done-1].Id}
 	}
-	_, failure := s.Store.Propose(ctx, caller, command.Type_RECOMPUTE_TEMPLATES, cmd, nil, e)
-	if r := (proposal.RefusalError{}); errors.As(failure, &r) && (r.Refusal == state.StaleAttempt || r.Refusal == state.ModelsChanged) {
+	_, failure := r.Store.Propose(ctx, caller, command.Type_RECOMPUTE_TEMPLATES, cmd, nil, e)
+	if refused := (proposal.RefusalError{}); errors.As(failure, &refused) && (refused.Refusal == state.StaleAttempt || refused.Refusal == state.ModelsChanged) {
 		return false, nil // another leader was faster, or the migration has ended
 	}
 	return failure == nil, errors.Join(err, failure)
 }
 
 // recomputeFaces returns the outcomes of the first faces, up to an error or the end of the batch's time.
-func (s *Recomputer) recomputeFaces(ctx context.Context, tenant *command.Tenant, faces []state.WaitingFace) (done []*command.Recomputed, _ error) {
+func (r *Recomputer) recomputeFaces(ctx context.Context, tenant *command.Tenant, faces []state.WaitingFace) (done []*command.Recomputed, _ error) {
 	for start := time.Now(); len(done) < len(faces) && time.Since(start) < batchTime; {
-		set, err := s.Models.Current()
+		set, err := r.Models.Current()
 		if err != nil {
 			return done, err
 		}
 		if set.Other == nil {
 			return done, errors.New("the leader has not loaded both model packs")
 		}
-		atOnce, err := s.pacer.wait(ctx, set.Active.Workers())
+		atOnce, err := r.pacer.wait(ctx, set.Active.Workers())
 		if err != nil {
 			return done, err
 		}
@@ -156,26 +151,18 @@ func (s *Recomputer) recomputeFaces(ctx context.Context, tenant *command.Tenant,
 		var group errgroup.Group
 		for i, f := range faces[len(done):][:len(some)] {
 			group.Go(func() (err error) {
-				if some[i], err = s.recomputeFace(ctx, set, tenant, f); err != nil {
+				if some[i], err = r.recomputeFace(ctx, set, tenant, f); err != nil {
 					return fmt.Errorf("%s: %w", f.Id, err)
 				}
 				return nil
 			})
 		}
 		err = group.Wait()
-		s.pacer.worked(set.Active.Workers())
+		r.pacer.worked(set.Active.Workers())
 		if err != nil {
 			return append(done, some[:slices.Index(some, nil)]...), err
 		}
 		done = append(done, some...)
 	}
 	return done, nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err()
 }

@@ -16,15 +16,15 @@ type Estimate struct {
 }
 
 // Estimate returns the rate at which the waiting faces have lately become fewer, and when they will be done at that rate.
-func (s *Recomputer) Estimate() (Estimate, error) {
+func (r *Recomputer) Estimate() (Estimate, error) {
 	var p *state.TemplateProgress
-	if err := s.Store.State.View(func(v *state.View) (err error) {
+	if err := r.Store.State.View(func(v *state.View) (err error) {
 		p, _, err = v.TemplateProgress()
 		return err
 	}); err != nil {
 		return Estimate{}, err
 	}
-	return s.meter.estimate(s.Store.Now(), p), nil
+	return r.meter.estimate(r.Store.Now(), p), nil
 }
 
 const (
@@ -65,13 +65,11 @@ func (m *meter) estimate(now time.Time, p *state.TemplateProgress) Estimate {
 	return e
 }
 
-// setProblem records the outcome of the last step, and reports whether it is an error that the one before was not.
-func (m *meter) setProblem(err error) (isNew bool) {
+// setProblem records why the recomputation waits, or that it does not.
+func (m *meter) setProblem(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	was := m.problem
 	if m.problem = ""; err != nil {
 		m.problem = err.Error()
 	}
-	return err != nil && m.problem != was
 }

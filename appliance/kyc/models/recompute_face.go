@@ -23,14 +23,14 @@ const sameFace = 0.9
 
 // recomputeFace returns the templates that a face lacks, or none if it has no picture. An error means that it must be
 // tried again.
-func (s *Recomputer) recomputeFace(ctx context.Context, set *packs.Set, tenant *command.Tenant, f state.WaitingFace) (out *command.Recomputed, err error) {
+func (r *Recomputer) recomputeFace(ctx context.Context, set *packs.Set, tenant *command.Tenant, f state.WaitingFace) (out *command.Recomputed, err error) {
 	defer func() {
 		if p := recover(); p != nil { // a pack on trial must not stop the leader
 			out, err = nil, fmt.Errorf("the models panicked: %T", p)
 		}
 	}()
 	out = &command.Recomputed{Enrolled: f.Index}
-	if out.Templates, err = s.missingTemplates(ctx, set, tenant, f); err != nil && !isGone(err) {
+	if out.Templates, err = r.missingTemplates(ctx, set, tenant, f); err != nil && !isGone(err) {
 		return nil, err
 	}
 	return out, nil
@@ -43,20 +43,20 @@ func isGone(err error) bool {
 		errors.As(err, &p) && (p.Kind == problem.NotFound || p.Kind == problem.SubjectErased || p.Kind == problem.Damaged)
 }
 
-func (s *Recomputer) missingTemplates(ctx context.Context, set *packs.Set, tenant *command.Tenant, f state.WaitingFace) (all []*command.Embedding, err error) {
-	u, err := s.Store.SubjectKey(tenant.Id, f.Subject)
+func (r *Recomputer) missingTemplates(ctx context.Context, set *packs.Set, tenant *command.Tenant, f state.WaitingFace) (all []*command.Embedding, err error) {
+	u, err := r.Store.SubjectKey(tenant.Id, f.Subject)
 	if err != nil {
 		return nil, err
 	}
-	from, err := s.findSource(tenant.Id, f)
+	from, err := r.findSource(tenant.Id, f)
 	if err != nil {
 		return nil, err
 	}
 	embed := func(p *packs.Pack) (face.Template, error) {
-		return s.Verifier.WithEngine(p.Engine).SimulatedFace(from.session.Id)
+		return r.Verifier.WithEngine(p.Engine).SimulatedFace(from.session.Id)
 	}
 	if tenant.Test != state.SpecimenTenant {
-		selfie, found, err := s.findFace(ctx, set, u, f, from)
+		selfie, found, err := r.findFace(ctx, set, u, f, from)
 		if found == nil || err != nil {
 			return nil, err
 		}
@@ -87,8 +87,8 @@ type source struct {
 }
 
 // findSource returns a face's own session, or the one that a blocklist entry was made from. Error: state.ErrNotFound.
-func (s *Recomputer) findSource(tenant string, f state.WaitingFace) (from source, err error) {
-	err = s.Store.State.View(func(v *state.View) (err error) {
+func (r *Recomputer) findSource(tenant string, f state.WaitingFace) (from source, err error) {
+	err = r.Store.State.View(func(v *state.View) (err error) {
 		id := f.Id
 		if f.List == state.FaceListBlocklist {
 			entry, err := v.BlocklistEntry(tenant, id)
@@ -117,7 +117,7 @@ func (s *Recomputer) findSource(tenant string, f state.WaitingFace) (from source
 
 // findFace returns the selfie and the face that the stored template was computed from, or nil. That is the only face of the
 // only selfie, almost always. Otherwise it is the one that gives the same template again.
-func (s *Recomputer) findFace(ctx context.Context, set *packs.Set, u *keys.Subject, f state.WaitingFace, from source) (*picture.Picture, *face.Face, error) {
+func (r *Recomputer) findFace(ctx context.Context, set *packs.Set, u *keys.Subject, f state.WaitingFace, from source) (*picture.Picture, *face.Face, error) {
 	original := set.Active
 	if !state.HasModel(f.Enrolment, original.Model()) && state.HasModel(f.Enrolment, set.Other.Model()) {
 		original = set.Other
@@ -126,7 +126,7 @@ func (s *Recomputer) findFace(ctx context.Context, set *packs.Set, u *keys.Subje
 	stored, _ := faces.OpenTemplate(u, f.Template, original.Model(), int(original.Ref.Dimension))
 	defer clear(stored.Vector)
 	for _, e := range from.selfies {
-		p, found, err := s.detectFaces(ctx, original, from.session, e)
+		p, found, err := r.detectFaces(ctx, original, from.session, e)
 		if err != nil && !isGone(err) {
 			return nil, nil, err
 		}
@@ -147,13 +147,13 @@ func (s *Recomputer) findFace(ctx context.Context, set *packs.Set, u *keys.Subje
 }
 
 // detectFaces returns a stored selfie and its faces that can be aligned, the largest first.
-func (s *Recomputer) detectFaces(ctx context.Context, by *packs.Pack, row *command.Session, e *command.Evidence) (*picture.Picture, []face.Face, error) {
+func (r *Recomputer) detectFaces(ctx context.Context, by *packs.Pack, row *command.Session, e *command.Evidence) (*picture.Picture, []face.Face, error) {
 	size := min(e.Size, records.MaxEvidence())
-	if err := s.Store.Memory.Acquire(ctx, size); err != nil {
+	if err := r.Store.Memory.Acquire(ctx, size); err != nil {
 		return nil, nil, err
 	}
-	defer s.Store.Memory.Release(size)
-	data, err := s.Store.ReadEvidence(ctx, row, e)
+	defer r.Store.Memory.Release(size)
+	data, err := r.Store.ReadEvidence(ctx, row, e)
 	if err != nil {
 		return nil, nil, err
 	}

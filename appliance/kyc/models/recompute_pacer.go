@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/verification/jobs"
 )
 
@@ -40,7 +41,7 @@ func (p *pacer) wait(ctx context.Context, workers int) (atOnce int, err error) {
 		if !time.Now().Before(p.restEnd) {
 			break
 		}
-		if err := sleep(ctx, min(restPoll, time.Until(p.restEnd))); err != nil {
+		if err := task.Sleep(ctx, min(restPoll, time.Until(p.restEnd))); err != nil {
 			return 0, err
 		}
 	}

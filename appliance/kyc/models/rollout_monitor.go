@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/verification/records"
@@ -98,23 +99,12 @@ const checkEvery = time.Second
 
 // Run flushes this node's observations and, on the leader, judges the canary, until ctx is done.
 func (m *Monitor) Run(ctx context.Context) {
-	tick := time.NewTicker(checkEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			m.flushOrWarn(context.WithoutCancel(ctx))
-			return
-		case <-tick.C:
-		}
-		m.flushOrWarn(ctx)
-		if !m.IsLeader() {
-			continue
-		}
-		if err := m.Check(ctx); err != nil && ctx.Err() == nil {
-			m.Store.Log.Warn("cannot check or roll back the canary; trying again", "error", err)
-		}
-	}
+	defer m.flushOrWarn(context.WithoutCancel(ctx))
+	task.Job{When: m.IsLeader, Every: checkEvery, Rest: m.flushOrWarn, Trouble: "cannot check or roll back the canary; trying again", Log: m.Store.Log,
+		Step: func(ctx context.Context) (bool, error) {
+			m.flushOrWarn(ctx)
+			return false, m.Check(ctx)
+		}}.Run(ctx)
 }
 
 func (m *Monitor) flushOrWarn(ctx context.Context) {

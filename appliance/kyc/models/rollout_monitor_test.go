@@ -133,7 +133,7 @@ func TestHangsAndCrashes(t *testing.T) {
 
 func TestTry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := NewMonitor(MonitorConfig{Store: &records.Store{Proposer: &proposal.Proposer{Now: time.Now}}})
+		m := NewMonitor(MonitorConfig{Store: &records.Store{Backend: proposal.Backend{Proposer: &proposal.Proposer{Now: time.Now}}}})
 		s, release := Session{Models: &command.Models{}}, make(chan struct{})
 		defer close(release)
 		for name, c := range map[string]struct {

@@ -72,9 +72,8 @@ func (m *Monitor) Statistics() (*Statistics, error) {
 	return &Statistics{Shadow: newFigures(t.Shadow), Canary: newFigures(t.Canary)}, nil
 }
 
-func (m *Monitor) loadTrial(tenant string) (t *command.Trial, err error) {
-	err = m.Store.State.View(func(v *state.View) (err error) { t, err = v.Trial(tenant); return err })
-	return t, err
+func (m *Monitor) loadTrial(tenant string) (*command.Trial, error) {
+	return state.Read(m.Store.State, func(v *state.View) (*command.Trial, error) { return v.Trial(tenant) })
 }
 
 // newFigures sums stored counts.

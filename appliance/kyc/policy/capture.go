@@ -56,8 +56,8 @@ var consentVersionPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}
 func IsConsentVersion(s string) bool { return consentVersionPattern.MatchString(s) }
 
 // Settings returns a tenant's active settings, which the caller must not change.
-func (k *Manager) Settings(tenant string) (*Settings, error) {
-	d, err := k.loadDocuments(tenant)
+func (m *Manager) Settings(tenant string) (*Settings, error) {
+	d, err := m.loadDocuments(tenant)
 	if err != nil {
 		return nil, err
 	}

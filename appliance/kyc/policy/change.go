@@ -41,12 +41,12 @@ type Document struct {
 const maxVersions = 20
 
 // Get returns version n of the caller's rules or settings, or the active version if n is nil.
-func (k *Manager) Get(ctx context.Context, c access.Caller, kind string, n *uint64) (*Document, error) {
-	if err := k.Cluster.Read(ctx); err != nil {
+func (m *Manager) Get(ctx context.Context, c access.Caller, kind string, n *uint64) (*Document, error) {
+	if err := m.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
 	d := &Document{}
-	err := k.State.View(func(v *state.View) (err error) {
+	err := m.State.View(func(v *state.View) (err error) {
 		if d.Standing, err = v.PolicyStatus(c.Tenant, kind); err != nil {
 			return err
 		}
@@ -65,14 +65,14 @@ func (k *Manager) Get(ctx context.Context, c access.Caller, kind string, n *uint
 	if d.Number = d.Standing.Number; n != nil {
 		d.Number = *n
 	}
-	row, err := k.loadVersion(c.Tenant, kind, d.Number)
+	row, err := m.loadVersion(c.Tenant, kind, d.Number)
 	if err != nil {
 		return nil, err
 	}
 	if row != nil {
 		d.Version = toVersion(row)
 	}
-	text, err := k.loadText(c.Tenant, kind, d.Number)
+	text, err := m.loadText(c.Tenant, kind, d.Number)
 	d.Text = string(text)
 	return d, err
 }
@@ -91,15 +91,15 @@ type Draft struct {
 
 // Check validates a whole document for the caller's tenant. If it is invalid, the error is a problem that
 // lists each mistake with its position.
-func (k *Manager) Check(ctx context.Context, c access.Caller, kind string, text []byte) (*Draft, error) {
-	if err := k.Cluster.Read(ctx); err != nil {
+func (m *Manager) Check(ctx context.Context, c access.Caller, kind string, text []byte) (*Draft, error) {
+	if err := m.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	now, err := k.loadDocuments(c.Tenant)
+	now, err := m.loadDocuments(c.Tenant)
 	if err != nil {
 		return nil, err
 	}
-	packs, err := k.packsInUse()
+	packs, err := m.packsInUse()
 	if err != nil {
 		return nil, err
 	}
@@ -115,33 +115,33 @@ func (k *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 			recent = rules.FindRecentFeature(read.JSON)
 		}
 	case state.Settings:
-		lists, failed := k.loadLists(c.Tenant)
+		lists, failed := m.loadLists(c.Tenant)
 		if failed != nil {
 			return nil, failed
 		}
 		var settings *Settings
-		if settings, read, err = ReadSettings(text, &Environment{lists, k.Webhooks.CheckAddress, packs}); err == nil {
+		if settings, read, err = ReadSettings(text, &Environment{lists, m.Webhooks.CheckAddress, packs}); err == nil {
 			out.Policy = newDocuments(now.baseRules, settings).policyForAll(packs)
 		}
 	}
 	if err != nil {
 		return nil, problem.InvalidDocument(kind, err)
 	}
-	if err := k.checkVersion(read.JSON, out.Settings, recent); err != nil {
+	if err := m.checkVersion(read.JSON, out.Settings, recent); err != nil {
 		return nil, err
 	}
-	if err := k.checkConnectors(c.Tenant, now, out.Policy); err != nil {
+	if err := m.checkConnectors(c.Tenant, now, out.Policy); err != nil {
 		return nil, err
 	}
 	out.sum = sha256.Sum256(read.JSON)
-	out.Changes, err = k.diffWithActive(c.Tenant, kind, now.baseRules, out.baseRules, read.JSON)
+	out.Changes, err = m.diffWithActive(c.Tenant, kind, now.baseRules, out.baseRules, read.JSON)
 	return out, err
 }
 
 // checkVersion refuses a document with a new setting until the cluster's upgrade is finalised. Nodes of an
 // earlier release could not read such settings, and would stop deciding for the tenant. recent
 // names the newest signal or attribute that the rules use, which is refused for the same reason.
-func (k *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feature) error {
+func (m *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feature) error {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(document, &members); err != nil {
 		return err
@@ -150,7 +150,7 @@ func (k *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 		section, name, nested := strings.Cut(path, ".")
 		return !nested && members[section] != nil || nested && hasMember(members[section], name)
 	}
-	return k.State.View(func(v *state.View) error {
+	return m.State.View(func(v *state.View) error {
 		if recent.Since > v.Version() {
 			return problem.New(problem.ClusterState, "rules cannot use %s before the cluster's upgrade is finalised", recent.Name).
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or write a set with 'extends: default' that does not name it")
@@ -190,13 +190,13 @@ func hasMember(object json.RawMessage, name string) bool {
 
 // convertWebhooks converts a document's webhooks for the state. It returns nil if the document has no
 // webhooks section.
-func (k *Manager) convertWebhooks(c access.Caller, written *[]Webhook) (*command.Webhooks, error) {
+func (m *Manager) convertWebhooks(c access.Caller, written *[]Webhook) (*command.Webhooks, error) {
 	if written == nil {
 		return nil, nil
 	}
 	out := &command.Webhooks{}
 	for _, w := range *written {
-		one, err := k.Webhooks.NewRow(c, w.URL, w.Events, w.Kinds)
+		one, err := m.Webhooks.NewRow(c, w.URL, w.Events, w.Kinds)
 		if err != nil {
 			return nil, err
 		}
@@ -206,9 +206,9 @@ func (k *Manager) convertWebhooks(c access.Caller, written *[]Webhook) (*command
 }
 
 // loadLists returns a tenant's imported lists by name.
-func (k *Manager) loadLists(tenant string) (map[string]*command.List, error) {
+func (m *Manager) loadLists(tenant string) (map[string]*command.List, error) {
 	named := map[string]*command.List{}
-	return named, k.State.View(func(v *state.View) error {
+	return named, m.State.View(func(v *state.View) error {
 		all, err := v.Lists(tenant)
 		for _, l := range all {
 			named[l.Name] = l
@@ -219,9 +219,9 @@ func (k *Manager) loadLists(tenant string) (map[string]*command.List, error) {
 
 // diffWithActive compares a draft with the active document. For rules it compares the effective rules,
 // including inherited rules.
-func (k *Manager) diffWithActive(tenant, kind string, now, then *ruleset.Rules, settings []byte) ([]strictyaml.Change, error) {
+func (m *Manager) diffWithActive(tenant, kind string, now, then *ruleset.Rules, settings []byte) ([]strictyaml.Change, error) {
 	if kind == state.Settings {
-		before, err := k.activeJSON(tenant, kind)
+		before, err := m.activeJSON(tenant, kind)
 		if err != nil {
 			return nil, err
 		}
@@ -239,12 +239,12 @@ func (k *Manager) diffWithActive(tenant, kind string, now, then *ruleset.Rules, 
 }
 
 // activeJSON returns the active document as JSON.
-func (k *Manager) activeJSON(tenant, kind string) ([]byte, error) {
-	var s *command.Standing
-	if err := k.State.View(func(v *state.View) (err error) { s, err = v.PolicyStatus(tenant, kind); return err }); err != nil {
+func (m *Manager) activeJSON(tenant, kind string) ([]byte, error) {
+	s, err := state.Read(m.State, func(v *state.View) (*command.Standing, error) { return v.PolicyStatus(tenant, kind) })
+	if err != nil {
 		return nil, err
 	}
-	text, err := k.loadText(tenant, kind, s.Number)
+	text, err := m.loadText(tenant, kind, s.Number)
 	if err != nil {
 		return nil, err
 	}
@@ -254,12 +254,12 @@ func (k *Manager) activeJSON(tenant, kind string) ([]byte, error) {
 
 // Change activates a document, or submits it for four-eyes approval. seen is the revision that the caller
 // last read; nil means the current one.
-func (k *Manager) Change(ctx context.Context, c access.Caller, kind string, text []byte, seen *uint64, idem *proposal.Idempotency) (*Document, error) {
-	d, err := k.Check(ctx, c, kind, text)
+func (m *Manager) Change(ctx context.Context, c access.Caller, kind string, text []byte, seen *uint64, idem *proposal.Idempotency) (*Document, error) {
+	d, err := m.Check(ctx, c, kind, text)
 	if err != nil {
 		return nil, err
 	}
-	t, err := k.tenantKey(c.Tenant)
+	t, err := m.tenantKey(c.Tenant)
 	if err != nil {
 		return nil, err
 	}
@@ -275,30 +275,30 @@ func (k *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 		for _, one := range d.Settings.Connectors {
 			p.Connectors = append(p.Connectors, one.Encode())
 		}
-		if p.Webhooks, err = k.convertWebhooks(c, d.Settings.Webhooks); err != nil {
+		if p.Webhooks, err = m.convertWebhooks(c, d.Settings.Webhooks); err != nil {
 			return nil, err
 		}
 	}
 	e := activationEvent(c, kind)
 	e.Facts = map[string]string{"changes": strconv.Itoa(len(d.Changes)), "sha256": fmt.Sprintf("%x", d.sum)}
 	if kind == state.Rules {
-		err = k.IdentifyRules(e, d.Rules)
+		err = m.IdentifyRules(e, d.Rules)
 	} else {
-		err = k.identifySettings(e, hashText(text))
+		err = m.identifySettings(e, hashText(text))
 	}
 	if err != nil {
 		return nil, err
 	}
-	s, err := k.activeVersion(ctx, c.Tenant, kind)
+	s, err := m.activeVersion(ctx, c.Tenant, kind)
 	if err != nil {
 		return nil, err
 	}
-	return k.proposeChange(ctx, c, &command.ChangePolicy{Kind: kind, Policy: p, Revision: s.Revision}, seen, idem, e)
+	return m.proposeChange(ctx, c, &command.ChangePolicy{Kind: kind, Policy: p, Revision: s.Revision}, seen, idem, e)
 }
 
 // Restore reactivates version n, or the previously active version if n is nil.
-func (k *Manager) Restore(ctx context.Context, c access.Caller, kind string, n *uint64, seen *uint64, idem *proposal.Idempotency) (*Document, error) {
-	s, err := k.activeVersion(ctx, c.Tenant, kind)
+func (m *Manager) Restore(ctx context.Context, c access.Caller, kind string, n *uint64, seen *uint64, idem *proposal.Idempotency) (*Document, error) {
+	s, err := m.activeVersion(ctx, c.Tenant, kind)
 	if err != nil {
 		return nil, err
 	}
@@ -309,14 +309,14 @@ func (k *Manager) Restore(ctx context.Context, c access.Caller, kind string, n *
 		n = &s.Before[len(s.Before)-1]
 	}
 	if n != nil && *n <= s.Newest { // otherwise the state refuses the command
-		if err := k.checkStoredConnectors(c, kind, *n, idem); err != nil {
+		if err := m.checkStoredConnectors(c, kind, *n, idem); err != nil {
 			return nil, err
 		}
-		if err := k.identifyStored(e, c.Tenant, kind, *n); err != nil {
+		if err := m.identifyStored(e, c.Tenant, kind, *n); err != nil {
 			return nil, err
 		}
 	}
-	return k.proposeChange(ctx, c, p, seen, idem, e)
+	return m.proposeChange(ctx, c, p, seen, idem, e)
 }
 
 func activationEvent(c access.Caller, kind string) *command.Event {
@@ -324,70 +324,69 @@ func activationEvent(c access.Caller, kind string) *command.Event {
 }
 
 // activeVersion returns the cluster's current activation record of a tenant's rules or settings.
-func (k *Manager) activeVersion(ctx context.Context, tenant, kind string) (s *command.Standing, err error) {
-	if err := k.Cluster.Read(ctx); err != nil {
+func (m *Manager) activeVersion(ctx context.Context, tenant, kind string) (s *command.Standing, err error) {
+	if err := m.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	err = k.State.View(func(v *state.View) (err error) { s, err = v.PolicyStatus(tenant, kind); return err })
-	return s, err
+	return state.Read(m.State, func(v *state.View) (*command.Standing, error) { return v.PolicyStatus(tenant, kind) })
 }
 
-func (k *Manager) proposeChange(ctx context.Context, c access.Caller, p *command.ChangePolicy, seen *uint64, idem *proposal.Idempotency,
+func (m *Manager) proposeChange(ctx context.Context, c access.Caller, p *command.ChangePolicy, seen *uint64, idem *proposal.Idempotency,
 	e *command.Event) (*Document, error) {
 	if seen != nil {
 		p.Revision = *seen
 	}
-	if _, err := k.Propose(ctx, c, command.Type_CHANGE_POLICY, p, idem, e); err != nil {
+	if _, err := m.Propose(ctx, c, command.Type_CHANGE_POLICY, p, idem, e); err != nil {
 		return nil, err
 	}
-	return k.Get(ctx, c, p.Kind, nil)
+	return m.Get(ctx, c, p.Kind, nil)
 }
 
 // ResolveChange approves or discards a pending change. Approval is subject to the four-eyes check; discarding
 // is not.
-func (k *Manager) ResolveChange(ctx context.Context, c access.Caller, kind string, change uint64, approve bool, idem *proposal.Idempotency) (*Document, error) {
-	s, err := k.activeVersion(ctx, c.Tenant, kind)
+func (m *Manager) ResolveChange(ctx context.Context, c access.Caller, kind string, change uint64, approve bool, idem *proposal.Idempotency) (*Document, error) {
+	s, err := m.activeVersion(ctx, c.Tenant, kind)
 	if err != nil {
 		return nil, err
 	}
 	e := proposal.Event(c, map[string]audit.Action{state.Rules: audit.RulesApprove, state.Settings: audit.ConfigApprove}[kind], kind, "")
 	if w := s.Waiting; approve && w != nil && w.Change == change {
-		if err := k.checkStoredConnectors(c, kind, w.Number, idem); err != nil {
+		if err := m.checkStoredConnectors(c, kind, w.Number, idem); err != nil {
 			return nil, err
 		}
-		if err := k.identifyStored(e, c.Tenant, kind, w.Number); err != nil {
+		if err := m.identifyStored(e, c.Tenant, kind, w.Number); err != nil {
 			return nil, err
 		}
 	}
-	if _, err := k.Propose(ctx, c, command.Type_SETTLE_POLICY, &command.SettlePolicy{Kind: kind, Change: change, Approve: approve}, idem, e); err != nil {
+	if _, err := m.Propose(ctx, c, command.Type_SETTLE_POLICY, &command.SettlePolicy{Kind: kind, Change: change, Approve: approve}, idem, e); err != nil {
 		return nil, err
 	}
-	return k.Get(ctx, c, kind, nil)
+	return m.Get(ctx, c, kind, nil)
 }
 
 // Compare lists what activating the stored version n would change. Settings are named as in their form.
-func (k *Manager) Compare(ctx context.Context, c access.Caller, kind string, n uint64) ([]strictyaml.Change, error) {
-	s, err := k.activeVersion(ctx, c.Tenant, kind)
+func (m *Manager) Compare(ctx context.Context, c access.Caller, kind string, n uint64) ([]strictyaml.Change, error) {
+	s, err := m.activeVersion(ctx, c.Tenant, kind)
 	if err != nil {
 		return nil, err
 	}
 	if kind == state.Rules {
-		now, err := k.loadDocuments(c.Tenant)
+		now, err := m.loadDocuments(c.Tenant)
 		if err != nil {
 			return nil, err
 		}
-		then, err := k.loadRules(c.Tenant, n)
+		then, err := m.loadRules(c.Tenant, n)
 		if err != nil {
 			return nil, err
 		}
-		return k.diffWithActive(c.Tenant, kind, now.baseRules, then, nil)
+		return m.diffWithActive(c.Tenant, kind, now.baseRules, then, nil)
 	}
 	var texts [2][]byte
 	for i, version := range []uint64{s.Number, n} {
-		if texts[i], err = k.loadText(c.Tenant, kind, version); err != nil {
+		if texts[i], err = m.loadText(c.Tenant, kind, version); err != nil {
 			return nil, err
 		}
 	}
-	form, err := k.Form(c.Tenant)
+	form, err := m.Form(c.Tenant)
 	return form.Changes(texts[0], texts[1]), err
 }

@@ -39,7 +39,8 @@ func newSettings(of reflect.Type, prefix string) (paths []string) {
 
 // A node of release 0.3.0 stops verifying for a tenant whose settings have a member that it does not know.
 func TestNewSettingsWaitForTheUpgrade(t *testing.T) {
-	before, after := &Manager{Config: Config{State: kyctest.NewAt(t, 4).Store.State}}, &Manager{Config: Config{State: kyctest.New(t).Store.State}}
+	before := &Manager{Config: Config{Backend: kyctest.NewAt(t, 4).Store.Backend}}
+	after := &Manager{Config: Config{Backend: kyctest.New(t).Store.Backend}}
 	paths := newSettings(reflect.TypeFor[Settings](), "")
 	if !slices.Contains(paths, "screening.require_rationale") {
 		t.Fatalf("nested members are missing in %q", paths)

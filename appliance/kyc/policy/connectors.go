@@ -12,18 +12,18 @@ import (
 )
 
 // Connectors returns the connectors in the caller's active settings or, if draft is not nil, in that document.
-func (k *Manager) Connectors(ctx context.Context, c access.Caller, draft *string) ([]connector.Definition, error) {
+func (m *Manager) Connectors(ctx context.Context, c access.Caller, draft *string) ([]connector.Definition, error) {
 	if draft != nil {
-		d, err := k.Check(ctx, c, state.Settings, []byte(*draft))
+		d, err := m.Check(ctx, c, state.Settings, []byte(*draft))
 		if err != nil {
 			return nil, err
 		}
 		return d.Settings.Connectors, nil
 	}
-	if err := k.Cluster.Read(ctx); err != nil {
+	if err := m.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	d, err := k.loadDocuments(c.Tenant)
+	d, err := m.loadDocuments(c.Tenant)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func (k *Manager) Connectors(ctx context.Context, c access.Caller, draft *string
 
 // checkConnectors refuses a draft with which a connector could never answer, so that every customer would go to
 // review. It judges only what the draft changes, so that a state left by a restore blocks no other change.
-func (k *Manager) checkConnectors(tenant string, now *documents, then *Policy) error {
+func (m *Manager) checkConnectors(tenant string, now *documents, then *Policy) error {
 	had := now.Settings.connectorNames()
 	for _, name := range then.Rules.Connectors() {
 		switch {
@@ -45,7 +45,7 @@ func (k *Manager) checkConnectors(tenant string, now *documents, then *Policy) e
 				WithAdvice("check the name with 'gatehouse connector list', or first add the connector to the settings")
 		}
 	}
-	return k.State.View(func(v *state.View) error {
+	return m.State.View(func(v *state.View) error {
 		t, err := v.Tenant(tenant)
 		for _, name := range then.Connectors {
 			if err == nil && !slices.Contains(had, name) && state.ConnectorSecrets(t, name) == nil {
@@ -59,26 +59,26 @@ func (k *Manager) checkConnectors(tenant string, now *documents, then *Policy) e
 
 // checkStoredConnectors applies checkConnectors to version n of a document, before an undo or an approval makes it
 // active. It passes a repeated request, and documents that cannot be read, since an undo is the way out of those.
-func (k *Manager) checkStoredConnectors(c access.Caller, kind string, n uint64, idem *proposal.Idempotency) error {
-	if replay, err := proposal.LookupReplay(k.State, c.Client, idem); replay != nil || err != nil {
+func (m *Manager) checkStoredConnectors(c access.Caller, kind string, n uint64, idem *proposal.Idempotency) error {
+	if replay, err := proposal.LookupReplay(m.State, c.Client, idem); replay != nil || err != nil {
 		return err
 	}
-	now, err := k.loadDocuments(c.Tenant)
+	now, err := m.loadDocuments(c.Tenant)
 	if err != nil {
 		return nil
 	}
 	rules, settings := now.baseRules, now.Settings
 	if kind == state.Rules {
-		rules, err = k.loadRules(c.Tenant, n)
+		rules, err = m.loadRules(c.Tenant, n)
 	} else {
-		settings, err = k.loadSettings(c.Tenant, n)
+		settings, err = m.loadSettings(c.Tenant, n)
 	}
 	if err != nil {
 		return nil
 	}
 	then := &Policy{documents: newDocuments(rules, settings)}
 	then.Rules, then.Connectors = rules, settings.connectorNames()
-	return k.checkConnectors(c.Tenant, now, then)
+	return m.checkConnectors(c.Tenant, now, then)
 }
 
 func (s *Settings) connectorNames() (names []string) {

@@ -7,12 +7,12 @@ import (
 
 // SettingDefaults returns the values that apply to omitted settings, as a document has them, by dotted path.
 // A default that is empty, or is not a single value, is given in words.
-func (k *Manager) SettingDefaults() (map[string]string, error) {
-	packs, err := k.packsInUse()
+func (m *Manager) SettingDefaults() (map[string]string, error) {
+	packs, err := m.packsInUse()
 	if err != nil {
 		return nil, err
 	}
-	form, err := NewForm(packs[0].Calibration, k.defaultRules, nil)
+	form, err := NewForm(packs[0].Calibration, m.defaultRules, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -20,17 +20,17 @@ import (
 )
 
 // Form returns the form of a tenant's settings, with the defaults of the active model pack.
-func (k *Manager) Form(tenant string) (Form, error) {
-	packs, err := k.packsInUse()
+func (m *Manager) Form(tenant string) (Form, error) {
+	packs, err := m.packsInUse()
 	if err != nil {
 		return nil, err
 	}
-	lists, err := k.loadLists(tenant)
+	lists, err := m.loadLists(tenant)
 	if err != nil {
 		return nil, err
 	}
-	rules := k.defaultRules
-	if d, err := k.loadDocuments(tenant); err == nil { // a version that cannot be read must still be replaceable
+	rules := m.defaultRules
+	if d, err := m.loadDocuments(tenant); err == nil { // a version that cannot be read must still be replaceable
 		rules = d.baseRules
 	}
 	return NewForm(packs[0].Calibration, rules, lists)

@@ -12,26 +12,26 @@ import (
 
 // IdentifyRules records a rule set's version and the hashes of its files in an audit event. They are not stored,
 // because they cover the built-in rules of the running release.
-func (k *Manager) IdentifyRules(e *command.Event, rules *ruleset.Rules) error {
+func (m *Manager) IdentifyRules(e *command.Event, rules *ruleset.Rules) error {
 	e.PolicyVersion = rules.Version()
-	return k.addHashes(e, rules.SourceHashes())
+	return m.addHashes(e, rules.SourceHashes())
 }
 
 // IdentifySettings records the hash of the file of p's settings in an audit event.
-func (k *Manager) IdentifySettings(e *command.Event, p *Policy) error {
-	return k.identifySettings(e, p.settingsHash)
+func (m *Manager) IdentifySettings(e *command.Event, p *Policy) error {
+	return m.identifySettings(e, p.settingsHash)
 }
 
-func (k *Manager) identifySettings(e *command.Event, hash string) error {
+func (m *Manager) identifySettings(e *command.Event, hash string) error {
 	if hash == "" {
 		return nil
 	}
-	return k.addHashes(e, map[string]string{"settings_sha256": hash})
+	return m.addHashes(e, map[string]string{"settings_sha256": hash})
 }
 
 // addHashes adds hashes to the facts of an event, once the cluster's version allows it. The event keeps the map.
-func (k *Manager) addHashes(e *command.Event, hashes map[string]string) error {
-	return k.State.View(func(v *state.View) error {
+func (m *Manager) addHashes(e *command.Event, hashes map[string]string) error {
+	return m.State.View(func(v *state.View) error {
 		if v.SupportsContentHashes() {
 			maps.Copy(hashes, e.Facts)
 			e.Facts = hashes
@@ -41,27 +41,27 @@ func (k *Manager) addHashes(e *command.Event, hashes map[string]string) error {
 }
 
 // identifyStored identifies version n of a tenant's rules or settings in an audit event.
-func (k *Manager) identifyStored(e *command.Event, tenant, kind string, n uint64) error {
+func (m *Manager) identifyStored(e *command.Event, tenant, kind string, n uint64) error {
 	if kind == state.Settings {
-		hash, err := k.hashSettings(tenant, n)
+		hash, err := m.hashSettings(tenant, n)
 		if err != nil {
 			return err
 		}
-		return k.identifySettings(e, hash)
+		return m.identifySettings(e, hash)
 	}
-	rules, err := k.loadRules(tenant, n)
+	rules, err := m.loadRules(tenant, n)
 	if err != nil {
 		return err
 	}
-	return k.IdentifyRules(e, rules)
+	return m.IdentifyRules(e, rules)
 }
 
 // hashSettings returns the hash of version n of a tenant's settings, or "" for the built-in ones, which have no file.
-func (k *Manager) hashSettings(tenant string, n uint64) (string, error) {
+func (m *Manager) hashSettings(tenant string, n uint64) (string, error) {
 	if n == 0 {
 		return "", nil
 	}
-	text, err := k.loadText(tenant, state.Settings, n)
+	text, err := m.loadText(tenant, state.Settings, n)
 	return hashText(text), err
 }
 

@@ -7,7 +7,6 @@
 package policy
 
 import (
-	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -27,9 +26,6 @@ import (
 	"gatehouse/store/state"
 )
 
-// Cluster provides the read barrier that precedes a read of the state for a caller.
-type Cluster interface{ Read(context.Context) error }
-
 // Webhooks validates and creates the tenants' webhooks.
 type Webhooks interface {
 	CheckAddress(string) error
@@ -38,10 +34,7 @@ type Webhooks interface {
 
 // Config configures a Manager.
 type Config struct {
-	*proposal.Proposer
-	Cluster  Cluster
-	State    *state.State
-	Keys     *keys.Store
+	proposal.Backend
 	Models   packs.Source
 	Webhooks Webhooks
 }
@@ -86,12 +79,12 @@ type Policy struct {
 
 // Active returns a tenant's active policy for the active pack. It also re-evaluates what the other pack has
 // measured. Errors: those of For, and packs.ErrNotLoaded.
-func (k *Manager) Active(tenant string) (*Policy, error) {
-	d, err := k.loadDocuments(tenant)
+func (m *Manager) Active(tenant string) (*Policy, error) {
+	d, err := m.loadDocuments(tenant)
 	if err != nil {
 		return nil, err
 	}
-	packs, err := k.packsInUse()
+	packs, err := m.packsInUse()
 	if err != nil {
 		return nil, err
 	}
@@ -100,8 +93,8 @@ func (k *Manager) Active(tenant string) (*Policy, error) {
 
 // For returns a tenant's active policy for the pack with this calibration. Each call checks the state, because
 // another node may just have changed it. Errors: keys.ErrSealed, keys.ErrUnknownKey, ErrNewer.
-func (k *Manager) For(tenant string, models *pack.Calibration) (*Policy, error) {
-	d, err := k.loadDocuments(tenant)
+func (m *Manager) For(tenant string, models *pack.Calibration) (*Policy, error) {
+	d, err := m.loadDocuments(tenant)
 	if err != nil {
 		return nil, err
 	}
@@ -109,8 +102,8 @@ func (k *Manager) For(tenant string, models *pack.Calibration) (*Policy, error) 
 }
 
 // packsInUse returns the calibrations of the packs that this node has loaded, the active one first.
-func (k *Manager) packsInUse() ([]NamedCalibration, error) {
-	set, err := k.Models.Current()
+func (m *Manager) packsInUse() ([]NamedCalibration, error) {
+	set, err := m.Models.Current()
 	if err != nil {
 		return nil, err
 	}
@@ -121,9 +114,9 @@ func (k *Manager) packsInUse() ([]NamedCalibration, error) {
 	return all, nil
 }
 
-func (k *Manager) loadDocuments(tenant string) (*documents, error) {
+func (m *Manager) loadDocuments(tenant string) (*documents, error) {
 	var numbers [2]uint64
-	err := k.State.View(func(v *state.View) error {
+	err := m.State.View(func(v *state.View) error {
 		for i, kind := range []string{state.Rules, state.Settings} {
 			s, err := v.PolicyStatus(tenant, kind)
 			if err != nil {
@@ -136,46 +129,46 @@ func (k *Manager) loadDocuments(tenant string) (*documents, error) {
 	if err != nil {
 		return nil, err
 	}
-	k.mu.Lock()
-	known := k.cache[tenant]
-	k.mu.Unlock()
+	m.mu.Lock()
+	known := m.cache[tenant]
+	m.mu.Unlock()
 	if known != nil && known.RulesVersion == numbers[0] && known.SettingsVersion == numbers[1] {
 		return known, nil
 	}
-	rules, err := k.loadRules(tenant, numbers[0])
+	rules, err := m.loadRules(tenant, numbers[0])
 	if err != nil {
 		return nil, err
 	}
-	settings, err := k.loadSettings(tenant, numbers[1])
+	settings, err := m.loadSettings(tenant, numbers[1])
 	if err != nil {
 		return nil, err
 	}
 	p := newDocuments(rules, settings)
 	p.RulesVersion, p.SettingsVersion = numbers[0], numbers[1]
-	if p.settingsHash, err = k.hashSettings(tenant, numbers[1]); err != nil {
+	if p.settingsHash, err = m.hashSettings(tenant, numbers[1]); err != nil {
 		return nil, err
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.cache[tenant] = p
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.cache[tenant] = p
 	return p, nil
 }
 
 // DropTenant forgets the decrypted rules and settings of a locked tenant.
-func (k *Manager) DropTenant(tenant string) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	delete(k.cache, tenant)
+func (m *Manager) DropTenant(tenant string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.cache, tenant)
 }
 
 // ErrNewer means that a newer release activated a version that this release cannot read.
 var ErrNewer = errors.New("the active policy needs a newer release than this node runs")
 
-func (k *Manager) loadRules(tenant string, n uint64) (*ruleset.Rules, error) {
+func (m *Manager) loadRules(tenant string, n uint64) (*ruleset.Rules, error) {
 	if n == 0 {
-		return k.defaultRules, nil
+		return m.defaultRules, nil
 	}
-	text, err := k.loadText(tenant, state.Rules, n)
+	text, err := m.loadText(tenant, state.Rules, n)
 	if err != nil {
 		return nil, err
 	}
@@ -183,11 +176,11 @@ func (k *Manager) loadRules(tenant string, n uint64) (*ruleset.Rules, error) {
 	return r, wrapErrNewer(state.Rules, n, err)
 }
 
-func (k *Manager) loadSettings(tenant string, n uint64) (*Settings, error) {
+func (m *Manager) loadSettings(tenant string, n uint64) (*Settings, error) {
 	if n == 0 {
 		return &Settings{Format: format}, nil
 	}
-	text, err := k.loadText(tenant, state.Settings, n)
+	text, err := m.loadText(tenant, state.Settings, n)
 	if err != nil {
 		return nil, err
 	}
@@ -238,8 +231,8 @@ func (d *documents) policyForAll(packs []NamedCalibration) *Policy {
 }
 
 // FPIR returns the target FPIR of the gallery searches in a tenant's verifications.
-func (k *Manager) FPIR(tenant string) (float64, error) {
-	p, err := k.loadDocuments(tenant)
+func (m *Manager) FPIR(tenant string) (float64, error) {
+	p, err := m.loadDocuments(tenant)
 	if err != nil {
 		return 0, err
 	}
@@ -250,8 +243,8 @@ func (k *Manager) FPIR(tenant string) (float64, error) {
 }
 
 // MinimumAPIVersion returns the oldest API version that a tenant accepts, or 0 for any.
-func (k *Manager) MinimumAPIVersion(tenant string) (int, error) {
-	p, err := k.loadDocuments(tenant)
+func (m *Manager) MinimumAPIVersion(tenant string) (int, error) {
+	p, err := m.loadDocuments(tenant)
 	if err != nil {
 		return 0, err
 	}
@@ -259,8 +252,8 @@ func (k *Manager) MinimumAPIVersion(tenant string) (int, error) {
 }
 
 // Screening returns a tenant's screening settings.
-func (k *Manager) Screening(tenant string) (screening.Settings, error) {
-	p, err := k.loadDocuments(tenant)
+func (m *Manager) Screening(tenant string) (screening.Settings, error) {
+	p, err := m.loadDocuments(tenant)
 	if err != nil {
 		return screening.Settings{}, err
 	}
@@ -284,12 +277,12 @@ func (p *Policy) Name() string {
 	return fmt.Sprintf("settings/%d", p.SettingsVersion)
 }
 
-func (k *Manager) tenantKey(tenant string) (*keys.Tenant, error) {
-	var row *command.Tenant
-	if err := k.State.View(func(v *state.View) (err error) { row, err = v.Tenant(tenant); return err }); err != nil {
+func (m *Manager) tenantKey(tenant string) (*keys.Tenant, error) {
+	row, err := state.Read(m.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(tenant) })
+	if err != nil {
 		return nil, err
 	}
-	return k.Keys.Tenant(tenant, row.Key)
+	return m.Keys.Tenant(tenant, row.Key)
 }
 
 // documentPlace returns the location that an encrypted document is bound to. It uses the hash, because the
@@ -299,11 +292,11 @@ func documentPlace(kind string, sum []byte) keys.FieldLocation {
 }
 
 // loadVersion returns a version's row, or nil for the built-in version.
-func (k *Manager) loadVersion(tenant, kind string, n uint64) (row *command.Policy, err error) {
+func (m *Manager) loadVersion(tenant, kind string, n uint64) (row *command.Policy, err error) {
 	if n == 0 {
 		return nil, nil
 	}
-	err = k.State.View(func(v *state.View) (err error) { row, err = v.Policy(tenant, kind, n); return err })
+	row, err = state.Read(m.State, func(v *state.View) (*command.Policy, error) { return v.Policy(tenant, kind, n) })
 	if errors.Is(err, state.ErrNotFound) {
 		err = proposal.Refusal(state.NoPolicy)
 	}
@@ -311,15 +304,15 @@ func (k *Manager) loadVersion(tenant, kind string, n uint64) (row *command.Polic
 }
 
 // loadText returns a version's original text.
-func (k *Manager) loadText(tenant, kind string, n uint64) ([]byte, error) {
-	row, err := k.loadVersion(tenant, kind, n)
+func (m *Manager) loadText(tenant, kind string, n uint64) ([]byte, error) {
+	row, err := m.loadVersion(tenant, kind, n)
 	if err != nil {
 		return nil, err
 	}
 	if row == nil {
-		return k.defaultText(kind)
+		return m.defaultText(kind)
 	}
-	t, err := k.tenantKey(tenant)
+	t, err := m.tenantKey(tenant)
 	if err != nil {
 		return nil, err
 	}
@@ -331,18 +324,18 @@ func (k *Manager) loadText(tenant, kind string, n uint64) ([]byte, error) {
 }
 
 // defaultText returns the built-in rules or settings.
-func (k *Manager) defaultText(kind string) ([]byte, error) {
+func (m *Manager) defaultText(kind string) ([]byte, error) {
 	if kind == state.Rules {
 		return ruleset.DefaultSource(), nil
 	}
-	packs, err := k.packsInUse()
+	packs, err := m.packsInUse()
 	if err != nil {
 		return nil, err
 	}
-	m := &packs[0].Match
+	match := &packs[0].Match
 	var rates []any
-	for _, threshold := range []float64{m.Match, m.Review} {
-		setting, published, remark := formatRate(m.SettingFMR(threshold)), formatRate(m.FalseMatchRate(threshold)), ""
+	for _, threshold := range []float64{match.Match, match.Review} {
+		setting, published, remark := formatRate(match.SettingFMR(threshold)), formatRate(match.FalseMatchRate(threshold)), ""
 		if setting != published { // the pack's thresholds are frozen
 			remark = "; with the active models the true rate of this setting is " + published
 		}

@@ -16,8 +16,8 @@ func EncodeTriage(t ruleset.Triage) *command.Triage {
 }
 
 // HitTriage returns a tenant's triage for screening alerts with a reason code.
-func (k *Manager) HitTriage(tenant, reason string) (*command.Triage, error) {
-	p, err := k.loadDocuments(tenant)
+func (m *Manager) HitTriage(tenant, reason string) (*command.Triage, error) {
+	p, err := m.loadDocuments(tenant)
 	if err != nil {
 		return nil, err
 	}

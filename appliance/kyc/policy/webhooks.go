@@ -13,9 +13,9 @@ type WebhookEffect struct {
 }
 
 // WebhookEffectOfVersion returns the effect of version n of the settings, or of the active one if n is nil.
-func (k *Manager) WebhookEffectOfVersion(tenant string, n *uint64) (*WebhookEffect, error) {
+func (m *Manager) WebhookEffectOfVersion(tenant string, n *uint64) (*WebhookEffect, error) {
 	if n == nil {
-		if err := k.State.View(func(v *state.View) error {
+		if err := m.State.View(func(v *state.View) error {
 			s, err := v.PolicyStatus(tenant, state.Settings)
 			n = new(s.GetNumber())
 			return err
@@ -23,26 +23,26 @@ func (k *Manager) WebhookEffectOfVersion(tenant string, n *uint64) (*WebhookEffe
 			return nil, err
 		}
 	}
-	row, err := k.loadVersion(tenant, state.Settings, *n)
+	row, err := m.loadVersion(tenant, state.Settings, *n)
 	if err != nil {
 		return nil, err
 	}
-	return k.webhookEffect(tenant, row.GetWebhooks())
+	return m.webhookEffect(tenant, row.GetWebhooks())
 }
 
 // WebhookEffectOfDraft returns the effect of settings that are not stored yet.
-func (k *Manager) WebhookEffectOfDraft(tenant string, s *Settings) (*WebhookEffect, error) {
+func (m *Manager) WebhookEffectOfDraft(tenant string, s *Settings) (*WebhookEffect, error) {
 	if s.Webhooks == nil {
-		return k.webhookEffect(tenant, nil)
+		return m.webhookEffect(tenant, nil)
 	}
 	listed := &command.Webhooks{}
 	for _, w := range *s.Webhooks {
 		listed.All = append(listed.All, &command.Webhook{Url: w.URL})
 	}
-	return k.webhookEffect(tenant, listed)
+	return m.webhookEffect(tenant, listed)
 }
 
-func (k *Manager) webhookEffect(tenant string, listed *command.Webhooks) (*WebhookEffect, error) {
+func (m *Manager) webhookEffect(tenant string, listed *command.Webhooks) (*WebhookEffect, error) {
 	e := &WebhookEffect{Listed: listed}
-	return e, k.State.View(func(v *state.View) (err error) { e.On, e.Off, err = v.WebhookSwitches(tenant, listed); return err })
+	return e, m.State.View(func(v *state.View) (err error) { e.On, e.Off, err = v.WebhookSwitches(tenant, listed); return err })
 }

@@ -18,8 +18,8 @@ func (s *Service) FindDuplicate(c *command.Case) (subject string, err error) {
 	if err != nil {
 		return "", err
 	}
-	var result *command.Result
-	if err := s.store.State.View(func(v *state.View) (err error) { result, err = v.Result(c.Tenant, c.Session); return err }); err != nil {
+	result, err := state.Read(s.store.State, func(v *state.View) (*command.Result, error) { return v.Result(c.Tenant, c.Session) })
+	if err != nil {
 		return "", err
 	}
 	var kept struct {

@@ -29,12 +29,12 @@ func openCase(t *testing.T, fourEyes bool) (s *review.Service, c *kyctest.Cluste
 	t.Helper()
 	c = kyctest.New(t)
 	st := c.Store
-	policies, err := policy.New(policy.Config{Proposer: st.Proposer, Cluster: st.Cluster, State: st.State, Keys: st.Keys})
+	policies, err := policy.New(policy.Config{Backend: st.Backend})
 	if err != nil {
 		t.Fatal(err)
 	}
-	lists := screening.New(screening.Config{Proposer: st.Proposer, Cluster: st.Cluster, State: st.State, Keys: st.Keys,
-		Log: st.Log, Policies: policies, Results: st})
+	lists := screening.New(screening.Config{Backend: st.Backend,
+		Policies: policies, Results: st})
 	row := c.NewDecidedSession(state.InReview, &command.Triage{Priority: 1, WithinNs: int64(time.Hour), Second: fourEyes, Desk: state.QueueReview})
 	return review.New(st, lists, policies, nil), c, state.CaseID(row.Id), row.Id
 }

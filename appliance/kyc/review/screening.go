@@ -134,8 +134,9 @@ func (s *Service) claimError(tenant, of string) error {
 	if err != nil {
 		return err
 	}
-	var history []*command.ScreeningRecord
-	err = s.store.State.View(func(v *state.View) (err error) { history, err = v.ScreeningHistory(tenant, row.Subject); return err })
+	history, err := state.Read(s.store.State, func(v *state.View) ([]*command.ScreeningRecord, error) {
+		return v.ScreeningHistory(tenant, row.Subject)
+	})
 	if err == nil && row.Holder == nil && len(history) > 0 {
 		if last := history[len(history)-1]; last.Kind == state.RecordMonitoringAlert && last.AtNs > max(row.OpenedNs, now-int64(state.ClaimLease)) {
 			return problem.New(problem.NotClaimed, "a new screening alert has arrived, and the case is no longer claimed").

@@ -19,8 +19,8 @@ const reviewTime = 10 * time.Second
 
 // DecideTestCases decides the cases of test tenants whose specimens ask for a simulated reviewer.
 func (s *Service) DecideTestCases(ctx context.Context) error {
-	var rows []*command.Session
-	if err := s.store.State.View(func(v *state.View) (err error) { rows, err = v.SimulatedReviews(); return err }); err != nil {
+	rows, err := state.Read(s.store.State, (*state.View).SimulatedReviews)
+	if err != nil {
 		return err
 	}
 	for _, row := range rows {

@@ -75,7 +75,7 @@ func (s *Service) Clearance(ctx context.Context, tenant, subject, sameAs string)
 	if delisted, err = s.Delisted(ctx, tenant, subject, sameAs); err != nil {
 		return nil, nil, err
 	}
-	err = s.State.View(func(v *state.View) (err error) { c, err = v.Clearance(tenant, subject, sameAs, delisted); return err })
+	c, err = state.Read(s.State, func(v *state.View) (*state.Clearance, error) { return v.Clearance(tenant, subject, sameAs, delisted) })
 	return c, delisted, err
 }
 

@@ -24,8 +24,8 @@ func (s *Service) SealNewAlerts(c access.Caller, u *keys.Subject, subject, sessi
 	if len(alerts) == 0 {
 		return nil, nil
 	}
-	var known []*command.Raised
-	if err := s.State.View(func(v *state.View) (err error) { known, err = v.RaisedHits(c.Tenant, session); return err }); err != nil {
+	known, err := state.Read(s.State, func(v *state.View) ([]*command.Raised, error) { return v.RaisedHits(c.Tenant, session) })
+	if err != nil {
 		return nil, err
 	}
 	for _, h := range alerts {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/command"
 )
 
@@ -16,12 +17,7 @@ const countAfter = 10 * time.Minute
 // forecastLoop completes forecasts until ctx is done. It runs on one core of every node, because any node may
 // be asked.
 func (s *Service) forecastLoop(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(countAfter):
-		}
+	for task.Sleep(ctx, countAfter) == nil {
 		if s.Keys.Sealed() {
 			continue
 		}

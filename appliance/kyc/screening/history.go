@@ -125,8 +125,8 @@ func OpenNote(u *keys.Subject, session string, sealed []byte) (string, error) {
 
 // History returns the recorded screening events of a person, under all of their subjects.
 func (s *Service) History(tenant, subject string) ([]Event, error) {
-	var rows []*command.ScreeningRecord
-	if err := s.State.View(func(v *state.View) (err error) { rows, err = v.ScreeningHistory(tenant, subject); return err }); err != nil {
+	rows, err := state.Read(s.State, func(v *state.View) ([]*command.ScreeningRecord, error) { return v.ScreeningHistory(tenant, subject) })
+	if err != nil {
 		return nil, err
 	}
 	all, opened := make([]Event, len(rows)), map[string]*keys.Subject{}

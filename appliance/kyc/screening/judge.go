@@ -176,9 +176,8 @@ func (s *Service) judgeResult(tenant, subject string, r *Result) error {
 }
 
 // Judgements returns the judgements of a person, under all of their subjects.
-func (s *Service) Judgements(tenant, subject string) (all state.Judgements, err error) {
-	err = s.State.View(func(v *state.View) (err error) { all, err = v.Judgements(tenant, subject); return err })
-	return all, err
+func (s *Service) Judgements(tenant, subject string) (state.Judgements, error) {
+	return state.Read(s.State, func(v *state.View) (state.Judgements, error) { return v.Judgements(tenant, subject) })
 }
 
 // subjectKey opens the key of a subject who was not erased.
@@ -187,8 +186,8 @@ func (s *Service) subjectKey(tenant, subject string) (*keys.Subject, error) {
 	if err != nil {
 		return nil, err
 	}
-	var row *command.Subject
-	if err := s.State.View(func(v *state.View) (err error) { row, err = v.Subject(tenant, subject); return err }); err != nil {
+	row, err := state.Read(s.State, func(v *state.View) (*command.Subject, error) { return v.Subject(tenant, subject) })
+	if err != nil {
 		return nil, err
 	}
 	if row.ErasedNs != 0 {

@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
@@ -40,20 +41,9 @@ const HitReason = ruleset.HitReason
 
 // rescreenLoop runs Rescreen on the leader until ctx is done. A new leader resumes from the stored progress.
 func (s *Service) rescreenLoop(ctx context.Context) {
-	tick := time.NewTicker(checkpointEvery)
-	defer tick.Stop()
-	for {
-		if !s.Leading() || s.Keys.Sealed() {
-			s.stalls.store(nil)
-		} else if err := s.Rescreen(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("rescreening of the customers is incomplete", "error", err)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-	}
+	task.Job{When: task.UnsealedLeader(s.Leading, s.Keys), Every: checkpointEvery, Trouble: "rescreening of the customers is incomplete", Log: s.Log,
+		Step: func(ctx context.Context) (bool, error) { return false, s.Rescreen(ctx) },
+		Rest: func(context.Context) { s.stalls.store(nil) }}.Run(ctx)
 }
 
 // Rescreen compares all customers with the list entries that changed since their last screening.
@@ -354,8 +344,8 @@ func (s *Service) newAlerts(ctx context.Context, tenant string, u *keys.Subject,
 	if err := s.applyJudgements(tenant, f.subject.Id, shown); err != nil {
 		return nil, err
 	}
-	var known []*command.Raised
-	if err := s.State.View(func(v *state.View) (err error) { known, err = v.RaisedHits(tenant, f.session); return err }); err != nil {
+	known, err := state.Read(s.State, func(v *state.View) ([]*command.Raised, error) { return v.RaisedHits(tenant, f.session) })
+	if err != nil {
 		return nil, err
 	}
 	for _, h := range shown {

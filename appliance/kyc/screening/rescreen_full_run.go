@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -27,18 +27,8 @@ type fullRescreenings struct {
 // fullRescreeningLoop runs RescreenFully until ctx is done. It is apart from rescreenLoop, so that a new list
 // version never waits for it.
 func (s *Service) fullRescreeningLoop(ctx context.Context) {
-	tick := time.NewTicker(checkpointEvery)
-	defer tick.Stop()
-	for {
-		if err := s.RescreenFully(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("the full rescreening is incomplete", "error", err)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-	}
+	task.Job{Every: checkpointEvery, Trouble: "the full rescreening is incomplete", Log: s.Log,
+		Step: func(ctx context.Context) (bool, error) { return false, s.RescreenFully(ctx) }}.Run(ctx)
 }
 
 // RescreenFully advances every tenant's full rescreening as far as its pace allows. It acts only on an unsealed

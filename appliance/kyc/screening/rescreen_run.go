@@ -151,10 +151,8 @@ func (r *rescreenRun) withdrawHits(ctx context.Context, entries []list.Entry) er
 		}
 	}
 	for after := (*command.Raised)(nil); ; {
-		var page []*command.Raised
-		err := r.s.State.View(func(v *state.View) (err error) {
-			page, err = v.AllRaisedHits(r.caller.Tenant, after, pageSize)
-			return err
+		page, err := state.Read(r.s.State, func(v *state.View) ([]*command.Raised, error) {
+			return v.AllRaisedHits(r.caller.Tenant, after, pageSize)
 		})
 		if err != nil || len(page) == 0 {
 			return err
@@ -218,8 +216,8 @@ func raisedPlace(h *command.Raised) keys.FieldLocation {
 
 // AddRescreeningHits adds the hits found after a session's decision to r, which may be nil.
 func (s *Service) AddRescreeningHits(tenant, session string, u *keys.Subject, r *Result) (*Result, error) {
-	var later []*command.Raised
-	if err := s.State.View(func(v *state.View) (err error) { later, err = v.RaisedHits(tenant, session); return err }); err != nil {
+	later, err := state.Read(s.State, func(v *state.View) ([]*command.Raised, error) { return v.RaisedHits(tenant, session) })
+	if err != nil {
 		return nil, err
 	}
 	for _, one := range later {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
@@ -23,9 +24,7 @@ func (s *Service) Run(ctx context.Context) {
 	again.Go(func() { s.fullRescreeningLoop(ctx) })
 	again.Go(func() { s.forecastLoop(ctx) })
 	defer again.Wait()
-	tick := time.NewTicker(loadEvery)
-	defer tick.Stop()
-	for {
+	for range task.Every(ctx, loadEvery, s.cache.wake) {
 		if !s.Keys.Sealed() {
 			err := s.preloadLists(ctx)
 			if !errors.Is(err, keys.ErrSealed) && !errors.Is(err, ErrLoading) {
@@ -34,22 +33,11 @@ func (s *Service) Run(ctx context.Context) {
 				s.cache.mu.Unlock()
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		case <-s.cache.wake:
-		}
 	}
 }
 
 // Wake triggers the loading of newly activated lists.
-func (s *Service) Wake() {
-	select {
-	case s.cache.wake <- struct{}{}:
-	default:
-	}
-}
+func (s *Service) Wake() { task.Signal(s.cache.wake) }
 
 // Open reloads the lists after the node is unsealed.
 func (s *Service) Open() {
@@ -89,9 +77,8 @@ func (s *Service) preloadLists(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (s *Service) tenants() (all []*command.Tenant, err error) {
-	err = s.State.View(func(v *state.View) error { all, err = v.Tenants(); return err })
-	return all, err
+func (s *Service) tenants() ([]*command.Tenant, error) {
+	return state.Read(s.State, (*state.View).Tenants)
 }
 
 // unlockedTenants returns the tenants whose lists and customers this node can decrypt. The others' work waits.

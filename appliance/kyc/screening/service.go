@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log/slog"
 	"sync"
 	"time"
 
@@ -23,9 +22,6 @@ import (
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
-
-// Cluster provides the read barrier that precedes a read of the state for a caller.
-type Cluster interface{ Read(context.Context) error }
 
 // ReplicatedBlobs stores and reads replicated blobs.
 type ReplicatedBlobs interface {
@@ -50,13 +46,9 @@ type Results interface {
 
 // Config configures a Service.
 type Config struct {
-	*proposal.Proposer
-	Cluster  Cluster
-	State    *state.State
-	Keys     *keys.Store
+	proposal.Backend
 	Blobs    *blob.Store
 	Copies   ReplicatedBlobs
-	Log      *slog.Logger
 	Policies Policies
 	Results  Results
 	// Leading reports whether this node runs the cluster's rescreening.
@@ -144,9 +136,8 @@ func (s *Service) Lists(ctx context.Context, c access.Caller) ([]*command.List, 
 	return s.loadLists(c.Tenant)
 }
 
-func (s *Service) loadLists(tenant string) (all []*command.List, err error) {
-	err = s.State.View(func(v *state.View) error { all, err = v.Lists(tenant); return err })
-	return all, err
+func (s *Service) loadLists(tenant string) ([]*command.List, error) {
+	return state.Read(s.State, func(v *state.View) ([]*command.List, error) { return v.Lists(tenant) })
 }
 
 // List returns a list of the caller's tenant by name.
@@ -158,7 +149,7 @@ func (s *Service) List(ctx context.Context, c access.Caller, name string) (l *co
 }
 
 func (s *Service) loadList(tenant, name string) (l *command.List, err error) {
-	err = s.State.View(func(v *state.View) error { l, err = v.List(tenant, name); return err })
+	l, err = state.Read(s.State, func(v *state.View) (*command.List, error) { return v.List(tenant, name) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil, proposal.Refusal(state.NoList)
 	}
@@ -186,8 +177,8 @@ func (s *Service) storedFiles(tenant string, v *command.ListVersion) ([]list.Fil
 	if err != nil {
 		return nil, err
 	}
-	var row *command.Subject
-	if err := s.State.View(func(view *state.View) error { row, err = view.Subject(tenant, v.Subject); return err }); err != nil {
+	row, err := state.Read(s.State, func(view *state.View) (*command.Subject, error) { return view.Subject(tenant, v.Subject) })
+	if err != nil {
 		return nil, err
 	}
 	u, err := t.Subject(row.Id, row.Key)
@@ -207,8 +198,8 @@ func (s *Service) files(tenant string, v *command.ListVersion, u *keys.Subject) 
 }
 
 func (s *Service) tenantKey(id string) (*keys.Tenant, error) {
-	var row *command.Tenant
-	if err := s.State.View(func(v *state.View) (err error) { row, err = v.Tenant(id); return err }); err != nil {
+	row, err := state.Read(s.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(id) })
+	if err != nil {
 		return nil, err
 	}
 	return s.Keys.Tenant(id, row.Key)

@@ -73,7 +73,7 @@ func blobHeader(tenant string, v *command.ListVersion, file int) blob.Header {
 }
 
 // Add stores one file.
-func (d *Upload) Add(ctx context.Context, name string, body io.Reader) error {
+func (u *Upload) Add(ctx context.Context, name string, body io.Reader) error {
 	if name = path.Base(strings.ReplaceAll(name, `\`, "/")); name == "." { // the sender gave no name
 		name = "the file"
 	}
@@ -81,12 +81,12 @@ func (d *Upload) Add(ctx context.Context, name string, body io.Reader) error {
 		return problem.New(problem.BadValue, "a file's name must have at most %d characters", maxFileName).WithField("file")
 	}
 	name = oneline.Clean(name) // it goes into the audit log
-	n := len(d.version.Files)
+	n := len(u.version.Files)
 	if n == MaxFiles {
 		return problem.New(problem.BadValue, "a list has at most %d files", MaxFiles).WithField("file")
 	}
 	hash := sha256.New()
-	ref, err := d.s.Copies.Put(ctx, d.key, blobHeader(d.caller.Tenant, d.version, n), io.TeeReader(body, hash), MaxFile)
+	ref, err := u.s.Copies.Put(ctx, u.key, blobHeader(u.caller.Tenant, u.version, n), io.TeeReader(body, hash), MaxFile)
 	switch {
 	case errors.Is(err, blob.ErrTooLarge):
 		return problem.New(problem.TooLarge, "%s is too large", name).WithField("file").WithLimit(fmt.Sprintf("%d bytes", int64(MaxFile)))
@@ -103,31 +103,31 @@ func (d *Upload) Add(ctx context.Context, name string, body io.Reader) error {
 	case err != nil:
 		return err
 	}
-	d.version.Files = append(d.version.Files, &command.ListFile{Name: name, Blob: ref.Name, Stored: ref.Stored, Size: ref.Size})
-	d.sums = append(d.sums, [sha256.Size]byte(hash.Sum(nil)))
+	u.version.Files = append(u.version.Files, &command.ListFile{Name: name, Blob: ref.Name, Stored: ref.Stored, Size: ref.Size})
+	u.sums = append(u.sums, [sha256.Size]byte(hash.Sum(nil)))
 	return nil
 }
 
 // Sum returns a hash of all files added so far.
-func (d *Upload) Sum() []byte {
+func (u *Upload) Sum() []byte {
 	h := sha256.New()
-	for _, one := range d.sums {
+	for _, one := range u.sums {
 		h.Write(one[:])
 	}
 	return h.Sum(nil)
 }
 
 // Reading returns how Import understood a bank's own list, or nil for any other list.
-func (d *Upload) Reading() *list.Reading { return d.reading }
+func (u *Upload) Reading() *list.Reading { return u.reading }
 
 // Drop deletes the files unless they were imported. The node's sweep collects any that remain.
-func (d *Upload) Drop() {
-	if d.kept {
+func (u *Upload) Drop() {
+	if u.kept {
 		return
 	}
-	for _, f := range d.version.Files {
-		if err := d.s.Blobs.Remove(f.Blob); err != nil && !errors.Is(err, blob.ErrNotFound) {
-			d.s.Log.Warn("a file of a refused list could not be removed yet", "error", err)
+	for _, f := range u.version.Files {
+		if err := u.s.Blobs.Remove(f.Blob); err != nil && !errors.Is(err, blob.ErrNotFound) {
+			u.s.Log.Warn("a file of a refused list could not be removed yet", "error", err)
 		}
 	}
 }
@@ -135,18 +135,18 @@ func (d *Upload) Drop() {
 // Import imports the files as a new, pending version of a list. An empty name is derived from the files. If
 // sums, the publisher's checksums, are given, each file must match one. If the entries equal the active
 // version's, that version is confirmed as current.
-func (d *Upload) Import(ctx context.Context, name string, sums [][sha256.Size]byte, idem *proposal.Idempotency) (*command.List, error) {
-	s, v := d.s, d.version
+func (u *Upload) Import(ctx context.Context, name string, sums [][sha256.Size]byte, idem *proposal.Idempotency) (*command.List, error) {
+	s, v := u.s, u.version
 	if len(v.Files) == 0 {
 		return nil, problem.New(problem.BadValue, "a list needs a file").WithField("file")
 	}
 	for i, f := range v.Files {
-		if len(sums) > 0 && !slices.Contains(sums, d.sums[i]) {
+		if len(sums) > 0 && !slices.Contains(sums, u.sums[i]) {
 			return nil, problem.New(problem.DigestMismatch, "the SHA-256 of %s is %x, which was not published", f.Name,
-				d.sums[i]).WithField("sha256").WithAdvice("download the file again")
+				u.sums[i]).WithField("sha256").WithAdvice("download the file again")
 		}
 	}
-	l, err := list.ReadUpdate(ctx, s.cache.longest(d.caller.Tenant), s.files(d.caller.Tenant, v, d.key)...)
+	l, err := list.ReadUpdate(ctx, s.cache.longest(u.caller.Tenant), s.files(u.caller.Tenant, v, u.key)...)
 	if err == nil {
 		err = l.Check(s.Now())
 	}
@@ -160,40 +160,40 @@ func (d *Upload) Import(ctx context.Context, name string, sums [][sha256.Size]by
 	if err != nil {
 		return nil, err
 	}
-	if err := d.recordReading(l); err != nil {
+	if err := u.recordReading(l); err != nil {
 		return nil, err
 	}
-	d.reading = l.Reading
+	u.reading = l.Reading
 	if name == "" {
 		name = defaultName(l, v.Files)
 	}
 	if name != sanitiseName(name) || name == "" {
 		return nil, problem.New(problem.BadValue, "the name of a list must be 1 to 64 characters of a–z, 0–9 and dashes").WithField("list")
 	}
-	p := &command.ImportList{List: name, Version: v, Subject: d.subject}
-	before, err := s.activeVersion(ctx, d.caller.Tenant, name)
+	p := &command.ImportList{List: name, Version: v, Subject: u.subject}
+	before, err := s.activeVersion(ctx, u.caller.Tenant, name)
 	if err != nil {
 		return nil, err
 	}
 	if before != nil {
 		p.Against = before.version.Id
 	}
-	if err := d.fillStats(l, before); err != nil {
+	if err := u.fillStats(l, before); err != nil {
 		return nil, err
 	}
-	if err := s.keepContent(d.tenant, v, d.sums); err != nil {
+	if err := s.keepContent(u.tenant, v, u.sums); err != nil {
 		return nil, err
 	}
-	a, err := s.Propose(ctx, d.caller, command.Type_IMPORT_LIST, p, idem, d.importEvent(name, before))
+	a, err := s.Propose(ctx, u.caller, command.Type_IMPORT_LIST, p, idem, u.importEvent(name, before))
 	if err != nil {
 		var refused *problem.Problem
-		d.kept = !errors.As(err, &refused) // the outcome is unknown, so the command may still refer to the files
+		u.kept = !errors.As(err, &refused) // the outcome is unknown, so the command may still refer to the files
 		return nil, err
 	}
-	if d.kept = a.Id == v.Id; d.kept {
-		s.cache.keep(d.caller.Tenant, v, l)
+	if u.kept = a.Id == v.Id; u.kept {
+		s.cache.keep(u.caller.Tenant, v, l)
 	}
-	return s.loadList(d.caller.Tenant, name)
+	return s.loadList(u.caller.Tenant, name)
 }
 
 // sinceExtendedLists is the command version from which all nodes can read a list that is list.List.Extended.
@@ -201,10 +201,10 @@ const sinceExtendedLists = 5
 
 // recordReading records in the version how its files were read. It refuses a list that a node of the earlier release
 // could not parse in the same way, and so could not screen with.
-func (d *Upload) recordReading(l *list.List) error {
-	return d.s.State.View(func(v *state.View) error {
+func (u *Upload) recordReading(l *list.List) error {
+	return u.s.State.View(func(v *state.View) error {
 		if v.Version() >= sinceExtendedLists {
-			d.version.Tidied, d.version.Series = l.Tidied, l.Series
+			u.version.Tidied, u.version.Series = l.Tidied, l.Series
 			return nil
 		}
 		if !l.Extended {
@@ -216,8 +216,8 @@ func (d *Upload) recordReading(l *list.List) error {
 }
 
 // fillStats fills in the version's statistics and its changes from the previous version.
-func (d *Upload) fillStats(l *list.List, before *loadedVersion) error {
-	v := d.version
+func (u *Upload) fillStats(l *list.List, before *loadedVersion) error {
+	v := u.version
 	v.Format, v.Entries, v.Unread = string(l.Format), uint64(len(l.Entries)), uint64(l.Unread)
 	if !l.Published.IsZero() {
 		v.PublishedNs = l.Published.UnixNano()
@@ -230,10 +230,10 @@ func (d *Upload) fillStats(l *list.List, before *loadedVersion) error {
 		hash.Write(e.Sum[:])
 	}
 	var err error
-	if v.Sum, err = d.tenant.BlindIndex("list", hash.Sum(nil)); err != nil {
+	if v.Sum, err = u.tenant.BlindIndex("list", hash.Sum(nil)); err != nil {
 		return err
 	}
-	v.Loss = computeLoss(before.allEntries(), l.Entries, d.s.Now())
+	v.Loss = computeLoss(before.allEntries(), l.Entries, u.s.Now())
 	v.Older = before != nil && isOFAC(l.Format) && isOFAC(list.Format(before.version.Format)) && lacksNewest(before.entries, l.Entries)
 	for c := range diff(before.allEntries(), l.Entries) {
 		switch {
@@ -248,9 +248,9 @@ func (d *Upload) fillStats(l *list.List, before *loadedVersion) error {
 	return nil
 }
 
-func (d *Upload) importEvent(name string, before *loadedVersion) *command.Event {
-	v := d.version
-	e := proposal.Event(d.caller, audit.ListImport, "list", name)
+func (u *Upload) importEvent(name string, before *loadedVersion) *command.Event {
+	v := u.version
+	e := proposal.Event(u.caller, audit.ListImport, "list", name)
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
 	e.Facts = map[string]string{"version": v.Id, "format": v.Format, "entries": number(v.Entries), "names": number(v.Names),
 		"added": number(v.Added), "changed": number(v.Changed), "removed": number(v.Removed)}
@@ -260,10 +260,10 @@ func (d *Upload) importEvent(name string, before *loadedVersion) *command.Event 
 	if before != nil && slices.Equal(before.version.Sum, v.Sum) {
 		e.Facts["confirms"] = "true"
 	}
-	d.s.addContent(e, "content", v.Id)
+	u.s.addContent(e, "content", v.Id)
 	if v.Format != string(list.Own) { // a short own list could be guessed from its hash
 		for i, f := range v.Files {
-			e.Facts["file_"+strconv.Itoa(i+1)] = f.Name + " sha256:" + hex.EncodeToString(d.sums[i][:])
+			e.Facts["file_"+strconv.Itoa(i+1)] = f.Name + " sha256:" + hex.EncodeToString(u.sums[i][:])
 		}
 	}
 	return e

@@ -38,8 +38,7 @@ func (v *loadedVersion) allEntries() []list.Entry {
 
 // activeVersion returns a list's active version, or nil.
 func (s *Service) activeVersion(ctx context.Context, tenant, name string) (*loadedVersion, error) {
-	var l *command.List
-	err := s.State.View(func(v *state.View) (err error) { l, err = v.List(tenant, name); return err })
+	l, err := state.Read(s.State, func(v *state.View) (*command.List, error) { return v.List(tenant, name) })
 	if errors.Is(err, state.ErrNotFound) || err == nil && l.Active == nil {
 		return nil, nil
 	}

@@ -44,7 +44,7 @@ func foundedAt(t testing.TB, version uint32) *world {
 // service returns the service of another node with the same state.
 func (w *world) service() *screening.Service {
 	s := w.Store
-	return screening.New(screening.Config{Proposer: s.Proposer, Cluster: s.Cluster, State: s.State, Keys: s.Keys, Blobs: s.Blobs, Copies: s.Copies, Log: s.Log,
+	return screening.New(screening.Config{Backend: s.Backend, Blobs: s.Blobs, Copies: s.Copies,
 		Policies: w, Results: w, Leading: func() bool { return true }})
 }
 

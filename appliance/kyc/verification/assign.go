@@ -31,8 +31,8 @@ func (p *Pipeline) Enqueue(row *command.Session) error {
 	if err != nil {
 		return err
 	}
-	var quota *command.Quota
-	if err := p.store.State.View(func(v *state.View) (err error) { quota, err = v.Quota(row.Tenant); return err }); err != nil {
+	quota, err := state.Read(p.store.State, func(v *state.View) (*command.Quota, error) { return v.Quota(row.Tenant) })
+	if err != nil {
 		return err
 	}
 	p.jobs.Add(jobs.Job{Tenant: row.Tenant, Session: row.Id, Attempt: row.Attempt, Batch: IsLowPriority(test, row.Batch), Suspect: row.Deaths > 0,

@@ -31,11 +31,9 @@ func (p *Pipeline) findListedFace(v *verification) (match string, err error) {
 	if v.found == nil || !state.VerifiesPerson(v.session) {
 		return "", nil
 	}
-	err = p.store.State.View(func(s *state.View) (err error) {
-		match, err = s.FirstTrueMatch(v.session.Tenant, v.session.Subject, faces.Matching(&v.found.SearchResult, v.pack))
-		return err
+	return state.Read(p.store.State, func(s *state.View) (string, error) {
+		return s.FirstTrueMatch(v.session.Tenant, v.session.Subject, faces.Matching(&v.found.SearchResult, v.pack))
 	})
-	return match, err
 }
 
 // listedFaceReason returns the reason of a session for which findListedFace has found somebody.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
@@ -92,10 +93,8 @@ func (p *Pipeline) handleUnreachable(ctx context.Context, row *command.Session, 
 		return fmt.Errorf("%w: %w", jobs.ErrDeferred, cause)
 	}
 	if row.Attempt > 1 {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(jobs.DeferDelay):
+		if err := task.Sleep(ctx, jobs.DeferDelay); err != nil {
+			return err
 		}
 	}
 	return p.classifyError(ignoreStale(p.reassign(ctx, row, "evidence_unreached", to)))

@@ -17,8 +17,8 @@ import (
 // requireApproval returns nil if the caller may make a change that exposes the data: a second person has approved it, or
 // none is needed. Otherwise it proposes the change, and says so. It must be called before anything is written to a target.
 func (a *Archiver) requireApproval(ctx context.Context, c access.Caller, change *command.BackupProposal) error {
-	var needed bool
-	if err := a.State.View(func(v *state.View) (err error) { needed, err = v.BackupNeedsApproval(); return err }); err != nil || !needed {
+	needed, err := state.Read(a.State, (*state.View).BackupNeedsApproval)
+	if err != nil || !needed {
 		return err
 	}
 	pending, err := a.Proposal()
@@ -49,9 +49,8 @@ func (a *Archiver) requireApprovalToEnable(ctx context.Context, c access.Caller,
 }
 
 // Proposal returns the change that awaits its approval or, if it has that, its proposer. It returns nil if there is none.
-func (a *Archiver) Proposal() (p *command.BackupProposal, err error) {
-	err = a.State.View(func(v *state.View) (err error) { p, err = v.BackupProposal(a.Now().UnixNano()); return err })
-	return p, err
+func (a *Archiver) Proposal() (*command.BackupProposal, error) {
+	return state.Read(a.State, func(v *state.View) (*command.BackupProposal, error) { return v.BackupProposal(a.Now().UnixNano()) })
 }
 
 // SettleProposal approves the proposed change, subject to the four-eyes check, or drops it.

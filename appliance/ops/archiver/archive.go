@@ -11,13 +11,14 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
 
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/cluster"
+	"gatehouse/cluster/peer"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
 	"gatehouse/store/keys"
@@ -39,12 +40,6 @@ type Raft interface {
 	Status() cluster.Status
 }
 
-// Peers sends requests to the other nodes.
-type Peers interface {
-	Others() []string
-	Do(node string, r *http.Request) (*http.Response, error)
-}
-
 // Config holds the archiver's dependencies.
 type Config struct {
 	*proposal.Proposer
@@ -53,7 +48,7 @@ type Config struct {
 	Keys    *keys.Store
 	Blobs   *blob.Store
 	Raft    Raft
-	Peers   Peers
+	Peers   peer.Members
 	Voters  func() []string
 	Name    func(node string) string // returns a node's display name, for messages
 	// Tier has the pictures that have left the nodes. It may be nil, and can be set until Run is called.
@@ -88,9 +83,8 @@ func (c *Config) writerRank() int {
 	return slices.Index(append(all, c.Node), c.Node)
 }
 
-func (c *Config) backups() (both state.Backups, err error) {
-	err = c.State.View(func(v *state.View) error { both, err = v.Backups(); return err })
-	return both, err
+func (c *Config) backups() (state.Backups, error) {
+	return state.Read(c.State, (*state.View).Backups)
 }
 
 // Archiver runs a writer for each enabled backup. It is safe for concurrent use.
@@ -119,16 +113,10 @@ func (a *Archiver) Run(ctx context.Context) {
 	a.mu.Lock()
 	a.start = func(w *writer) { w.start(ctx) }
 	a.mu.Unlock()
-	tick := time.NewTicker(min(time.Second, a.Every))
-	defer tick.Stop()
-	for ctx.Err() == nil {
+	for range task.Every(ctx, min(time.Second, a.Every), nil) {
 		a.syncWriters()
 		for _, w := range a.activeWriters() {
 			w.sampleIndex()
-		}
-		select {
-		case <-ctx.Done():
-		case <-tick.C:
 		}
 	}
 	a.mu.Lock()

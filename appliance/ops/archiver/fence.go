@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -50,10 +51,8 @@ func (w *FenceWatch) Run(ctx context.Context) error {
 		if err := w.Check(ctx); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if task.Sleep(ctx, cmp.Or(w.Every, pieceEvery)/5) != nil {
 			return nil
-		case <-time.After(cmp.Or(w.Every, pieceEvery) / 5):
 		}
 	}
 }

@@ -140,8 +140,8 @@ func (w *writer) compareByRebuild(ctx context.Context, o *writableArchive, e bac
 
 // extendsAuditLogs reports whether each audit log of an earlier state is a prefix of the same log in s.
 func extendsAuditLogs(s, earlier *state.State) (bool, error) {
-	var logs []string
-	if err := earlier.View(func(v *state.View) (err error) { logs, err = v.Logs(); return err }); err != nil {
+	logs, err := state.Read(earlier, (*state.View).Logs)
+	if err != nil {
 		return false, err
 	}
 	for _, name := range logs {

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
 	"gatehouse/store/state"
@@ -85,10 +86,7 @@ func (w *writer) flushPictures(ctx context.Context, o *writableArchive) {
 		if err != nil || absent == 0 {
 			return
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(w.Every / 20):
-		}
+		_ = task.Sleep(ctx, w.Every/20)
 	}
 }
 

@@ -1,7 +1,6 @@
 package archiver
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -18,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gatehouse/cluster/peer"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
 )
@@ -91,17 +91,8 @@ func (a *Archiver) probeFromAllNodes(ctx context.Context, t Targets, data, ring 
 func (a *Archiver) requestProbe(ctx context.Context, node string, request []byte) *probeResponse {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout+probeTimeout/2)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, ProbePath, bytes.NewReader(request))
+	answer, err := peer.CallJSON[probeResponse](ctx, a.Peers, node, peer.Request{Method: http.MethodPost, Path: ProbePath, Body: request, Limit: maxProbeSize})
 	if err != nil {
-		return nil
-	}
-	response, err := a.Peers.Do(node, r)
-	if err != nil {
-		return nil
-	}
-	defer response.Body.Close()
-	var answer probeResponse
-	if response.StatusCode != http.StatusOK || json.NewDecoder(io.LimitReader(response.Body, maxProbeSize)).Decode(&answer) != nil {
 		return nil
 	}
 	return &answer

@@ -44,8 +44,8 @@ func (w *writer) repairPictures(ctx context.Context, o *writableArchive, names [
 }
 
 func (w *writer) repairPicture(ctx context.Context, o *writableArchive, name string) (written bool, _ error) {
-	var local bool
-	if err := w.State.View(func(v *state.View) error { local = v.IsLocalBlob(name); return nil }); err != nil || !local {
+	local, err := state.Read(w.State, func(v *state.View) (bool, error) { return v.IsLocalBlob(name), nil })
+	if err != nil || !local {
 		return false, err // it was erased meanwhile, or the storage tier's scrub repairs it
 	}
 	f, _, err := w.Blobs.OpenRaw(name)

@@ -147,8 +147,8 @@ func (w *writer) pinStateWithKeys(ctx context.Context, o *writableArchive) (*sta
 
 // signCheckpoints returns a checkpoint of each audit log. A restore checks that its logs extend them.
 func (w *writer) signCheckpoints(ctx context.Context) (map[string]string, error) {
-	var logs []string
-	if err := w.State.View(func(v *state.View) (err error) { logs, err = v.Logs(); return err }); err != nil {
+	logs, err := state.Read(w.State, (*state.View).Logs)
+	if err != nil {
 		return nil, err
 	}
 	signed := map[string]string{}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/audit"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
@@ -27,13 +28,13 @@ func backupIDOf(row *command.Backup) backupID {
 	return backupID{row.GetTarget(), row.GetKeys(), row.GetEnabledNs()}
 }
 
-// task identifies one of a writer's loops. Each runs in its own goroutine, so that a slow task never delays
+// writerTask identifies one of a writer's loops. Each runs in its own goroutine, so that a slow task never delays
 // the log.
-type task int
+type writerTask int
 
 // The tasks, ordered by the priority of their errors in the status.
 const (
-	logTask task = iota
+	logTask writerTask = iota
 	stateTask
 	pictureTask
 	backlogTask
@@ -106,12 +107,7 @@ func newWriter(c *Config, slot int, row *command.Backup) *writer {
 		stopped: make(chan struct{}), wakeState: make(chan struct{}, 1), requested: make(chan struct{}, 1)}
 }
 
-func trySignal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func trySignal(c chan<- struct{}) { task.Signal(c) }
 
 // start runs the writer's loops until ctx ends or w.cancel is called.
 func (w *writer) start(ctx context.Context) {
@@ -134,7 +130,7 @@ func (w *writer) start(ctx context.Context) {
 }
 
 // runTaskLoop runs a task periodically and when woken. It retries a failed task after Config.Every.
-func (w *writer) runTaskLoop(ctx context.Context, t task, every time.Duration, wake <-chan struct{}, do func(context.Context, *writableArchive) error) {
+func (w *writer) runTaskLoop(ctx context.Context, t writerTask, every time.Duration, wake <-chan struct{}, do func(context.Context, *writableArchive) error) {
 	for ctx.Err() == nil {
 		next := time.NewTimer(every)
 		if err := w.runTask(ctx, t, do); err != nil && t != stateTask { // a copy of the state is too costly to retry that often
@@ -150,7 +146,7 @@ func (w *writer) runTaskLoop(ctx context.Context, t task, every time.Duration, w
 }
 
 // runTask opens the archive, runs a task once, and keeps its outcome for the status.
-func (w *writer) runTask(ctx context.Context, t task, do func(context.Context, *writableArchive) error) error {
+func (w *writer) runTask(ctx context.Context, t writerTask, do func(context.Context, *writableArchive) error) error {
 	o, err := w.open(ctx)
 	if err == nil {
 		err = do(ctx, o)
@@ -171,8 +167,8 @@ func (w *writer) runTask(ctx context.Context, t task, do func(context.Context, *
 }
 
 // recordTaskResult logs a task's error once, and reports whether the backup has just begun to fail: a
-// task has failed twice in a row, and no other is failing. That is reported once a minute at most.
-func (w *writer) recordTaskResult(t task, err error) (begun bool) {
+// writerTask has failed twice in a row, and no other is failing. That is reported once a minute at most.
+func (w *writer) recordTaskResult(t writerTask, err error) (begun bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err == nil {
@@ -292,8 +288,7 @@ func (w *writer) openTargets(row *command.Backup) (data, ring backup.Target, err
 }
 
 func (c *Config) epoch() (epoch uint64, err error) {
-	err = c.State.View(func(v *state.View) error { epoch = max(1, v.Epoch()); return nil })
-	return epoch, err
+	return state.Read(c.State, func(v *state.View) (uint64, error) { return max(1, v.Epoch()), nil })
 }
 
 // claimBranch begins the branch of this epoch unless it exists, and returns backup.ErrBranch if it

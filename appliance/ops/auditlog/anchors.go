@@ -25,8 +25,8 @@ type anchorList struct {
 
 // findAnchors returns the anchors of a log that cover size. They are in the system log of the same epoch or,
 // for the end of a closed log, of a later epoch.
-func (l *Service) findAnchors(ctx context.Context, name string, size int64) (*anchorList, error) {
-	h, err := l.State.Log(name).Head()
+func (s *Service) findAnchors(ctx context.Context, name string, size int64) (*anchorList, error) {
+	h, err := s.State.Log(name).Head()
 	if err != nil {
 		return nil, err
 	}
@@ -34,29 +34,29 @@ func (l *Service) findAnchors(ctx context.Context, name string, size int64) (*an
 	if err != nil {
 		return nil, err
 	}
-	a := &anchorList{service: l}
+	a := &anchorList{service: s}
 	if isImported(name) { // this cluster has anchored only its end
 		a.seqs = []int64{h.AnchorSeq}
-		a.system, err = l.LogNameInEpoch(audit.System, int64(h.AnchorEpoch))
+		a.system, err = s.LogNameInEpoch(audit.System, int64(h.AnchorEpoch))
 		return a, err
 	}
-	if a.system, err = l.LogNameInEpoch(audit.System, epoch); err != nil {
+	if a.system, err = s.LogNameInEpoch(audit.System, epoch); err != nil {
 		return nil, err
 	}
-	system, err := l.State.Log(a.system).Head()
+	system, err := s.State.Log(a.system).Head()
 	if err != nil {
 		return nil, err
 	}
-	a.seqs, err = l.finder.findAll(ctx, a.system, system, index.NewTerm(index.Action, string(audit.AuditAnchor)), index.NewTerm(index.Object, tenant))
+	a.seqs, err = s.finder.findAll(ctx, a.system, system, index.NewTerm(index.Action, string(audit.AuditAnchor)), index.NewTerm(index.Object, tenant))
 	if err != nil {
 		return nil, damagedError(err, system.Origin)
 	}
-	closed, err := l.earlierLogs(tenant, uint64(epoch))
+	closed, err := s.earlierLogs(tenant, uint64(epoch))
 	if err != nil {
 		return nil, err
 	}
 	for _, log := range closed { // exclude their anchors
-		other, err := l.State.Log(log).Head()
+		other, err := s.State.Log(log).Head()
 		if err != nil {
 			return nil, err
 		}
@@ -71,7 +71,7 @@ func (l *Service) findAnchors(ctx context.Context, name string, size int64) (*an
 		return a, err
 	}
 	a.seqs = []int64{h.AnchorSeq}
-	a.system, err = l.LogNameInEpoch(audit.System, int64(h.AnchorEpoch))
+	a.system, err = s.LogNameInEpoch(audit.System, int64(h.AnchorEpoch))
 	return a, err
 }
 
@@ -101,12 +101,12 @@ func (a *anchorList) firstAtLeast(size int64) (int, error) {
 }
 
 // anchorProofs returns the events and proofs from the system log that anchor a range of another log.
-func (l *Service) anchorProofs(ctx context.Context, name string, from, to int64) (*bundle.SystemLogRange, error) {
-	a, err := l.findAnchors(ctx, name, to)
+func (s *Service) anchorProofs(ctx context.Context, name string, from, to int64) (*bundle.SystemLogRange, error) {
+	a, err := s.findAnchors(ctx, name, to)
 	if err != nil {
 		return nil, err
 	}
-	log := l.State.Log(a.system)
+	log := s.State.Log(a.system)
 	h, err := log.Head()
 	if err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func (l *Service) anchorProofs(ctx context.Context, name string, from, to int64)
 	if end == len(a.seqs) {
 		return nil, problem.New(problem.Unavailable, "the log is not anchored at %d events yet", to)
 	}
-	s := &bundle.SystemLogRange{}
+	proofs := &bundle.SystemLogRange{}
 	size := a.seqs[end] + 1
 	for _, i := range which {
 		one := bundle.Anchor{Seq: a.seqs[i]}
@@ -133,30 +133,30 @@ func (l *Service) anchorProofs(ctx context.Context, name string, from, to int64)
 		if err != nil {
 			return nil, damagedError(err, h.Origin)
 		}
-		s.Anchors = append(s.Anchors, one)
+		proofs.Anchors = append(proofs.Anchors, one)
 	}
 	beyond, err := a.size(end)
 	if err == nil && beyond > to {
-		s.Beyond, err = audit.ConsistencyProof(to, beyond, l.State.Log(name))
+		proofs.Beyond, err = audit.ConsistencyProof(to, beyond, s.State.Log(name))
 	}
 	if err != nil {
 		return nil, damagedError(err, h.Origin)
 	}
-	last, err := l.signCheckpointAt(a.system, h.Origin, size)
-	if s.End = last.note; err != nil || from == 0 {
-		return s, err
+	last, err := s.signCheckpointAt(a.system, h.Origin, size)
+	if proofs.End = last.note; err != nil || from == 0 {
+		return proofs, err
 	}
 	began, err := a.firstAtLeast(from)
 	if err != nil {
 		return nil, damagedError(err, h.Origin)
 	}
-	earlier, err := l.signCheckpointAt(a.system, h.Origin, a.seqs[began]+1)
+	earlier, err := s.signCheckpointAt(a.system, h.Origin, a.seqs[began]+1)
 	if err != nil {
 		return nil, err
 	}
-	s.Start = earlier.note
-	s.Consistency, err = audit.ConsistencyProof(a.seqs[began]+1, size, log)
-	return s, err
+	proofs.Start = earlier.note
+	proofs.Consistency, err = audit.ConsistencyProof(a.seqs[began]+1, size, log)
+	return proofs, err
 }
 
 // selectForBundle selects the anchors for a bundle: the last anchor in every 65,536 events up to the end of

@@ -1,7 +1,6 @@
 package auditlog
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,16 +12,11 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/cluster/peer"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
-
-// Peers sends requests to the other nodes of the cluster.
-type Peers interface {
-	Others() []string
-	Do(node string, r *http.Request) (*http.Response, error)
-}
 
 const (
 	// CosignEvery is the interval at which the other nodes cosign the logs that have grown.
@@ -43,41 +37,41 @@ var errCheckpointMismatch = errors.New("the checkpoint does not match this clust
 
 // Cosigner returns the leader's periodic step, which asks the other nodes to cosign the logs that have grown
 // since its last call.
-func (l *Service) Cosigner() func(context.Context) {
+func (s *Service) Cosigner() func(context.Context) {
 	last := map[string]int64{}
 	return func(ctx context.Context) {
-		if len(l.Others.Others()) == 0 || l.Keys.Sealed() {
+		if len(s.Others.Others()) == 0 || s.Keys.Sealed() {
 			return
 		}
-		if err := l.collectCosignatures(ctx, last); err != nil && ctx.Err() == nil {
-			l.Log.Warn("not all nodes have cosigned all audit logs", "error", err)
+		if err := s.collectCosignatures(ctx, last); err != nil && ctx.Err() == nil {
+			s.Log.Warn("not all nodes have cosigned all audit logs", "error", err)
 		}
 	}
 }
 
 // collectCosignatures asks the other nodes to cosign each log that has grown. Each node compares the root
 // with its own log.
-func (l *Service) collectCosignatures(ctx context.Context, last map[string]int64) error {
-	logs, err := l.Logs()
+func (s *Service) collectCosignatures(ctx context.Context, last map[string]int64) error {
+	logs, err := s.Logs()
 	if err != nil {
 		return err
 	}
 	var errs []error
 	for _, name := range logs {
-		h, err := l.State.Log(name).Head()
+		h, err := s.State.Log(name).Head()
 		if err != nil {
 			return err
 		}
 		if h.Size < last[h.Origin]+minCosignGrowth {
 			continue
 		}
-		checkpoint, err := l.Checkpoint(ctx, name)
+		checkpoint, err := s.Checkpoint(ctx, name)
 		if err != nil {
 			return err
 		}
 		all := true
-		for _, node := range l.Others.Others() {
-			if err := l.requestCosignature(ctx, node, name, checkpoint); err != nil {
+		for _, node := range s.Others.Others() {
+			if err := s.requestCosignature(ctx, node, name, checkpoint); err != nil {
 				all = false
 				errs = append(errs, fmt.Errorf("node %s, log %s: %w", node, h.Origin, err))
 			}
@@ -89,24 +83,12 @@ func (l *Service) collectCosignatures(ctx context.Context, last map[string]int64
 	return errors.Join(errs...)
 }
 
-func (l *Service) requestCosignature(ctx context.Context, node, name string, checkpoint []byte) error {
+func (s *Service) requestCosignature(ctx context.Context, node, name string, checkpoint []byte) error {
 	within, cancel := context.WithTimeout(ctx, cosignTimeout)
 	defer cancel()
-	r, err := http.NewRequestWithContext(within, http.MethodPost, CosignPath, bytes.NewReader(checkpoint))
+	b, header, err := peer.Call(within, s.Others, node, peer.Request{Method: http.MethodPost, Path: CosignPath, Body: checkpoint, Limit: audit.MaxCheckpoint})
 	if err != nil {
 		return err
-	}
-	answer, err := l.Others.Do(node, r)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(answer.Body, audit.MaxCheckpoint))
-	if err != nil {
-		return err
-	}
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("status %d: %.200s", answer.StatusCode, b)
 	}
 	cp, err := audit.ParseCheckpoint(b)
 	if err != nil {
@@ -119,29 +101,28 @@ func (l *Service) requestCosignature(ctx context.Context, node, name string, che
 	if cp.Origin != own.Origin || cp.Size != own.Size || cp.Root != own.Root {
 		return errCheckpointMismatch
 	}
-	vkey := answer.Header.Get(vkeyHeader)
-	if known, err := l.witnessKey(node); err != nil || known != vkey {
+	vkey := header.Get(vkeyHeader)
+	if known, err := s.witnessKey(node); err != nil || known != vkey {
 		return fmt.Errorf("%w: the node cosigned with a key that is not its registered key: %v", errCheckpointMismatch, err)
 	}
 	tenant := name
 	if name == audit.System {
 		tenant = ""
 	}
-	_, err = l.storeCosignature(ctx, access.Caller{Tenant: tenant}, name, cp, vkey, b, nil)
+	_, err = s.storeCosignature(ctx, access.Caller{Tenant: tenant}, name, cp, vkey, b, nil)
 	return err
 }
 
 // witnessKey returns the key that a member cosigns with.
-func (l *Service) witnessKey(node string) (string, error) {
-	var m *command.Member
-	err := l.State.View(func(v *state.View) (err error) { m, err = v.Member(node); return err })
+func (s *Service) witnessKey(node string) (string, error) {
+	m, err := state.Read(s.State, func(v *state.View) (*command.Member, error) { return v.Member(node) })
 	return m.GetWitness(), err
 }
 
 // witnessLines returns the lines of a trust policy that list the cluster's nodes as witnesses.
-func (l *Service) witnessLines() (string, error) {
-	var rows []*command.Member
-	if err := l.State.View(func(v *state.View) (err error) { rows, err = v.Members(); return err }); err != nil {
+func (s *Service) witnessLines() (string, error) {
+	rows, err := state.Read(s.State, (*state.View).Members)
+	if err != nil {
 		return "", err
 	}
 	var lines strings.Builder
@@ -154,14 +135,14 @@ func (l *Service) witnessLines() (string, error) {
 }
 
 // ServeCosign handles the leader's request at CosignPath.
-func (l *Service) ServeCosign(w http.ResponseWriter, r *http.Request) {
+func (s *Service) ServeCosign(w http.ResponseWriter, r *http.Request) {
 	b, err := io.ReadAll(http.MaxBytesReader(w, r.Body, audit.MaxCheckpoint))
 	var vkey string
 	if err == nil {
-		b, vkey, err = l.cosign(r.Context(), b)
+		b, vkey, err = s.cosign(r.Context(), b)
 	}
 	if err != nil {
-		l.Log.Warn("another node's checkpoint was not cosigned", "error", err)
+		s.Log.Warn("another node's checkpoint was not cosigned", "error", err)
 		http.Error(w, err.Error(), http.StatusConflict)
 		return
 	}
@@ -170,15 +151,15 @@ func (l *Service) ServeCosign(w http.ResponseWriter, r *http.Request) {
 }
 
 // cosign cosigns a checkpoint if this cluster signed it and this node's log has the same root.
-func (l *Service) cosign(ctx context.Context, checkpoint []byte) (cosigned []byte, vkey string, err error) {
-	if err := l.Cluster.Read(ctx); err != nil {
+func (s *Service) cosign(ctx context.Context, checkpoint []byte) (cosigned []byte, vkey string, err error) {
+	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, "", err
 	}
 	cp, err := audit.ParseCheckpoint(checkpoint)
 	if err != nil {
 		return nil, "", err
 	}
-	keys, err := l.Keys.Verifiers(cp.Origin)
+	keys, err := s.Keys.Verifiers(cp.Origin)
 	if err != nil {
 		return nil, "", err
 	}
@@ -197,7 +178,7 @@ func (l *Service) cosign(ctx context.Context, checkpoint []byte) (cosigned []byt
 	if err != nil {
 		return nil, "", err
 	}
-	log := l.State.Log(name)
+	log := s.State.Log(name)
 	h, err := log.Head()
 	if err != nil {
 		return nil, "", err
@@ -212,10 +193,10 @@ func (l *Service) cosign(ctx context.Context, checkpoint []byte) (cosigned []byt
 	if root != cp.Root {
 		return nil, "", fmt.Errorf("%w: root hash mismatch for %s at %d events", errCheckpointMismatch, h.Origin, cp.Size)
 	}
-	w, err := l.Witness()
+	w, err := s.Witness()
 	if err != nil {
 		return nil, "", err
 	}
-	cosigned, err = w.Cosign(checkpoint, l.Now())
+	cosigned, err = w.Cosign(checkpoint, s.Now())
 	return cosigned, w.Vkey(), err
 }

@@ -10,7 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/ops/auditlog"
+	"gatehouse/cluster/peer"
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/command"
@@ -29,11 +31,12 @@ func (n neighbour) Do(_ string, r *http.Request) (*http.Response, error) {
 }
 
 // node opens one node's audit log service on the world.
-func (w *world) node(t *testing.T, name string, key *trust.Witness, others auditlog.Peers) *auditlog.Service {
+func (w *world) node(t *testing.T, name string, key *trust.Witness, others peer.Members) *auditlog.Service {
 	t.Helper()
 	dir := filepath.Join(w.dir, name)
 	must(t, disk.MkdirAll(dir))
-	l, err := auditlog.Open(auditlog.Config{Proposer: w.proposer(), Dir: dir, Cluster: w, State: w.s, Keys: w.keys, Log: slog.New(slog.DiscardHandler),
+	l, err := auditlog.Open(auditlog.Config{Backend: proposal.Backend{Proposer: w.proposer(), Cluster: w, State: w.s, Keys: w.keys,
+		Log: slog.New(slog.DiscardHandler)}, Dir: dir,
 		KeyRotator: alone{w.keys}, IsLeader: func() bool { return true }, Others: others, Witness: func() (*trust.Witness, error) { return key, nil }})
 	must(t, err)
 	return l

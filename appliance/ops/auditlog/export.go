@@ -35,11 +35,11 @@ type Range struct {
 }
 
 // Export prepares a bundle. It records the export in the audit log before it returns.
-func (l *Service) Export(ctx context.Context, c access.Caller, name string, r Range, idem *proposal.Idempotency) (*bundle.PreparedBundle, error) {
-	if err := l.Cluster.Read(ctx); err != nil {
+func (s *Service) Export(ctx context.Context, c access.Caller, name string, r Range, idem *proposal.Idempotency) (*bundle.PreparedBundle, error) {
+	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	e, err := l.buildExport(ctx, c, name, r)
+	e, err := s.buildExport(ctx, c, name, r)
 	if err != nil {
 		return nil, err
 	}
@@ -59,16 +59,16 @@ func (l *Service) Export(ctx context.Context, c access.Caller, name string, r Ra
 	if err != nil {
 		return nil, damagedError(err, e.Origin)
 	}
-	return prepared, l.RecordIdempotent(ctx, c, idem, done)
+	return prepared, s.RecordIdempotent(ctx, c, idem, done)
 }
 
-func (l *Service) buildExport(ctx context.Context, c access.Caller, name string, r Range) (*bundle.Export, error) {
-	log := l.State.Log(name)
-	h, challenge, err := l.recordChallenge(ctx, c, name, r)
+func (s *Service) buildExport(ctx context.Context, c access.Caller, name string, r Range) (*bundle.Export, error) {
+	log := s.State.Log(name)
+	h, challenge, err := s.recordChallenge(ctx, c, name, r)
 	if err != nil {
 		return nil, err
 	}
-	from, to, err := l.resolveRange(ctx, name, h, r)
+	from, to, err := s.resolveRange(ctx, name, h, r)
 	if err != nil {
 		return nil, err
 	}
@@ -78,52 +78,52 @@ func (l *Service) buildExport(ctx context.Context, c access.Caller, name string,
 	}
 	e := &bundle.Export{
 		Origin: h.Origin, From: from, To: to, Nonce: r.Nonce, Challenge: challenge, Hashes: log, Leaves: log.Scan, Recipient: r.Recipient,
-		Now: l.Now,
+		Now: s.Now,
 		Sign: func(text string) ([]byte, error) {
-			l.signing.Lock() // keeps the keys from being retired during signing
-			defer l.signing.Unlock()
-			return l.signer.SignText(h.Origin, text)
+			s.signing.Lock() // keeps the keys from being retired during signing
+			defer s.signing.Unlock()
+			return s.signer.SignText(h.Origin, text)
 		},
 	}
 	if r.Recipient != nil {
-		e.Openings = func(leaf *audit.Leaf) ([]audit.Opening, error) { return l.decryptOpenings(c.Tenant, name, leaf) }
+		e.Openings = func(leaf *audit.Leaf) ([]audit.Opening, error) { return s.decryptOpenings(c.Tenant, name, leaf) }
 	}
-	end, err := l.signCheckpointAt(name, h.Origin, to)
+	end, err := s.signCheckpointAt(name, h.Origin, to)
 	if err != nil {
 		return nil, err
 	}
 	start := signedCheckpoint{}
 	if from > 0 {
-		if start, err = l.signCheckpointAt(name, h.Origin, from); err != nil {
+		if start, err = s.signCheckpointAt(name, h.Origin, from); err != nil {
 			return nil, err
 		}
 	}
 	e.Start, e.End = start.note, end.note
 	if log, _, _ := strings.Cut(name, "/"); log != audit.System {
-		if e.System, err = l.anchorProofs(ctx, name, from, to); err != nil {
+		if e.System, err = s.anchorProofs(ctx, name, from, to); err != nil {
 			return nil, err
 		}
 	}
-	if e.Keys, err = l.verifierKeys(h.Origin); err != nil {
+	if e.Keys, err = s.verifierKeys(h.Origin); err != nil {
 		return nil, err
 	}
-	e.Report, err = l.newReport(e, start, end)
+	e.Report, err = s.newReport(e, start, end)
 	return e, err
 }
 
 // recordChallenge writes the auditor's nonce to the log if it is not there yet, and anchors the log's head.
 // It returns the head and the sequence number of the nonce's event, or -1 if there is no nonce.
-func (l *Service) recordChallenge(ctx context.Context, c access.Caller, name string, r Range) (state.LogHead, int64, error) {
-	log := l.State.Log(name)
+func (s *Service) recordChallenge(ctx context.Context, c access.Caller, name string, r Range) (state.LogHead, int64, error) {
+	log := s.State.Log(name)
 	h, err := log.Head()
 	if err != nil {
 		return h, 0, err
 	}
 	at := int64(-1)
 	if r.Nonce != "" {
-		l.nonces.Lock()
-		defer l.nonces.Unlock()
-		if at, err = l.findNonce(ctx, name, h, r.Nonce); err != nil {
+		s.nonces.Lock()
+		defer s.nonces.Unlock()
+		if at, err = s.findNonce(ctx, name, h, r.Nonce); err != nil {
 			return h, 0, damagedError(err, h.Origin)
 		}
 		if at < 0 {
@@ -140,14 +140,14 @@ func (l *Service) recordChallenge(ctx context.Context, c access.Caller, name str
 			if name == audit.System { // the nonce must be in the log that is exported
 				c = withoutTenant(c)
 			}
-			a, err := l.Propose(ctx, c, command.Type_RECORD, nil, nil, e)
+			a, err := s.Propose(ctx, c, command.Type_RECORD, nil, nil, e)
 			if err != nil {
 				return h, 0, err
 			}
 			at = int64(a.Seq)
 		}
 	}
-	if err := l.Tick(ctx); err != nil {
+	if err := s.Tick(ctx); err != nil {
 		return h, 0, err
 	}
 	h, err = log.Head()
@@ -155,13 +155,13 @@ func (l *Service) recordChallenge(ctx context.Context, c access.Caller, name str
 }
 
 // findNonce returns the sequence number of the newest event with this nonce, or -1.
-func (l *Service) findNonce(ctx context.Context, name string, h state.LogHead, nonce string) (int64, error) {
-	all, err := l.finder.findAll(ctx, name, h, index.NewTerm(index.Action, string(audit.AuditChallenge)))
+func (s *Service) findNonce(ctx context.Context, name string, h state.LogHead, nonce string) (int64, error) {
+	all, err := s.finder.findAll(ctx, name, h, index.NewTerm(index.Action, string(audit.AuditChallenge)))
 	if err != nil {
 		return 0, err
 	}
 	for _, seq := range slices.Backward(all) {
-		leaf, err := l.readLeaf(name, seq)
+		leaf, err := s.readLeaf(name, seq)
 		if err != nil {
 			return 0, err
 		}
@@ -172,8 +172,8 @@ func (l *Service) findNonce(ctx context.Context, name string, h state.LogHead, n
 	return -1, nil
 }
 
-func (l *Service) readLeaf(name string, seq int64) (*audit.Leaf, error) {
-	b, err := l.State.Log(name).Leaf(seq)
+func (s *Service) readLeaf(name string, seq int64) (*audit.Leaf, error) {
+	b, err := s.State.Log(name).Leaf(seq)
 	if err != nil {
 		return nil, err
 	}
@@ -182,12 +182,12 @@ func (l *Service) readLeaf(name string, seq int64) (*audit.Leaf, error) {
 
 // resolveRange returns the log's size at the start and at the end of r. An open-ended range ends at the
 // latest anchor.
-func (l *Service) resolveRange(ctx context.Context, name string, h state.LogHead, r Range) (from, to int64, err error) {
+func (s *Service) resolveRange(ctx context.Context, name string, h state.LogHead, r Range) (from, to int64, err error) {
 	switch {
 	case r.To != nil:
 		to = *r.To
 	case !r.Before.IsZero():
-		to, err = l.sizeAt(ctx, name, h, r.Before)
+		to, err = s.sizeAt(ctx, name, h, r.Before)
 	case name == audit.System, isClosed(name):
 		to = h.Size
 	default:
@@ -199,7 +199,7 @@ func (l *Service) resolveRange(ctx context.Context, name string, h state.LogHead
 	if r.From != nil {
 		from = *r.From
 	} else if !r.After.IsZero() {
-		if from, err = l.sizeAt(ctx, name, h, r.After); err != nil {
+		if from, err = s.sizeAt(ctx, name, h, r.After); err != nil {
 			return 0, 0, damagedError(err, h.Origin)
 		}
 		from = min(from, to)
@@ -232,13 +232,13 @@ func adviseBeyondEnd(name, origin string) string {
 }
 
 // sizeAt returns the number of events before a time. It uses ts_mono, which never decreases.
-func (l *Service) sizeAt(ctx context.Context, name string, h state.LogHead, at time.Time) (int64, error) {
+func (s *Service) sizeAt(ctx context.Context, name string, h state.LogHead, at time.Time) (int64, error) {
 	var failed error
 	size := sort.Search(int(h.Size), func(i int) bool {
 		if failed = errors.Join(failed, ctx.Err()); failed != nil {
 			return true
 		}
-		leaf, err := l.readLeaf(name, int64(i))
+		leaf, err := s.readLeaf(name, int64(i))
 		if err != nil {
 			failed = err
 			return true
@@ -255,53 +255,49 @@ type signedCheckpoint struct {
 }
 
 // signCheckpointAt signs the checkpoint for a size and adds its stored cosignatures.
-func (l *Service) signCheckpointAt(name, origin string, size int64) (s signedCheckpoint, err error) {
-	log := l.State.Log(name)
+func (s *Service) signCheckpointAt(name, origin string, size int64) (signed signedCheckpoint, err error) {
+	log := s.State.Log(name)
 	h, err := log.Head()
 	if err != nil {
-		return s, err
+		return signed, err
 	}
-	l.signing.Lock()
+	s.signing.Lock()
 	if isClosed(name) {
-		s.note, err = l.signer.SignClosed(origin, size, h.Size, log)
+		signed.note, err = s.signer.SignClosed(origin, size, h.Size, log)
 	} else {
-		s.note, err = l.signer.SignEarlier(origin, size, log)
+		signed.note, err = s.signer.SignEarlier(origin, size, log)
 	}
-	l.signing.Unlock()
+	s.signing.Unlock()
 	if errors.Is(err, segment.ErrDamaged) {
 		err = damagedError(err, origin)
 	}
 	if err != nil {
-		return s, err
+		return signed, err
 	}
-	var rows []*command.Cosignature
-	err = l.State.View(func(v *state.View) (err error) {
-		rows, err = v.Cosignatures(name, size)
-		return err
-	})
+	rows, err := state.Read(s.State, func(v *state.View) ([]*command.Cosignature, error) { return v.Cosignatures(name, size) })
 	var lines []string
 	for _, row := range rows {
 		who, _, at, err := trust.ParseCosignatureLine(row.Line)
 		if err != nil {
-			return s, err
+			return signed, err
 		}
-		lines, s.witnesses = append(lines, row.Line), append(s.witnesses, report.Cosigner{Name: who, At: at})
+		lines, signed.witnesses = append(lines, row.Line), append(signed.witnesses, report.Cosigner{Name: who, At: at})
 	}
 	if err == nil && len(lines) > 0 {
-		s.note, err = trust.Merge(s.note, lines...)
+		signed.note, err = trust.Merge(signed.note, lines...)
 	}
-	return s, err
+	return signed, err
 }
 
 // decryptOpenings returns the commitment openings of an event's personal values, or nil if the subject was erased.
-func (l *Service) decryptOpenings(tenant, log string, leaf *audit.Leaf) ([]audit.Opening, error) {
+func (s *Service) decryptOpenings(tenant, log string, leaf *audit.Leaf) ([]audit.Opening, error) {
 	if len(leaf.PII) == 0 || leaf.SubjectRef == "" {
 		return nil, nil
 	}
 	var row *command.Tenant
 	var who *command.Subject
 	var sealed []byte
-	err := l.State.View(func(v *state.View) (err error) {
+	err := s.State.View(func(v *state.View) (err error) {
 		if row, err = v.Tenant(tenant); err != nil {
 			return err
 		}
@@ -317,7 +313,7 @@ func (l *Service) decryptOpenings(tenant, log string, leaf *audit.Leaf) ([]audit
 	if err != nil {
 		return nil, err
 	}
-	t, err := l.Keys.Tenant(tenant, row.Key)
+	t, err := s.Keys.Tenant(tenant, row.Key)
 	if err != nil {
 		return nil, err
 	}
@@ -334,9 +330,9 @@ func (l *Service) decryptOpenings(tenant, log string, leaf *audit.Leaf) ([]audit
 }
 
 // verifierKeys returns the public keys of the log's signers, for the auditor's information.
-func (l *Service) verifierKeys(origin string) ([]bundle.Key, error) {
+func (s *Service) verifierKeys(origin string) ([]bundle.Key, error) {
 	var all []bundle.Key
-	verifiers, err := l.Keys.Verifiers(origin)
+	verifiers, err := s.Keys.Verifiers(origin)
 	for _, v := range verifiers {
 		all = append(all, bundle.Key{VKey: v})
 	}
@@ -344,13 +340,13 @@ func (l *Service) verifierKeys(origin string) ([]bundle.Key, error) {
 }
 
 // newReport returns the human-readable report for the range.
-func (l *Service) newReport(e *bundle.Export, start, end signedCheckpoint) (bundle.Report, error) {
+func (s *Service) newReport(e *bundle.Export, start, end signedCheckpoint) (bundle.Report, error) {
 	cluster, tenant, _, err := audit.ParseOrigin(e.Origin)
 	if err != nil {
 		return nil, err
 	}
-	m := report.Meta{Origin: e.Origin, Tenant: tenant, Cluster: cluster, From: e.From, To: e.To, Nonce: e.Nonce, Version: l.Version}
-	m.ExportedAt = audit.Location{Site: l.Location.Site, Country: l.Location.Country} // all nodes of a site make the same bundle
+	m := report.Meta{Origin: e.Origin, Tenant: tenant, Cluster: cluster, From: e.From, To: e.To, Nonce: e.Nonce, Version: s.Version}
+	m.ExportedAt = audit.Location{Site: s.Location.Site, Country: s.Location.Country} // all nodes of a site make the same bundle
 	if e.System != nil {
 		m.Anchors = len(e.System.Anchors)
 	}

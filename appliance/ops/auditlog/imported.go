@@ -21,15 +21,14 @@ import (
 // maxPinnedImports is how many of the latest imported logs a policy lists. Each takes about six lines.
 const maxPinnedImports = 8
 
-func (l *Service) importedLogs(log string) (all []*command.ImportedLog, err error) {
-	err = l.State.View(func(v *state.View) (err error) { all, err = v.ImportedLogs(log); return err })
-	return all, err
+func (s *Service) importedLogs(log string) ([]*command.ImportedLog, error) {
+	return state.Read(s.State, func(v *state.View) ([]*command.ImportedLog, error) { return v.ImportedLogs(log) })
 }
 
 // earlierLogs returns the names of the logs that precede an epoch of a log, the oldest first: those that were imported,
 // and this cluster's earlier epochs.
-func (l *Service) earlierLogs(log string, epoch uint64) (names []string, err error) {
-	imported, err := l.importedLogs(log)
+func (s *Service) earlierLogs(log string, epoch uint64) (names []string, err error) {
+	imported, err := s.importedLogs(log)
 	for _, one := range imported {
 		names = append(names, state.ImportedLogName(one.Origin))
 	}
@@ -44,14 +43,14 @@ func isImported(log string) bool { return strings.Contains(log, "@") }
 
 // SelectEpoch returns the name of a log in an epoch of this cluster or, if cluster is not empty, of a cluster from which
 // the tenant was imported. Without an epoch it is that cluster's last.
-func (l *Service) SelectEpoch(log, cluster string, epoch *int64) (string, error) {
+func (s *Service) SelectEpoch(log, cluster string, epoch *int64) (string, error) {
 	if cluster == "" && epoch == nil {
 		return log, nil
 	}
 	if cluster == "" {
-		return l.LogNameInEpoch(log, *epoch)
+		return s.LogNameInEpoch(log, *epoch)
 	}
-	all, err := l.importedLogs(log)
+	all, err := s.importedLogs(log)
 	if err != nil {
 		return "", err
 	}
@@ -74,18 +73,18 @@ func (l *Service) SelectEpoch(log, cluster string, epoch *int64) (string, error)
 // pinImportedLogs pins the keys of a tenant's imported logs, up to the size at which each was closed: those of the cluster
 // that wrote it, for the bundles that were made there, and this cluster's. Those bundles are anchored in the other
 // cluster's system log, which has the same keys under another name.
-func (l *Service) pinImportedLogs(ctx context.Context, tenant string, p *policyLines) error {
-	all, err := l.importedLogs(tenant)
+func (s *Service) pinImportedLogs(ctx context.Context, tenant string, p *policyLines) error {
+	all, err := s.importedLogs(tenant)
 	if err != nil {
 		return err
 	}
 	for _, one := range all[max(0, len(all)-maxPinnedImports):] {
 		name := state.ImportedLogName(one.Origin)
-		h, err := l.State.Log(name).Head()
+		h, err := s.State.Log(name).Head()
 		if err != nil {
 			return err
 		}
-		ended, err := l.retiredKeys(ctx, name, h)
+		ended, err := s.retiredKeys(ctx, name, h)
 		if err != nil {
 			return damagedError(err, h.Origin)
 		}
@@ -102,7 +101,7 @@ func (l *Service) pinImportedLogs(ctx context.Context, tenant string, p *policyL
 			}
 			p.keys += "log " + system + "\n"
 		}
-		own, err := l.Keys.Verifiers(h.Origin)
+		own, err := s.Keys.Verifiers(h.Origin)
 		if err != nil {
 			return err
 		}

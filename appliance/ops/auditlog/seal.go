@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -17,36 +18,29 @@ const sealEvery = 10 * time.Second
 
 // Run seals full segments until ctx ends. It also keeps the unsealed events indexed, so that searches need
 // not wait for indexing.
-func (l *Service) Run(ctx context.Context) {
-	look := time.NewTicker(sealEvery)
-	defer look.Stop()
-	for {
-		if err := l.Seal(ctx); err != nil && ctx.Err() == nil {
-			l.Log.Warn("cannot seal a full audit log segment; it stays in the state", "error", err)
+func (s *Service) Run(ctx context.Context) {
+	for range task.Every(ctx, sealEvery, nil) {
+		if err := s.Seal(ctx); err != nil && ctx.Err() == nil {
+			s.Log.Warn("cannot seal a full audit log segment; it stays in the state", "error", err)
 		}
-		if err := l.indexRecent(ctx); err != nil && ctx.Err() == nil {
-			l.Log.Warn("the newest events of an audit log cannot be indexed", "error", err)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-look.C:
+		if err := s.indexRecent(ctx); err != nil && ctx.Err() == nil {
+			s.Log.Warn("the newest events of an audit log cannot be indexed", "error", err)
 		}
 	}
 }
 
 // indexRecent indexes the recent events of up to maxCachedTails logs.
-func (l *Service) indexRecent(ctx context.Context) error {
-	logs, err := l.Logs()
+func (s *Service) indexRecent(ctx context.Context) error {
+	logs, err := s.Logs()
 	if err != nil {
 		return err
 	}
 	for _, name := range logs[:min(len(logs), maxCachedTails)] {
-		h, err := l.State.Log(name).Head()
+		h, err := s.State.Log(name).Head()
 		if err != nil {
 			return err
 		}
-		if _, err := l.finder.indexRecentSegments(ctx, name, h, h.SegmentCount()); err != nil {
+		if _, err := s.finder.indexRecentSegments(ctx, name, h, h.SegmentCount()); err != nil {
 			return err
 		}
 	}
@@ -55,13 +49,13 @@ func (l *Service) indexRecent(ctx context.Context) error {
 
 // Seal moves all full segments from the state into files. It resumes after an interruption: a file is written
 // atomically, and the state records which leaves have been dropped.
-func (l *Service) Seal(ctx context.Context) error {
-	logs, err := l.allLogs()
+func (s *Service) Seal(ctx context.Context) error {
+	logs, err := s.allLogs()
 	if err != nil {
 		return err
 	}
 	for _, name := range logs {
-		log := l.State.Log(name)
+		log := s.State.Log(name)
 		for {
 			h, err := log.Head()
 			if err != nil {
@@ -71,10 +65,10 @@ func (l *Service) Seal(ctx context.Context) error {
 			if !full {
 				break
 			}
-			if err := l.sealSegment(ctx, name, h, n); err != nil {
+			if err := s.sealSegment(ctx, name, h, n); err != nil {
 				return fmt.Errorf("segment %d of %s: %w", n, h.Origin, err)
 			}
-			if !l.IsLeader() {
+			if !s.IsLeader() {
 				break // the file is written; only the leader drops the leaves
 			}
 		}
@@ -84,19 +78,19 @@ func (l *Service) Seal(ctx context.Context) error {
 
 // sealSegment durably writes the segment's file and index on this node. The leader then drops the leaves from the
 // state.
-func (l *Service) sealSegment(ctx context.Context, name string, h state.LogHead, n int64) error {
-	if err := l.State.Log(name).WriteSegment(ctx, n); err != nil {
+func (s *Service) sealSegment(ctx context.Context, name string, h state.LogHead, n int64) error {
+	if err := s.State.Log(name).WriteSegment(ctx, n); err != nil {
 		return err
 	}
-	if _, err := l.finder.openSegment(ctx, name, h.Origin, n); err != nil {
+	if _, err := s.finder.openSegment(ctx, name, h.Origin, n); err != nil {
 		return err
 	}
-	for until := h.Sealed; l.IsLeader() && until < (n+1)<<segment.Height; {
+	for until := h.Sealed; s.IsLeader() && until < (n+1)<<segment.Height; {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		until = min(until+state.MaxLeavesPerSeal, (n+1)<<segment.Height)
-		if _, err := l.Propose(ctx, access.Caller{}, command.Type_SEAL_SEGMENT, &command.SealSegment{Log: name, Until: uint64(until)}, nil); err != nil {
+		if _, err := s.Propose(ctx, access.Caller{}, command.Type_SEAL_SEGMENT, &command.SealSegment{Log: name, Until: uint64(until)}, nil); err != nil {
 			return err
 		}
 	}

@@ -43,11 +43,11 @@ type SearchResult struct {
 }
 
 // Search finds events. It records the search in the audit log before it returns.
-func (l *Service) Search(ctx context.Context, c access.Caller, name string, q Query, idem *proposal.Idempotency) (*SearchResult, error) {
-	if err := l.Cluster.Read(ctx); err != nil {
+func (s *Service) Search(ctx context.Context, c access.Caller, name string, q Query, idem *proposal.Idempotency) (*SearchResult, error) {
+	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	log := l.State.Log(name)
+	log := s.State.Log(name)
 	h, err := log.Head()
 	if err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func (l *Service) Search(ctx context.Context, c access.Caller, name string, q Qu
 	}
 	known := true
 	if q.Reference != "" {
-		subjects, err := l.findSubjects(c.Tenant, q.Reference)
+		subjects, err := s.findSubjects(c.Tenant, q.Reference)
 		if err != nil {
 			return nil, err
 		}
@@ -73,23 +73,23 @@ func (l *Service) Search(ctx context.Context, c access.Caller, name string, q Qu
 		}
 	}
 	if known {
-		if err := l.fillPage(ctx, log, name, h, &q, out); err != nil {
+		if err := s.fillPage(ctx, log, name, h, &q, out); err != nil {
 			return nil, err
 		}
 	}
 	e := proposal.Event(c, audit.AccessAudit, "log", name)
 	e.Facts = q.auditFacts(out)
-	return out, l.RecordIdempotent(ctx, c, idem, e)
+	return out, s.RecordIdempotent(ctx, c, idem, e)
 }
 
 // fillPage runs the query and adds the matching events to out.
-func (l *Service) fillPage(ctx context.Context, log *state.Log, name string, h state.LogHead, q *Query, out *SearchResult) error {
+func (s *Service) fillPage(ctx context.Context, log *state.Log, name string, h state.LogHead, q *Query, out *SearchResult) error {
 	terms := q.terms()
 	below := h.Size
 	if q.Below > 0 {
 		below = min(below, q.Below)
 	}
-	err := l.finder.walkSegments(ctx, name, h, func(p *indexedSegment) error {
+	err := s.finder.walkSegments(ctx, name, h, func(p *indexedSegment) error {
 		from, to, past, err := q.bounds(log, p, below)
 		if err != nil {
 			return err
@@ -121,7 +121,7 @@ func (l *Service) fillPage(ctx context.Context, log *state.Log, name string, h s
 				}
 				break
 			}
-			leaf, matches, err := l.readVerifiedEvent(log, h.Size, out.Root, seq, q)
+			leaf, matches, err := s.readVerifiedEvent(log, h.Size, out.Root, seq, q)
 			if err != nil {
 				return err
 			}
@@ -144,7 +144,7 @@ func (l *Service) fillPage(ctx context.Context, log *state.Log, name string, h s
 
 // readVerifiedEvent reads an event and verifies its inclusion in the tree. It returns false if the event is a
 // false positive of the index or is outside the query's time range.
-func (l *Service) readVerifiedEvent(log *state.Log, size int64, root tlog.Hash, seq int64, q *Query) ([]byte, bool, error) {
+func (s *Service) readVerifiedEvent(log *state.Log, size int64, root tlog.Hash, seq int64, q *Query) ([]byte, bool, error) {
 	b, err := log.Leaf(seq)
 	if err != nil {
 		return nil, false, err
@@ -161,16 +161,16 @@ func (l *Service) readVerifiedEvent(log *state.Log, size int64, root tlog.Hash, 
 }
 
 // findSubjects returns the IDs of the subjects with this reference. There is rarely more than one.
-func (l *Service) findSubjects(tenant, text string) (ids []string, err error) {
-	var row *command.Tenant
-	if err := l.State.View(func(v *state.View) (err error) { row, err = v.Tenant(tenant); return err }); err != nil {
-		return nil, err
-	}
-	t, err := l.Keys.Tenant(tenant, row.Key)
+func (s *Service) findSubjects(tenant, text string) (ids []string, err error) {
+	row, err := state.Read(s.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(tenant) })
 	if err != nil {
 		return nil, err
 	}
-	err = l.State.View(func(v *state.View) error {
+	t, err := s.Keys.Tenant(tenant, row.Key)
+	if err != nil {
+		return nil, err
+	}
+	err = s.State.View(func(v *state.View) error {
 		index, err := subjectref.BlindIndexes(v, t, text)
 		if err != nil {
 			return err

@@ -11,7 +11,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -21,6 +20,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/cluster/peer"
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/audit/trust"
@@ -28,16 +28,10 @@ import (
 	"gatehouse/store/state"
 )
 
-// Cluster provides the read barrier that is called before a log is read.
-type Cluster interface{ Read(context.Context) error }
-
 // Config holds the dependencies of a Service.
 type Config struct {
-	*proposal.Proposer
-	Dir     string // holds the segment files and the last signed checkpoints
-	Cluster Cluster
-	State   *state.State
-	Keys    *keys.Store
+	proposal.Backend
+	Dir string // holds the segment files and the last signed checkpoints
 	// KeyRotator changes the logs' signing keys on all nodes.
 	KeyRotator interface {
 		RotateSigning(context.Context) (old, fresh keys.SigningKey, err error)
@@ -46,12 +40,11 @@ type Config struct {
 	// Witness returns this node's cosigning key. Others are the other nodes that cosign. A node without peers
 	// does not cosign.
 	Witness func() (*trust.Witness, error)
-	Others  Peers
+	Others  peer.Members
 	// IsLeader reports whether this node is the leader, which seals segments for the cluster.
 	IsLeader func() bool
 	// Tick advances the state's clock, which anchors the logs that have grown.
 	Tick    func(context.Context) error
-	Log     *slog.Logger
 	Version string
 }
 
@@ -77,15 +70,15 @@ func Open(c Config) (*Service, error) {
 
 // Check verifies that the logs in the state extend the checkpoints that this node has signed. Call it at
 // startup and after receiving another node's state. Errors: those of package audit, state.ErrUnusable.
-func (l *Service) Check() error {
-	l.signing.Lock()
-	defer l.signing.Unlock()
-	logs, err := l.allLogs()
+func (s *Service) Check() error {
+	s.signing.Lock()
+	defer s.signing.Unlock()
+	logs, err := s.allLogs()
 	if err != nil {
 		return err
 	}
 	for _, name := range logs {
-		log := l.State.Log(name)
+		log := s.State.Log(name)
 		h, err := log.Head()
 		if err != nil {
 			return err
@@ -96,7 +89,7 @@ func (l *Service) Check() error {
 		if isClosed(name) { // a closed log no longer grows
 			continue
 		}
-		if err := l.signer.Check(h.Origin, h.Size, log); err != nil {
+		if err := s.signer.Check(h.Origin, h.Size, log); err != nil {
 			return fmt.Errorf("audit log %s: %w", h.Origin, err)
 		}
 	}
@@ -104,30 +97,30 @@ func (l *Service) Check() error {
 }
 
 // Logs returns the names of the system log and of each tenant's log.
-func (l *Service) Logs() (logs []string, err error) {
-	return logs, l.State.View(func(v *state.View) error { logs, err = v.Logs(); return err })
+func (s *Service) Logs() (logs []string, err error) {
+	return logs, s.State.View(func(v *state.View) error { logs, err = v.Logs(); return err })
 }
 
 // allLogs returns Logs followed by the logs of closed epochs.
-func (l *Service) allLogs() (logs []string, err error) {
-	return logs, l.State.View(func(v *state.View) error { logs, err = v.AllLogs(); return err })
+func (s *Service) allLogs() (logs []string, err error) {
+	return logs, s.State.View(func(v *state.View) error { logs, err = v.AllLogs(); return err })
 }
 
 // Size returns a log's origin and size.
-func (l *Service) Size(log string) (origin string, size int64, err error) {
-	h, err := l.State.Log(log).Head()
+func (s *Service) Size(log string) (origin string, size int64, err error) {
+	h, err := s.State.Log(log).Head()
 	return h.Origin, h.Size, err
 }
 
 // Scan calls do for the leaves in [from, to), in order. It is for the node's internal use: the access is not
 // audited.
-func (l *Service) Scan(ctx context.Context, log string, from, to int64, do func(seq int64, leaf []byte) error) error {
-	return l.State.Log(log).Scan(ctx, from, to, do)
+func (s *Service) Scan(ctx context.Context, log string, from, to int64, do func(seq int64, leaf []byte) error) error {
+	return s.State.Log(log).Scan(ctx, from, to, do)
 }
 
 // LogFor returns the name of the caller's tenant log or, if system is set, of the system log, which only
 // platform administrators may read.
-func (l *Service) LogFor(c access.Caller, system bool) (string, error) {
+func (s *Service) LogFor(c access.Caller, system bool) (string, error) {
 	if !system {
 		return c.Tenant, nil
 	}
@@ -138,9 +131,9 @@ func (l *Service) LogFor(c access.Caller, system bool) (string, error) {
 }
 
 // LogNameInEpoch returns the name of a log in an epoch, which is either the current one or a closed, read-only one.
-func (l *Service) LogNameInEpoch(log string, epoch int64) (string, error) {
-	var present uint64
-	if err := l.State.View(func(v *state.View) error { present = v.Epoch(); return nil }); err != nil {
+func (s *Service) LogNameInEpoch(log string, epoch int64) (string, error) {
+	present, err := state.Read(s.State, func(v *state.View) (uint64, error) { return v.Epoch(), nil })
+	if err != nil {
 		return "", err
 	}
 	switch {
@@ -156,18 +149,18 @@ func (l *Service) LogNameInEpoch(log string, epoch int64) (string, error) {
 func isClosed(log string) bool { return strings.Contains(log, "/") }
 
 // Checkpoint signs the current head of a log.
-func (l *Service) Checkpoint(ctx context.Context, log string) ([]byte, error) {
-	if err := l.Cluster.Read(ctx); err != nil {
+func (s *Service) Checkpoint(ctx context.Context, log string) ([]byte, error) {
+	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	l.signing.Lock()
-	defer l.signing.Unlock()
-	note, _, err := l.signHead(log)
+	s.signing.Lock()
+	defer s.signing.Unlock()
+	note, _, err := s.signHead(log)
 	return note, err
 }
 
-func (l *Service) signHead(name string) (note []byte, size int64, err error) {
-	log := l.State.Log(name)
+func (s *Service) signHead(name string) (note []byte, size int64, err error) {
+	log := s.State.Log(name)
 	h, err := log.Head()
 	if err != nil {
 		return nil, 0, err
@@ -175,19 +168,19 @@ func (l *Service) signHead(name string) (note []byte, size int64, err error) {
 	if h.Size == 0 {
 		return nil, 0, problem.New(problem.NotFound, "the log is empty").WithAdvice("try again after the first event")
 	}
-	if note, err = l.signer.Sign(h.Origin, h.Size, log); errors.Is(err, segment.ErrDamaged) {
+	if note, err = s.signer.Sign(h.Origin, h.Size, log); errors.Is(err, segment.ErrDamaged) {
 		err = damagedError(err, h.Origin)
 	}
 	return note, h.Size, err
 }
 
 // Key returns the verifier key for a log's checkpoints, as text.
-func (l *Service) Key(log string) (string, error) {
-	h, err := l.State.Log(log).Head()
+func (s *Service) Key(log string) (string, error) {
+	h, err := s.State.Log(log).Head()
 	if err != nil {
 		return "", err
 	}
-	return l.Keys.Verifier(h.Origin)
+	return s.Keys.Verifier(h.Origin)
 }
 
 // Page is a run of consecutive events.
@@ -200,11 +193,11 @@ type Page struct {
 
 // Events returns up to limit events, starting at sequence number from. A negative from counts from the end.
 // The access is recorded in the audit log before Events returns.
-func (l *Service) Events(ctx context.Context, c access.Caller, name string, from int64, limit int) (*Page, error) {
-	if err := l.Cluster.Read(ctx); err != nil {
+func (s *Service) Events(ctx context.Context, c access.Caller, name string, from int64, limit int) (*Page, error) {
+	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	log := l.State.Log(name)
+	log := s.State.Log(name)
 	h, err := log.Head()
 	if err != nil {
 		return nil, err
@@ -223,14 +216,14 @@ func (l *Service) Events(ctx context.Context, c access.Caller, name string, from
 	if len(p.Leaves) == 0 { // nothing is shown
 		return p, nil
 	}
-	return p, l.recordAccess(ctx, c, name, map[string]string{"events": fmt.Sprintf("%d-%d", p.First, p.First+int64(len(p.Leaves))-1)})
+	return p, s.recordAccess(ctx, c, name, map[string]string{"events": fmt.Sprintf("%d-%d", p.First, p.First+int64(len(p.Leaves))-1)})
 }
 
 // recordAccess records that a log is about to be shown.
-func (l *Service) recordAccess(ctx context.Context, c access.Caller, log string, what map[string]string) error {
+func (s *Service) recordAccess(ctx context.Context, c access.Caller, log string, what map[string]string) error {
 	e := proposal.Event(c, audit.AccessAudit, "log", log)
 	e.Facts = what
-	return l.Record(ctx, c, e)
+	return s.Record(ctx, c, e)
 }
 
 // damagedError wraps err as a problem.Damaged, unless it is caused by cancellation or shutdown.
@@ -242,15 +235,15 @@ func damagedError(err error, origin string) error {
 }
 
 // Proof returns an event's exact bytes and its inclusion proof under a newly signed checkpoint.
-func (l *Service) Proof(ctx context.Context, c access.Caller, name string, seq int64) (leaf, proof []byte, err error) {
-	if err := l.Cluster.Read(ctx); err != nil {
+func (s *Service) Proof(ctx context.Context, c access.Caller, name string, seq int64) (leaf, proof []byte, err error) {
+	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, nil, err
 	}
 	p := audit.Proof{Index: seq}
 	var size int64
-	l.signing.Lock()
-	p.Checkpoint, size, err = l.signHead(name)
-	l.signing.Unlock()
+	s.signing.Lock()
+	p.Checkpoint, size, err = s.signHead(name)
+	s.signing.Unlock()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -258,23 +251,23 @@ func (l *Service) Proof(ctx context.Context, c access.Caller, name string, seq i
 		return nil, nil, problem.New(problem.NotFound, "the log has %d events, and the last one is number %d", size,
 			size-1).WithField("seq").WithAdvice("choose a number in this range")
 	}
-	log := l.State.Log(name)
+	log := s.State.Log(name)
 	if p.Hashes, err = audit.InclusionProof(size, seq, log); err != nil {
 		return nil, nil, damagedError(err, name)
 	}
 	if leaf, err = log.Leaf(seq); err != nil {
 		return nil, nil, damagedError(err, name)
 	}
-	return leaf, p.Encode(), l.recordAccess(ctx, c, name, map[string]string{"events": fmt.Sprint(seq)})
+	return leaf, p.Encode(), s.recordAccess(ctx, c, name, map[string]string{"events": fmt.Sprint(seq)})
 }
 
 // ConsistencyProof returns a proof that the log at size from is a prefix of the log at size to. If to is 0, the
 // current size is used.
-func (l *Service) ConsistencyProof(ctx context.Context, name string, from, to int64) (origin string, size int64, proof []string, err error) {
-	if err := l.Cluster.Read(ctx); err != nil {
+func (s *Service) ConsistencyProof(ctx context.Context, name string, from, to int64) (origin string, size int64, proof []string, err error) {
+	if err := s.Cluster.Read(ctx); err != nil {
 		return "", 0, nil, err
 	}
-	log := l.State.Log(name)
+	log := s.State.Log(name)
 	h, err := log.Head()
 	if err != nil {
 		return "", 0, nil, err

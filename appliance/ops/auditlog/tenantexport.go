@@ -16,16 +16,16 @@ import (
 )
 
 // SignLog returns the checkpoint of a log at a size, with the cosignatures that are stored for it.
-func (l *Service) SignLog(name, origin string, size int64) ([]byte, error) {
-	s, err := l.signCheckpointAt(name, origin, size)
-	return s.note, err
+func (s *Service) SignLog(name, origin string, size int64) ([]byte, error) {
+	signed, err := s.signCheckpointAt(name, origin, size)
+	return signed.note, err
 }
 
 // SignText signs a text that is not a checkpoint with the keys of a log.
-func (l *Service) SignText(origin, text string) ([]byte, error) {
-	l.signing.Lock() // keeps the keys from being retired during signing
-	defer l.signing.Unlock()
-	return l.signer.SignText(origin, text)
+func (s *Service) SignText(origin, text string) ([]byte, error) {
+	s.signing.Lock() // keeps the keys from being retired during signing
+	defer s.signing.Unlock()
+	return s.signer.SignText(origin, text)
 }
 
 // Erasures lists the subjects that were erased after some point of a tenant's log.
@@ -42,23 +42,23 @@ const reasonRetention = "retention"
 
 // ErasuresSince reads the erasures after a point from a tenant's log, which outlasts the tenant. It records the access in
 // the system log before it returns.
-func (l *Service) ErasuresSince(ctx context.Context, c access.Caller, tenant string, since *command.ExportPoint, expired bool) (*Erasures, error) {
+func (s *Service) ErasuresSince(ctx context.Context, c access.Caller, tenant string, since *command.ExportPoint, expired bool) (*Erasures, error) {
 	out, found := &Erasures{}, map[string]bool{}
-	var present uint64
-	if err := l.State.View(func(v *state.View) error { present = v.Epoch(); return nil }); err != nil {
+	present, err := state.Read(s.State, func(v *state.View) (uint64, error) { return v.Epoch(), nil })
+	if err != nil {
 		return nil, err
 	}
 	for epoch, from := since.GetEpoch(), int64(since.GetLogSize()); epoch <= present; epoch, from = epoch+1, 0 {
-		name, err := l.LogNameInEpoch(tenant, int64(epoch))
+		name, err := s.LogNameInEpoch(tenant, int64(epoch))
 		if err != nil {
 			return nil, err
 		}
-		err = l.eachErasure(ctx, name, from, func(e *audit.Leaf) error {
+		err = s.eachErasure(ctx, name, from, func(e *audit.Leaf) error {
 			if e.Reason == reasonRetention && !expired {
 				out.Expired++
 				return nil
 			}
-			linked, err := l.linkedSubjects(tenant, e)
+			linked, err := s.linkedSubjects(tenant, e)
 			for _, subject := range append(linked, e.Object.ID) {
 				found[subject] = true
 			}
@@ -71,16 +71,16 @@ func (l *Service) ErasuresSince(ctx context.Context, c access.Caller, tenant str
 		}
 	}
 	out.Subjects = slices.Sorted(maps.Keys(found))
-	return out, l.recordAccess(ctx, withoutTenant(c), tenant, map[string]string{"erasures": fmt.Sprint(len(out.Subjects))})
+	return out, s.recordAccess(ctx, withoutTenant(c), tenant, map[string]string{"erasures": fmt.Sprint(len(out.Subjects))})
 }
 
 // eachErasure calls do for the erasures in a log, from sequence number from on.
-func (l *Service) eachErasure(ctx context.Context, name string, from int64, do func(*audit.Leaf) error) error {
-	h, err := l.State.Log(name).Head()
+func (s *Service) eachErasure(ctx context.Context, name string, from int64, do func(*audit.Leaf) error) error {
+	h, err := s.State.Log(name).Head()
 	if err != nil || h.Size <= from {
 		return err
 	}
-	all, err := l.finder.findAll(ctx, name, h, index.NewTerm(index.Action, string(audit.SubjectEraseRestrict)))
+	all, err := s.finder.findAll(ctx, name, h, index.NewTerm(index.Action, string(audit.SubjectEraseRestrict)))
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (l *Service) eachErasure(ctx context.Context, name string, from int64, do f
 		if seq < from {
 			continue
 		}
-		e, err := l.readLeaf(name, seq)
+		e, err := s.readLeaf(name, seq)
 		if err == nil && e.Action == audit.SubjectEraseRestrict && e.Result == audit.OK {
 			err = do(e)
 		}
@@ -103,9 +103,9 @@ func (l *Service) eachErasure(ctx context.Context, name string, from int64, do f
 }
 
 // linkedSubjects returns the subjects that were erased together with the object of an event.
-func (l *Service) linkedSubjects(tenant string, e *audit.Leaf) ([]string, error) {
+func (s *Service) linkedSubjects(tenant string, e *audit.Leaf) ([]string, error) {
 	all := strings.Fields(textFact(e, "linked_subjects"))
-	err := l.State.View(func(v *state.View) error {
+	err := s.State.View(func(v *state.View) error {
 		all = append(all, v.LinkedSubjects(tenant, e.Object.ID)...)
 		return nil
 	})

@@ -30,18 +30,18 @@ type Event struct {
 // Trails returns the events that match any of the queries, for each epoch that has some, oldest first. A restore
 // or an import starts a new epoch, so a person's history can span several. Trails neither waits for the cluster nor records
 // the access: the caller must have done both.
-func (l *Service) Trails(ctx context.Context, log string, queries ...Query) (all []*Trail, err error) {
-	var present uint64
-	if err := l.State.View(func(v *state.View) error { present = v.Epoch(); return nil }); err != nil {
+func (s *Service) Trails(ctx context.Context, log string, queries ...Query) (all []*Trail, err error) {
+	present, err := state.Read(s.State, func(v *state.View) (uint64, error) { return v.Epoch(), nil })
+	if err != nil {
 		return nil, err
 	}
-	earlier, err := l.earlierLogs(log, present)
+	earlier, err := s.earlierLogs(log, present)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range append(earlier, log) {
 		t := &Trail{log: name}
-		if err := l.fillTrail(ctx, t, queries); err != nil {
+		if err := s.fillTrail(ctx, t, queries); err != nil {
 			return nil, damagedError(err, t.Origin)
 		}
 		if len(t.Events) > 0 {
@@ -51,8 +51,8 @@ func (l *Service) Trails(ctx context.Context, log string, queries ...Query) (all
 	return all, nil
 }
 
-func (l *Service) fillTrail(ctx context.Context, t *Trail, queries []Query) error {
-	log := l.State.Log(t.log)
+func (s *Service) fillTrail(ctx context.Context, t *Trail, queries []Query) error {
+	log := s.State.Log(t.log)
 	h, err := log.Head()
 	if err != nil || h.Size == 0 {
 		return err
@@ -67,7 +67,7 @@ func (l *Service) fillTrail(ctx context.Context, t *Trail, queries []Query) erro
 	}
 	seen := map[int64]bool{}
 	for _, q := range queries {
-		found, err := l.finder.findAll(ctx, t.log, h, q.terms()...)
+		found, err := s.finder.findAll(ctx, t.log, h, q.terms()...)
 		if err != nil {
 			return err
 		}
@@ -75,7 +75,7 @@ func (l *Service) fillTrail(ctx context.Context, t *Trail, queries []Query) erro
 			if seen[seq] {
 				continue
 			}
-			b, matches, err := l.readVerifiedEvent(log, h.Size, root, seq, &q)
+			b, matches, err := s.readVerifiedEvent(log, h.Size, root, seq, &q)
 			if err != nil {
 				return err
 			}
@@ -94,15 +94,15 @@ func (l *Service) fillTrail(ctx context.Context, t *Trail, queries []Query) erro
 }
 
 // SignTrail returns a signed checkpoint that covers the events of a trail.
-func (l *Service) SignTrail(t *Trail) ([]byte, error) {
-	s, err := l.signCheckpointAt(t.log, t.Origin, t.Size)
-	return s.note, err
+func (s *Service) SignTrail(t *Trail) ([]byte, error) {
+	signed, err := s.signCheckpointAt(t.log, t.Origin, t.Size)
+	return signed.note, err
 }
 
 // Disclose returns a personal value that an event of a tenant's trail commits to. It returns "" if there is none,
 // or if the person was erased.
-func (l *Service) Disclose(tenant string, t *Trail, e Event, field string) (string, error) {
-	all, err := l.decryptOpenings(tenant, t.log, e.Leaf)
+func (s *Service) Disclose(tenant string, t *Trail, e Event, field string) (string, error) {
+	all, err := s.decryptOpenings(tenant, t.log, e.Leaf)
 	if i := slices.IndexFunc(all, func(o audit.Opening) bool { return o.Field == field }); i >= 0 {
 		return all[i].Value, err
 	}

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"time"
 
+	"gatehouse/appliance/base/task"
+	"gatehouse/cluster/peer"
 	"gatehouse/store/state"
 )
 
@@ -27,7 +29,7 @@ const (
 // Transfer copies sealed segments between the nodes of a cluster.
 type Transfer struct {
 	State *state.State
-	Peers Peers
+	Peers peer.Members
 	Log   *slog.Logger
 }
 
@@ -43,17 +45,15 @@ func (t *Transfer) Fetch(ctx context.Context) error {
 			return nil
 		}
 		t.Log.Warn("audit log segments are missing here and could not be fetched from another node yet", "missing", missing, "error", err)
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(fetchRetryDelay):
+		if err := task.Sleep(ctx, fetchRetryDelay); err != nil {
+			return err
 		}
 	}
 }
 
 func (t *Transfer) fetchOnce(ctx context.Context) (missing int, err error) {
-	var logs []string
-	if err := t.State.View(func(v *state.View) (err error) { logs, err = v.AllLogs(); return err }); err != nil {
+	logs, err := state.Read(t.State, (*state.View).AllLogs)
+	if err != nil {
 		return 0, err
 	}
 	var errs []error

@@ -24,18 +24,18 @@ const maxPinnedEpochs = 8
 
 // TrustPolicy returns the policy that pins the keys of a tenant's log and of the system log: the current
 // keys, and each retired key up to the log size at which it was retired.
-func (l *Service) TrustPolicy(ctx context.Context, tenant string) (string, error) {
+func (s *Service) TrustPolicy(ctx context.Context, tenant string) (string, error) {
 	p := policyLines{}
 	for _, name := range []string{tenant, audit.System} {
-		h, err := l.State.Log(name).Head()
+		h, err := s.State.Log(name).Head()
 		if err != nil {
 			return "", err
 		}
-		ended, err := l.retiredKeys(ctx, name, h)
+		ended, err := s.retiredKeys(ctx, name, h)
 		if err != nil {
 			return "", damagedError(err, h.Origin)
 		}
-		signing, err := l.Keys.Verifiers(h.Origin)
+		signing, err := s.Keys.Verifiers(h.Origin)
 		if err != nil {
 			return "", err
 		}
@@ -47,13 +47,13 @@ func (l *Service) TrustPolicy(ctx context.Context, tenant string) (string, error
 			return "", damagedError(err, h.Origin)
 		}
 	}
-	if err := l.pinClosedEpochs(ctx, tenant, &p); err != nil {
+	if err := s.pinClosedEpochs(ctx, tenant, &p); err != nil {
 		return "", err
 	}
-	if err := l.pinImportedLogs(ctx, tenant, &p); err != nil {
+	if err := s.pinImportedLogs(ctx, tenant, &p); err != nil {
 		return "", err
 	}
-	nodes, err := l.witnessLines()
+	nodes, err := s.witnessLines()
 	if err != nil {
 		return "", err
 	}
@@ -79,29 +79,29 @@ func (p *policyLines) addBoundedKeys(ended map[string]int64) error {
 
 // pinClosedEpochs pins the keys of closed epochs: all keys that existed until then, and the keys that now
 // sign their bundles. Each is limited to the size at which it was retired or the log was closed.
-func (l *Service) pinClosedEpochs(ctx context.Context, tenant string, p *policyLines) error {
-	var epoch uint64
-	if err := l.State.View(func(v *state.View) error { epoch = v.Epoch(); return nil }); err != nil {
+func (s *Service) pinClosedEpochs(ctx context.Context, tenant string, p *policyLines) error {
+	epoch, err := state.Read(s.State, func(v *state.View) (uint64, error) { return v.Epoch(), nil })
+	if err != nil {
 		return err
 	}
 	for e := max(epoch, maxPinnedEpochs+1) - maxPinnedEpochs; e < epoch; e++ {
 		for _, name := range []string{tenant, audit.System} {
-			h, err := l.State.Log(state.EpochLogName(name, e)).Head()
+			h, err := s.State.Log(state.EpochLogName(name, e)).Head()
 			if err != nil {
 				return err
 			}
 			if h.Size == 0 {
 				continue
 			}
-			ended, err := l.retiredKeys(ctx, state.EpochLogName(name, e), h)
+			ended, err := s.retiredKeys(ctx, state.EpochLogName(name, e), h)
 			if err != nil {
 				return damagedError(err, h.Origin)
 			}
-			follows, err := l.readLeaf(state.EpochLogName(name, e+1), 0)
+			follows, err := s.readLeaf(state.EpochLogName(name, e+1), 0)
 			if err != nil {
 				return damagedError(err, h.Origin)
 			}
-			for _, k := range l.Keys.SigningKeys() {
+			for _, k := range s.Keys.SigningKeys() {
 				key, err := note.NewEd25519VerifierKey(h.Origin, k.Public[:])
 				if err != nil {
 					return err
@@ -119,20 +119,20 @@ func (l *Service) pinClosedEpochs(ctx context.Context, tenant string, p *policyL
 }
 
 // retiredKeys maps each retired key of a log to the log size recorded at its retirement.
-func (l *Service) retiredKeys(ctx context.Context, name string, h state.LogHead) (map[string]int64, error) {
-	log := l.State.Log(name)
+func (s *Service) retiredKeys(ctx context.Context, name string, h state.LogHead) (map[string]int64, error) {
+	log := s.State.Log(name)
 	root, err := audit.Root(h.Size, log)
 	if err != nil {
 		return nil, err
 	}
 	q := Query{Action: string(audit.KeyDestroy)}
-	found, err := l.finder.findAll(ctx, name, h, q.terms()...)
+	found, err := s.finder.findAll(ctx, name, h, q.terms()...)
 	if err != nil {
 		return nil, err
 	}
 	ended := map[string]int64{}
 	for _, seq := range found {
-		b, matches, err := l.readVerifiedEvent(log, h.Size, root, seq, &q)
+		b, matches, err := s.readVerifiedEvent(log, h.Size, root, seq, &q)
 		if err != nil {
 			return nil, err
 		}

@@ -27,26 +27,26 @@ type Cosignature struct {
 
 // Cosign verifies a checkpoint and its witness signature, then records the signature in the log. The
 // checkpoint must belong to the caller's log; administrators may also use the system log.
-func (l *Service) Cosign(ctx context.Context, c access.Caller, vkey string, checkpoint []byte, idem *proposal.Idempotency) (*Cosignature, error) {
-	if err := l.Cluster.Read(ctx); err != nil {
+func (s *Service) Cosign(ctx context.Context, c access.Caller, vkey string, checkpoint []byte, idem *proposal.Idempotency) (*Cosignature, error) {
+	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
 	cp, err := audit.ParseCheckpoint(checkpoint)
 	if err != nil {
 		return nil, problem.New(problem.BadValue, "%v", err).WithField("checkpoint")
 	}
-	name, err := l.matchCheckpoint(c, cp)
+	name, err := s.matchCheckpoint(c, cp)
 	if err != nil {
 		return nil, err
 	}
 	if name == audit.System {
 		c = withoutTenant(c)
 	}
-	return l.storeCosignature(ctx, c, name, cp, vkey, checkpoint, idem)
+	return s.storeCosignature(ctx, c, name, cp, vkey, checkpoint, idem)
 }
 
 // storeCosignature verifies and stores a cosignature of a log's checkpoint.
-func (l *Service) storeCosignature(ctx context.Context, c access.Caller, name string, cp *audit.Checkpoint, vkey string,
+func (s *Service) storeCosignature(ctx context.Context, c access.Caller, name string, cp *audit.Checkpoint, vkey string,
 	checkpoint []byte, idem *proposal.Idempotency) (*Cosignature, error) {
 	at, err := trust.VerifyCosignature(vkey, checkpoint)
 	if err != nil {
@@ -59,29 +59,29 @@ func (l *Service) storeCosignature(ctx context.Context, c access.Caller, name st
 	e := proposal.Event(c, audit.AuditCosign, "log", name)
 	e.Facts = map[string]string{"origin": cp.Origin, "size": strconv.FormatInt(cp.Size, 10), "root": cp.Root.String(), "witness": vkey,
 		"cosigned_at": at.Format(time.RFC3339), "cosignature": line}
-	_, err = l.Propose(ctx, c, command.Type_COSIGN, &command.Cosign{Cosignature: &command.Cosignature{Size: uint64(cp.Size), Witness: vkey, Line: line}},
+	_, err = s.Propose(ctx, c, command.Type_COSIGN, &command.Cosign{Cosignature: &command.Cosignature{Size: uint64(cp.Size), Witness: vkey, Line: line}},
 		idem, e)
 	return &Cosignature{cp.Origin, cp.Size, vkey, at}, err
 }
 
 // matchCheckpoint returns the name of the log that cp belongs to, and checks that cp covers a prefix of that
 // log.
-func (l *Service) matchCheckpoint(c access.Caller, cp *audit.Checkpoint) (string, error) {
+func (s *Service) matchCheckpoint(c access.Caller, cp *audit.Checkpoint) (string, error) {
 	_, tenant, epoch, err := audit.ParseOrigin(cp.Origin)
 	if err != nil {
 		return "", problem.New(problem.BadValue, "%v", err).WithField("checkpoint")
 	}
-	name, err := l.LogFor(c, tenant == audit.System)
+	name, err := s.LogFor(c, tenant == audit.System)
 	if err != nil {
 		return "", err
 	}
-	log := l.State.Log(name)
+	log := s.State.Log(name)
 	h, err := log.Head()
 	if err != nil {
 		return "", err
 	}
 	if next, _ := audit.NextEpoch(cp.Origin); next == h.Origin {
-		ended, err := l.State.Log(state.EpochLogName(name, uint64(epoch))).Head()
+		ended, err := s.State.Log(state.EpochLogName(name, uint64(epoch))).Head()
 		if err != nil {
 			return "", err
 		}
@@ -115,11 +115,11 @@ const signingKeyObjectType = "signing_key"
 
 // RotateSigningKey creates a new signing key for the logs. The previous key also signs until it is retired. The system
 // log records both keys, and carries both signatures from then on.
-func (l *Service) RotateSigningKey(ctx context.Context, c access.Caller, idem *proposal.Idempotency) error {
-	if again, err := proposal.LookupReplay(l.State, c.Client, idem); again != nil || err != nil {
+func (s *Service) RotateSigningKey(ctx context.Context, c access.Caller, idem *proposal.Idempotency) error {
+	if again, err := proposal.LookupReplay(s.State, c.Client, idem); again != nil || err != nil {
 		return err
 	}
-	before, err := l.SigningKeys()
+	before, err := s.SigningKeys()
 	if err != nil {
 		return err
 	}
@@ -130,21 +130,21 @@ func (l *Service) RotateSigningKey(ctx context.Context, c access.Caller, idem *p
 	// request.
 	begun := proposal.Event(c, audit.LogKeyRotate, signingKeyObjectType, "")
 	begun.Facts = map[string]string{"phase": "begin", "key": before[0].Key}
-	if err := l.Record(ctx, withoutTenant(c), begun); err != nil {
+	if err := s.Record(ctx, withoutTenant(c), begun); err != nil {
 		return err
 	}
-	if _, _, err := l.KeyRotator.RotateSigning(ctx); errors.Is(err, keys.ErrOverlap) {
+	if _, _, err := s.KeyRotator.RotateSigning(ctx); errors.Is(err, keys.ErrOverlap) {
 		return overlapError(err)
 	} else if err != nil {
 		return err
 	}
-	after, err := l.SigningKeys()
+	after, err := s.SigningKeys()
 	if err != nil {
 		return err
 	}
 	done := proposal.Event(c, audit.LogKeyRotate, signingKeyObjectType, "")
 	done.Facts = map[string]string{"phase": "done", "earlier_key": before[0].Key, "key": after[0].Key}
-	_, err = l.Propose(ctx, withoutTenant(c), command.Type_RECORD, nil, idem, done)
+	_, err = s.Propose(ctx, withoutTenant(c), command.Type_RECORD, nil, idem, done)
 	return err
 }
 
@@ -153,13 +153,13 @@ func overlapError(err error) error {
 }
 
 // RetireSigningKey ends the overlap by destroying the previous key.
-func (l *Service) RetireSigningKey(ctx context.Context, c access.Caller, early bool, idem *proposal.Idempotency) error {
-	again, err := proposal.LookupReplay(l.State, c.Client, idem)
+func (s *Service) RetireSigningKey(ctx context.Context, c access.Caller, early bool, idem *proposal.Idempotency) error {
+	again, err := proposal.LookupReplay(s.State, c.Client, idem)
 	if err != nil {
 		return err
 	}
 	var old, active *keys.SigningKey
-	for _, k := range l.Keys.SigningKeys() {
+	for _, k := range s.Keys.SigningKeys() {
 		switch k.State {
 		case "overlapping":
 			old = &k
@@ -174,35 +174,35 @@ func (l *Service) RetireSigningKey(ctx context.Context, c access.Caller, early b
 	if old == nil || active == nil {
 		return problem.New(problem.NotFound, "there is only one signing key").WithAdvice("create a new key first")
 	}
-	together := l.Now().Sub(active.Created)
+	together := s.Now().Sub(active.Created)
 	if together < keyOverlap && !early {
 		return problem.New(problem.Busy, "both keys have been in use for %d days; auditors have %d days to switch to the new one",
 			int(together.Hours())/24, int(keyOverlap.Hours())/24)
 	}
 	// Record the retirement in every log, with the log's size. Auditors limit the key to that size, and find
 	// it in their own bundle.
-	logs, err := l.Logs()
+	logs, err := s.Logs()
 	if err != nil {
 		return err
 	}
 	for _, name := range logs {
-		if err := l.recordRetirement(ctx, c, name, together < keyOverlap, idem); err != nil {
+		if err := s.recordRetirement(ctx, c, name, together < keyOverlap, idem); err != nil {
 			return err
 		}
 		idem = nil // only the first event carries the idempotency key
 	}
-	l.signing.Lock() // blocks signing while the key is destroyed
-	defer l.signing.Unlock()
-	return l.KeyRotator.RetireSigning(ctx, old.ID)
+	s.signing.Lock() // blocks signing while the key is destroyed
+	defer s.signing.Unlock()
+	return s.KeyRotator.RetireSigning(ctx, old.ID)
 }
 
 // recordRetirement records in a log that its previous key no longer signs.
-func (l *Service) recordRetirement(ctx context.Context, c access.Caller, name string, early bool, idem *proposal.Idempotency) error {
-	h, err := l.State.Log(name).Head()
+func (s *Service) recordRetirement(ctx context.Context, c access.Caller, name string, early bool, idem *proposal.Idempotency) error {
+	h, err := s.State.Log(name).Head()
 	if err != nil {
 		return err
 	}
-	verifiers, err := l.Keys.Verifiers(h.Origin)
+	verifiers, err := s.Keys.Verifiers(h.Origin)
 	if err != nil {
 		return err
 	}
@@ -211,7 +211,7 @@ func (l *Service) recordRetirement(ctx context.Context, c access.Caller, name st
 	if c.Tenant = name; name == audit.System {
 		c.Tenant = ""
 	}
-	_, err = l.Propose(ctx, c, command.Type_RECORD, nil, idem, e)
+	_, err = s.Propose(ctx, c, command.Type_RECORD, nil, idem, e)
 	return err
 }
 
@@ -223,17 +223,17 @@ type SigningKey struct {
 }
 
 // SigningKeys returns the active key and, during an overlap, the previous one.
-func (l *Service) SigningKeys() ([]SigningKey, error) {
-	h, err := l.State.Log(audit.System).Head()
+func (s *Service) SigningKeys() ([]SigningKey, error) {
+	h, err := s.State.Log(audit.System).Head()
 	if err != nil {
 		return nil, err
 	}
-	verifiers, err := l.Keys.Verifiers(h.Origin)
+	verifiers, err := s.Keys.Verifiers(h.Origin)
 	if err != nil {
 		return nil, err
 	}
 	var all []SigningKey
-	for _, k := range slices.Backward(l.Keys.SigningKeys()) { // the newest is the active one
+	for _, k := range slices.Backward(s.Keys.SigningKeys()) { // the newest is the active one
 		if k.State != "retired" && len(all) < len(verifiers) {
 			all = append(all, SigningKey{verifiers[len(all)], k.State == "active", k.Created})
 		}

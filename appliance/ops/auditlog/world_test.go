@@ -191,7 +191,8 @@ func openService(w *world) (*auditlog.Service, error) {
 	if err := disk.MkdirAll(dir); err != nil {
 		return nil, err
 	}
-	return auditlog.Open(auditlog.Config{Proposer: p, Dir: dir, Cluster: w, State: w.s, Keys: w.keys, Log: slog.New(slog.DiscardHandler), Version: "test",
+	return auditlog.Open(auditlog.Config{Backend: proposal.Backend{Proposer: p, Cluster: w, State: w.s, Keys: w.keys,
+		Log: slog.New(slog.DiscardHandler)}, Dir: dir, Version: "test",
 		KeyRotator: alone{w.keys}, IsLeader: func() bool { return true },
 		Tick: func(ctx context.Context) error {
 			_, err := p.Propose(ctx, access.Caller{}, command.Type_TICK, nil, nil)

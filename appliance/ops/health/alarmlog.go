@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/cluster"
 	"gatehouse/cluster/watch"
 	"gatehouse/store/audit"
@@ -45,10 +46,7 @@ func (a *alarmQueue) add(next watch.Alarm) {
 		return
 	}
 	a.waiting = append(a.waiting, next)
-	select {
-	case a.news <- struct{}{}:
-	default:
-	}
+	task.Signal(a.news)
 }
 
 // next waits for the oldest queued alarm. It returns false if ctx is done first.

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/disk"
 )
 
@@ -100,16 +101,9 @@ func (d *DiskMonitor) updateBallast(free uint64) error {
 
 // Run calls Check periodically until ctx ends, and passes its errors to failed.
 func (d *DiskMonitor) Run(ctx context.Context, failed func(error)) {
-	tick := time.NewTicker(diskCheckInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			if err := d.Check(); err != nil {
-				failed(err)
-			}
+	for task.Sleep(ctx, diskCheckInterval) == nil {
+		if err := d.Check(); err != nil {
+			failed(err)
 		}
 	}
 }

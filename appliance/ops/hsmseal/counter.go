@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
+	"gatehouse/cluster/peer"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/keys/hsm"
@@ -20,10 +22,8 @@ const loginPoll = 100 * time.Millisecond
 
 // Counter counts HSM logins in the replicated state. It works on a sealed node, which takes part in Raft.
 type Counter struct {
-	*proposal.Proposer
-	Cluster interface{ Read(context.Context) error }
-	State   *state.State
-	Peers   Peers
+	proposal.Backend
+	Peers peer.Members
 }
 
 // Reserve implements hsm.Counter. While other nodes' logins are unresolved, it waits until ctx ends.
@@ -44,12 +44,10 @@ func (c Counter) Reserve(ctx context.Context, l hsm.Login) error {
 		} else if err := blocked(t, l.PINWritten); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if task.Sleep(ctx, loginPoll) != nil {
 			return fmt.Errorf("%w: other nodes have not finished their logins to token %q: start them, "+
 				"or write the PIN to every node's PIN file again and run 'gatehouse seal reset-pin'",
 				hsm.ErrPINBlocked, l.Token)
-		case <-time.After(loginPoll):
 		}
 	}
 }

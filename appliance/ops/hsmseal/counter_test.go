@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/ops/hsmseal"
 	"gatehouse/store/command"
@@ -40,7 +41,7 @@ func (p peers) Do(node string, r *http.Request) (*http.Response, error) {
 func counter(c *kyctest.Cluster, node string) hsmseal.Counter {
 	p := *c.Store.Proposer
 	p.Node, p.Now = node, time.Now // PIN files have real times
-	return hsmseal.Counter{Proposer: &p, Cluster: c, State: c.Store.State, Peers: peers{}}
+	return hsmseal.Counter{Backend: proposal.Backend{Proposer: &p, Cluster: c, State: c.Store.State}, Peers: peers{}}
 }
 
 func reset(t *testing.T, c *kyctest.Cluster) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/disk"
@@ -57,15 +58,8 @@ func (m *Manager) unit() time.Duration { return cmp.Or(m.Settings.Backoff, time.
 
 // Run calls Step until ctx ends.
 func (m *Manager) Run(ctx context.Context) {
-	tick := time.NewTicker(stepEvery * m.unit())
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			m.Step(ctx)
-		}
+	for task.Sleep(ctx, stepEvery*m.unit()) == nil {
+		m.Step(ctx)
 	}
 }
 

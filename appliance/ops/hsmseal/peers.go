@@ -3,15 +3,14 @@ package hsmseal
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
 	"sync"
 	"time"
 
+	"gatehouse/cluster/peer"
 	"gatehouse/store/keys/hsm"
 )
 
@@ -27,12 +26,6 @@ const (
 	// maxAnswer is ample for the hashes that a login file keeps.
 	maxAnswer = 64 << 10
 )
-
-// Peers sends requests to the other members.
-type Peers interface {
-	Others() []string
-	Do(node string, r *http.Request) (*http.Response, error)
-}
 
 // ServeRejected returns the handler of RejectedPath for a node's login file.
 func ServeRejected(loginFile string) http.HandlerFunc {
@@ -74,21 +67,9 @@ func (c Counter) askPeers(ctx context.Context, l hsm.Login, unproven bool) (trie
 	return tries
 }
 
-func (c Counter) ask(ctx context.Context, node, token string) (rejected hsm.RejectedPINs, err error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, RejectedPath+"?token="+url.QueryEscape(token), nil)
-	if err != nil {
-		return rejected, err
-	}
-	response, err := c.Peers.Do(node, r)
-	if err != nil {
-		return rejected, err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return rejected, errors.New(response.Status)
-	}
-	err = json.NewDecoder(io.LimitReader(response.Body, maxAnswer)).Decode(&rejected)
-	return rejected, err
+func (c Counter) ask(ctx context.Context, node, token string) (hsm.RejectedPINs, error) {
+	return peer.CallJSON[hsm.RejectedPINs](ctx, c.Peers, node,
+		peer.Request{Method: http.MethodGet, Path: RejectedPath + "?token=" + url.QueryEscape(token), Limit: maxAnswer})
 }
 
 // check returns an error if a login could be the third try of its PIN. ahead lists the members that are logging in.

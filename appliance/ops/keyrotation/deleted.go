@@ -17,20 +17,18 @@ const ringKeyRounding = 2 * time.Second
 func isDeletedTenant(s *command.Shards) bool { return len(s.Shards) == 0 }
 
 // liveShards leaves out the tenants that are deleted by now. Their keys cannot be opened, and are destroyed as a whole.
-func (r *Rotator) liveShards(all []*command.Shards) (live []*command.Shards, err error) {
-	err = r.State.View(func(v *state.View) error {
-		live = slices.DeleteFunc(slices.Clone(all), func(s *command.Shards) bool { return v.IsTenantDeleted(s.Tenant) })
-		return nil
+func (r *Rotator) liveShards(all []*command.Shards) ([]*command.Shards, error) {
+	return state.Read(r.State, func(v *state.View) ([]*command.Shards, error) {
+		return slices.DeleteFunc(slices.Clone(all), func(s *command.Shards) bool { return v.IsTenantDeleted(s.Tenant) }), nil
 	})
-	return live, err
 }
 
 // destroyDeletedTenants destroys the keys of the deleted tenants. A tenant's own key is only wrapped by the ring key,
 // and old copies of the state still have it, so the ring key is replaced too. That comes first, because a tenant that
 // is still in the key-ring is what tells the next leader that work is left.
 func (r *Rotator) destroyDeletedTenants(ctx context.Context) error {
-	var all []*command.Tenant
-	if err := r.State.View(func(v *state.View) (err error) { all, err = v.TenantRecords(); return err }); err != nil {
+	all, err := state.Read(r.State, (*state.View).TenantRecords)
+	if err != nil {
 		return err
 	}
 	var doomed []string

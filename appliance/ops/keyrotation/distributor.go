@@ -7,7 +7,6 @@
 package keyrotation
 
 import (
-	"bytes"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -24,6 +23,8 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
+	"gatehouse/cluster/peer"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/disk"
@@ -53,12 +54,6 @@ const (
 
 var errNotFetched = errors.New("no member has the key-ring")
 
-// Members sends requests to the other members of the cluster.
-type Members interface {
-	Others() []string
-	Do(node string, r *http.Request) (*http.Response, error)
-}
-
 // Raft provides the read barrier and identifies the leader.
 type Raft interface {
 	Read(context.Context) error
@@ -72,7 +67,7 @@ type Config struct {
 	Keys    *keys.Store
 	State   *state.State
 	Raft    Raft
-	Members Members
+	Members peer.Members
 	// CopyTargets returns the other members whose copy of a new key-ring counts, and how many of them must have it. If it is
 	// nil, any one of Members will do.
 	CopyTargets func() (nodes []string, copies int)
@@ -99,22 +94,17 @@ func New(c Config) *Distributor {
 
 // HasCurrentRing reports whether the node has the committed key-ring as of the last applied entry, which may
 // be newer than what Sync last saw.
-func (c *Distributor) HasCurrentRing() bool {
-	ring, err := c.committedRing()
-	return err == nil && (ring == nil || c.Keys.RingSum() == [32]byte(ring.Sum))
+func (d *Distributor) HasCurrentRing() bool {
+	ring, err := d.committedRing()
+	return err == nil && (ring == nil || d.Keys.RingSum() == [32]byte(ring.Sum))
 }
 
 // Wake tells Run that a new key-ring was committed.
-func (c *Distributor) Wake() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
-}
+func (d *Distributor) Wake() { task.Signal(d.wake) }
 
 // committedRing returns the state's record of the key-ring, or nil if only this node's own key-ring exists.
-func (c *Distributor) committedRing() (ring *command.Ring, err error) {
-	err = c.State.View(func(v *state.View) (err error) { ring, err = v.KeyRing(); return err })
+func (d *Distributor) committedRing() (ring *command.Ring, err error) {
+	ring, err = state.Read(d.State, (*state.View).KeyRing)
 	if errors.Is(err, state.ErrNotFound) {
 		return nil, nil
 	}
@@ -122,67 +112,59 @@ func (c *Distributor) committedRing() (ring *command.Ring, err error) {
 }
 
 // Run keeps this node's key-ring up to date until ctx ends.
-func (c *Distributor) Run(ctx context.Context) {
-	tick := time.NewTicker(syncInterval)
-	defer tick.Stop()
+func (d *Distributor) Run(ctx context.Context) {
 	var missingSince time.Time
-	for {
-		switch err := c.stopOnSyncError(c.Sync(ctx)); {
+	for range task.Every(ctx, syncInterval, d.wake) {
+		switch err := d.stopOnSyncError(d.Sync(ctx)); {
 		case err == nil || ctx.Err() != nil:
 			missingSince = time.Time{}
 		case errors.Is(err, errNotFetched) && missingSince.IsZero():
-			missingSince = c.Now()
-			c.Log.Info("this node is waiting for the current key-ring")
-		case errors.Is(err, errNotFetched) && c.Now().Sub(missingSince) < syncPatience:
+			missingSince = d.Now()
+			d.Log.Info("this node is waiting for the current key-ring")
+		case errors.Is(err, errNotFetched) && d.Now().Sub(missingSince) < syncPatience:
 		default:
-			c.Log.Error("the current key-ring is missing on this node: personal data is unavailable", "error", err)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-c.wake:
-		case <-tick.C:
+			d.Log.Error("the current key-ring is missing on this node: personal data is unavailable", "error", err)
 		}
 	}
 }
 
 // stopOnSyncError calls Stop if err is a disk.ErrSync, and returns err.
-func (c *Distributor) stopOnSyncError(err error) error {
-	if errors.Is(err, disk.ErrSync) && c.Stop != nil {
-		c.Stop(err)
+func (d *Distributor) stopOnSyncError(err error) error {
+	if errors.Is(err, disk.ErrSync) && d.Stop != nil {
+		d.Stop(err)
 	}
 	return err
 }
 
 // Sync adopts the committed key-ring, from the local staged copy or from a member that has it.
-func (c *Distributor) Sync(ctx context.Context) error {
-	c.following.Lock()
-	defer c.following.Unlock()
-	ring, err := c.committedRing()
+func (d *Distributor) Sync(ctx context.Context) error {
+	d.following.Lock()
+	defer d.following.Unlock()
+	ring, err := d.committedRing()
 	if err != nil {
 		return err
 	}
-	if ring == nil || c.Keys.RingSum() == [32]byte(ring.Sum) {
+	if ring == nil || d.Keys.RingSum() == [32]byte(ring.Sum) {
 		return nil
 	}
 	sum := [32]byte(ring.Sum)
-	file, err := c.Keys.ReadStaged(sum)
+	file, err := d.Keys.ReadStaged(sum)
 	if err != nil {
-		if file, err = c.fetchRing(ctx, sum); err != nil {
+		if file, err = d.fetchRing(ctx, sum); err != nil {
 			return err
 		}
 	}
-	if err := c.Keys.Adopt(file, sum); err != nil {
+	if err := d.Keys.Adopt(file, sum); err != nil {
 		return err
 	}
-	c.Log.Info("a new key-ring is in use", "serial", ring.Serial)
+	d.Log.Info("a new key-ring is in use", "serial", ring.Serial)
 	return nil
 }
 
-func (c *Distributor) fetchRing(ctx context.Context, sum [32]byte) ([]byte, error) {
+func (d *Distributor) fetchRing(ctx context.Context, sum [32]byte) ([]byte, error) {
 	var tried []error
-	for _, node := range c.Members.Others() {
-		b, err := c.callMember(ctx, node, http.MethodGet, ringPath+hex.EncodeToString(sum[:]), nil, maxRing)
+	for _, node := range d.Members.Others() {
+		b, err := d.callMember(ctx, node, http.MethodGet, ringPath+hex.EncodeToString(sum[:]), nil, maxRing)
 		if err == nil {
 			return b, nil
 		}
@@ -192,31 +174,16 @@ func (c *Distributor) fetchRing(ctx context.Context, sum [32]byte) ([]byte, erro
 }
 
 // callMember sends a request to a member. A problem in the response is returned as the error.
-func (c *Distributor) callMember(ctx context.Context, node, method, path string, body []byte, limit int64) ([]byte, error) {
+func (d *Distributor) callMember(ctx context.Context, node, method, path string, body []byte, limit int64) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, method, path, bytes.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	answer, err := c.Members.Do(node, r)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(answer.Body, limit+1))
-	switch {
-	case err != nil:
-		return nil, err
-	case answer.StatusCode != http.StatusOK:
-		if p := problem.ParseFromPeer(b); p != nil {
+	b, _, err := peer.Call(ctx, d.Members, node, peer.Request{Method: method, Path: path, Body: body, Limit: limit})
+	if status := (*peer.StatusError)(nil); errors.As(err, &status) {
+		if p := problem.ParseFromPeer(status.Body); p != nil {
 			return nil, p
 		}
-		return nil, fmt.Errorf("status %d: %.200s", answer.StatusCode, b)
-	case int64(len(b)) > limit:
-		return nil, fmt.Errorf("the response is larger than %d bytes", limit)
 	}
-	return b, nil
+	return b, err
 }
 
 // changeRequest asks the leader for a change of the key-ring.
@@ -238,61 +205,61 @@ type changeResult struct {
 
 // NewTenant creates a tenant's keys. When it returns, this member and at least one other member have the
 // keys. The remaining members fetch them as soon as they can.
-func (c *Distributor) NewTenant(ctx context.Context, tenant string) (wrapped []byte, err error) {
-	out, err := c.requestChange(ctx, changeRequest{Tenant: tenant})
+func (d *Distributor) NewTenant(ctx context.Context, tenant string) (wrapped []byte, err error) {
+	out, err := d.requestChange(ctx, changeRequest{Tenant: tenant})
 	return out.Wrapped, err
 }
 
 // RotateSigning creates a new signing key and activates it.
-func (c *Distributor) RotateSigning(ctx context.Context) (old, fresh keys.SigningKey, err error) {
-	out, err := c.requestChange(ctx, changeRequest{Rotate: true})
+func (d *Distributor) RotateSigning(ctx context.Context) (old, fresh keys.SigningKey, err error) {
+	out, err := d.requestChange(ctx, changeRequest{Rotate: true})
 	return out.Old, out.Fresh, err
 }
 
 // RetireSigning retires a signing key.
-func (c *Distributor) RetireSigning(ctx context.Context, id uint32) error {
-	_, err := c.requestChange(ctx, changeRequest{Retire: id})
+func (d *Distributor) RetireSigning(ctx context.Context, id uint32) error {
+	_, err := d.requestChange(ctx, changeRequest{Retire: id})
 	return err
 }
 
 // requestChange has the leader change the key-ring, and then adopts the result on this node.
-func (c *Distributor) requestChange(ctx context.Context, r changeRequest) (out changeResult, err error) {
+func (d *Distributor) requestChange(ctx context.Context, r changeRequest) (out changeResult, err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), changeTimeout)
 	defer cancel()
-	if err := c.Raft.Read(ctx); err != nil {
+	if err := d.Raft.Read(ctx); err != nil {
 		return out, err
 	}
-	if c.Raft.IsLeader() {
-		return c.applyRequest(ctx, r)
+	if d.Raft.IsLeader() {
+		return d.applyRequest(ctx, r)
 	}
 	b, err := json.Marshal(r)
 	if err != nil {
 		return out, err
 	}
-	answer, err := c.callMember(ctx, c.Raft.Leader(), http.MethodPost, changePath, b, maxRequest*4)
+	answer, err := d.callMember(ctx, d.Raft.Leader(), http.MethodPost, changePath, b, maxRequest*4)
 	if err != nil {
 		return out, err
 	}
 	if err := json.Unmarshal(answer, &out); err != nil {
 		return out, err
 	}
-	if err := c.Raft.Read(ctx); err != nil {
+	if err := d.Raft.Read(ctx); err != nil {
 		return out, err
 	}
-	return out, c.Sync(ctx)
+	return out, d.Sync(ctx)
 }
 
-func (c *Distributor) applyRequest(ctx context.Context, r changeRequest) (out changeResult, err error) {
-	err = c.CommitChange(ctx, func() (next *keys.RingChange, err error) {
+func (d *Distributor) applyRequest(ctx context.Context, r changeRequest) (out changeResult, err error) {
+	err = d.CommitChange(ctx, func() (next *keys.RingChange, err error) {
 		switch {
 		case r.Tenant != "":
-			out.Wrapped, next, err = c.Keys.PrepareTenant(r.Tenant)
+			out.Wrapped, next, err = d.Keys.PrepareTenant(r.Tenant)
 		case r.Import != "":
-			next, err = c.prepareImport(r.Import, r.Wrapped)
+			next, err = d.prepareImport(r.Import, r.Wrapped)
 		case r.Rotate:
-			out.Old, out.Fresh, next, err = c.Keys.PrepareSigningKeyRotation(c.Now())
+			out.Old, out.Fresh, next, err = d.Keys.PrepareSigningKeyRotation(d.Now())
 		default:
-			next, err = c.Keys.PrepareSigningKeyRetirement(r.Retire)
+			next, err = d.Keys.PrepareSigningKeyRetirement(r.Retire)
 		}
 		return next, err
 	})
@@ -302,13 +269,13 @@ func (c *Distributor) applyRequest(ctx context.Context, r changeRequest) (out ch
 // CommitChange changes the key-ring on the leader: it stages the change on another member, commits it, and
 // adopts it. prepare derives the change from the current key-ring, and returns nil if there is nothing to
 // change.
-func (c *Distributor) CommitChange(ctx context.Context, prepare func() (*keys.RingChange, error)) error {
-	c.changing.Lock()
-	defer c.changing.Unlock()
-	if err := c.Sync(ctx); err != nil {
+func (d *Distributor) CommitChange(ctx context.Context, prepare func() (*keys.RingChange, error)) error {
+	d.changing.Lock()
+	defer d.changing.Unlock()
+	if err := d.Sync(ctx); err != nil {
 		return problem.New(problem.Unavailable, "the leader does not have the current key-ring").WithCause(err)
 	}
-	ring, err := c.committedRing()
+	ring, err := d.committedRing()
 	if err != nil {
 		return err
 	}
@@ -317,23 +284,23 @@ func (c *Distributor) CommitChange(ctx context.Context, prepare func() (*keys.Ri
 		return err
 	}
 	if ring != nil {
-		if err := c.stageAndPropose(ctx, ring, next); err != nil {
+		if err := d.stageAndPropose(ctx, ring, next); err != nil {
 			return err
 		}
 	}
 	killpoint.At(killpoint.RingAgreed)
-	return c.Keys.Adopt(next.File, next.Sum)
+	return d.Keys.Adopt(next.File, next.Sum)
 }
 
 // stageAndPropose sends a change to the other members, and proposes it once enough of them have stored it.
-func (c *Distributor) stageAndPropose(ctx context.Context, ring *command.Ring, next *keys.RingChange) error {
-	if err := c.Keys.Stage(next.File, next.Sum); err != nil {
+func (d *Distributor) stageAndPropose(ctx context.Context, ring *command.Ring, next *keys.RingChange) error {
+	if err := d.Keys.Stage(next.File, next.Sum); err != nil {
 		return err
 	}
-	others := c.Members.Others()
+	others := d.Members.Others()
 	targets, lacking := others, min(1, len(others))
-	if c.CopyTargets != nil {
-		targets, lacking = c.CopyTargets()
+	if d.CopyTargets != nil {
+		targets, lacking = d.CopyTargets()
 	}
 	type result struct {
 		node string
@@ -344,7 +311,7 @@ func (c *Distributor) stageAndPropose(ctx context.Context, ring *command.Ring, n
 		go func() {
 			ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 			defer cancel()
-			_, err := c.callMember(ctx, node, http.MethodPut, ringPath+hex.EncodeToString(next.Sum[:]), next.File, maxRequest)
+			_, err := d.callMember(ctx, node, http.MethodPut, ringPath+hex.EncodeToString(next.Sum[:]), next.File, maxRequest)
 			if err != nil {
 				err = fmt.Errorf("node %s: %w", node, err)
 			}
@@ -370,33 +337,33 @@ func (c *Distributor) stageAndPropose(ctx context.Context, ring *command.Ring, n
 	}
 	if lacking > 0 {
 		return errors.Join(problem.New(problem.Unavailable, "no other member has stored the new key-ring").WithCause(errors.Join(failed...)),
-			c.Keys.Unstage(next.Sum))
+			d.Keys.Unstage(next.Sum))
 	}
 	killpoint.At(killpoint.RingStaged)
 	e := &command.Event{Action: string(audit.KeyRotate), ObjectType: "keyring", ObjectId: fmt.Sprint(next.Serial),
 		ObjectSha256: next.Sum[:], Result: string(audit.OK)}
-	_, err := c.Propose(ctx, access.Caller{}, command.Type_SET_RING,
+	_, err := d.Propose(ctx, access.Caller{}, command.Type_SET_RING,
 		&command.SetRing{Ring: &command.Ring{Serial: next.Serial, Sum: next.Sum[:]}, Before: ring.Sum}, nil, e)
 	var refused *problem.Problem
 	if errors.As(err, &refused) { // after any other error the change may still be committed
-		return errors.Join(err, c.Keys.Unstage(next.Sum))
+		return errors.Join(err, d.Keys.Unstage(next.Sum))
 	}
 	return err
 }
 
 // Handle registers the endpoints that the other members call.
-func (c *Distributor) Handle(mux *http.ServeMux) {
-	mux.HandleFunc("GET "+progressPath, c.serveProgress)
+func (d *Distributor) Handle(mux *http.ServeMux) {
+	mux.HandleFunc("GET "+progressPath, d.serveProgress)
 	mux.HandleFunc("GET "+ringPath+"{sum}", func(w http.ResponseWriter, r *http.Request) {
 		sum, err := parseSum(r)
-		if err == nil && c.Keys.RingSum() != sum {
+		if err == nil && d.Keys.RingSum() != sum {
 			err = problem.New(problem.NotFound, "this node has a different key-ring")
 		}
 		var file []byte
 		if err == nil && r.Method != http.MethodHead {
-			file, err = c.Keys.RingFile()
+			file, err = d.Keys.RingFile()
 		}
-		if c.holdsEarlierRoot() {
+		if d.holdsEarlierRoot() {
 			w.Header().Set(sealedHeader, "true")
 		}
 		writeResponse(w, file, err)
@@ -408,7 +375,7 @@ func (c *Distributor) Handle(mux *http.ServeMux) {
 			file, err = io.ReadAll(http.MaxBytesReader(w, r.Body, maxRing))
 		}
 		if err == nil {
-			err = c.stopOnSyncError(c.Keys.Stage(file, sum))
+			err = d.stopOnSyncError(d.Keys.Stage(file, sum))
 		}
 		writeResponse(w, nil, err)
 	})
@@ -418,13 +385,13 @@ func (c *Distributor) Handle(mux *http.ServeMux) {
 		if err == nil {
 			err = json.Unmarshal(b, &in)
 		}
-		if err == nil && !c.Raft.IsLeader() {
+		if err == nil && !d.Raft.IsLeader() {
 			err = problem.New(problem.Unavailable, "this node is not the leader")
 		}
 		var out changeResult
 		if err == nil {
-			out, err = c.applyRequest(r.Context(), in)
-			err = c.stopOnSyncError(err)
+			out, err = d.applyRequest(r.Context(), in)
+			err = d.stopOnSyncError(err)
 		}
 		if err == nil {
 			b, err = json.Marshal(out)

@@ -12,23 +12,22 @@ import (
 
 // ImportTenant creates the erasure keys of a tenant whose import has begun, unless an earlier attempt has. wrapped comes
 // from keys.Store.WrapTenant, so the tenant's key never travels between nodes in plaintext.
-func (c *Distributor) ImportTenant(ctx context.Context, tenant string, wrapped []byte) error {
-	_, err := c.requestChange(ctx, changeRequest{Import: tenant, Wrapped: wrapped})
+func (d *Distributor) ImportTenant(ctx context.Context, tenant string, wrapped []byte) error {
+	_, err := d.requestChange(ctx, changeRequest{Import: tenant, Wrapped: wrapped})
 	return err
 }
 
 // prepareImport replaces what an abandoned import has left in the key-ring. It changes nothing once the import has rows,
 // and so never touches the keys of a tenant that exists.
-func (c *Distributor) prepareImport(tenant string, wrapped []byte) (*keys.RingChange, error) {
-	var is *command.TenantImport
-	err := c.State.View(func(v *state.View) (err error) { is, err = v.Import(tenant); return err })
+func (d *Distributor) prepareImport(tenant string, wrapped []byte) (*keys.RingChange, error) {
+	is, err := state.Read(d.State, func(v *state.View) (*command.TenantImport, error) { return v.Import(tenant) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil, problem.New(problem.NotFound, "the tenant has no unfinished import")
 	}
 	if err != nil {
 		return nil, err
 	}
-	next, err := c.Keys.PrepareErasureKeys(tenant, wrapped)
+	next, err := d.Keys.PrepareErasureKeys(tenant, wrapped)
 	if next != nil && is.Rows > 0 {
 		return nil, problem.New(problem.Exists, "the rows of the unfinished import were added with other keys").
 			WithAdvice("use 'gatehouse tenant import-abandon', and import the file again")

@@ -15,8 +15,8 @@ const erasureDeadline = 24 * time.Hour
 
 // OverdueErasure describes what blocks the oldest erasure if it is not final after erasureDeadline. It
 // returns "" if no erasure is overdue.
-func (c *Distributor) OverdueErasure(now time.Time) (why string, err error) {
-	err = c.State.View(func(v *state.View) error {
+func (d *Distributor) OverdueErasure(now time.Time) (why string, err error) {
+	err = d.State.View(func(v *state.View) error {
 		entry, since, err := v.OldestPendingErasure()
 		if errors.Is(err, state.ErrNotFound) || err == nil && now.Sub(time.Unix(0, since)) <= erasureDeadline {
 			return nil

@@ -22,30 +22,30 @@ type Progress struct {
 
 // Progress asks the leader for its current step. It returns the zero value if the leader does not respond, or
 // runs a release without this endpoint.
-func (c *Distributor) Progress(ctx context.Context) Progress {
-	if c.Raft.IsLeader() {
-		return c.ownProgress()
+func (d *Distributor) Progress(ctx context.Context) Progress {
+	if d.Raft.IsLeader() {
+		return d.ownProgress()
 	}
 	ctx, cancel := context.WithTimeout(ctx, progressTimeout)
 	defer cancel()
 	var p Progress
-	if b, err := c.callMember(ctx, c.Raft.Leader(), http.MethodGet, progressPath, nil, maxProgress); err != nil || json.Unmarshal(b, &p) != nil {
+	if b, err := d.callMember(ctx, d.Raft.Leader(), http.MethodGet, progressPath, nil, maxProgress); err != nil || json.Unmarshal(b, &p) != nil {
 		return Progress{}
 	}
 	return p
 }
 
-func (c *Distributor) ownProgress() Progress {
-	if c.Keys.Sealed() {
+func (d *Distributor) ownProgress() Progress {
+	if d.Keys.Sealed() {
 		return Progress{Step: "the leader is sealed and replaces no keys until it is unsealed"}
 	}
-	if p := c.progress.Load(); p != nil {
+	if p := d.progress.Load(); p != nil {
 		return *p
 	}
 	return Progress{}
 }
 
-func (c *Distributor) serveProgress(w http.ResponseWriter, _ *http.Request) {
-	b, err := json.Marshal(c.ownProgress())
+func (d *Distributor) serveProgress(w http.ResponseWriter, _ *http.Request) {
+	b, err := json.Marshal(d.ownProgress())
 	writeResponse(w, b, err)
 }

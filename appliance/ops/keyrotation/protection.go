@@ -16,8 +16,8 @@ import (
 // adds the inner layer to their keys, and destroys the erasure keys that open the earlier copies. A new ring key does
 // the same for the earlier copies of the tenant's own record. A locked tenant waits.
 func (r *Rotator) protectSubjects(ctx context.Context) (did bool, err error) {
-	var rows []*command.Tenant
-	if err := r.State.View(func(v *state.View) (err error) { rows, err = v.Tenants(); return err }); err != nil {
+	rows, err := state.Read(r.State, (*state.View).Tenants)
+	if err != nil {
 		return false, err
 	}
 	i := slices.IndexFunc(rows, func(t *command.Tenant) bool {

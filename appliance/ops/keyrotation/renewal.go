@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -84,38 +85,19 @@ func NewRotator(r Rotator) *Rotator {
 
 // Run rotates keys and wipes erased data until ctx ends.
 func (r *Rotator) Run(ctx context.Context) {
+	rotate := task.Job{When: task.UnsealedLeader(r.Raft.IsLeader, r.Keys), Every: r.Every,
+		Trouble: "the keys of erased people could not be destroyed yet", Log: r.Log,
+		Step: func(ctx context.Context) (bool, error) { return false, r.stopOnSyncError(r.runDueRotation(ctx)) },
+		Rest: func(context.Context) { r.progress.Store(&Progress{}) }}
+	wipe := task.Job{Every: r.Every, Trouble: "the data of erased people could not be wiped from this node yet", Log: r.Log,
+		Step: func(ctx context.Context) (bool, error) { return false, r.stopOnSyncError(r.wipeErasedData(ctx)) }}
 	var parts sync.WaitGroup
-	parts.Go(func() {
-		r.runPeriodically(ctx, "the keys of erased people could not be destroyed yet", r.runDueRotation)
-	})
-	parts.Go(func() {
-		r.runPeriodically(ctx, "the data of erased people could not be wiped from this node yet", r.wipeErasedData)
-	})
+	parts.Go(func() { rotate.Run(ctx) })
+	parts.Go(func() { wipe.Run(ctx) })
 	parts.Wait()
 }
 
-// runPeriodically calls do periodically. It logs an error only if it differs from the previous one.
-func (r *Rotator) runPeriodically(ctx context.Context, trouble string, do func(context.Context) error) {
-	tick := time.NewTicker(r.Every)
-	defer tick.Stop()
-	for said := ""; ; {
-		err, text := r.stopOnSyncError(do(ctx)), ""
-		if err != nil && ctx.Err() == nil && !errors.Is(err, keys.ErrSealed) && !errors.Is(err, state.ErrClosed) {
-			text = err.Error()
-		}
-		if text != "" && text != said {
-			r.Log.Warn(trouble, "error", err)
-		}
-		said = text
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-	}
-}
-
-// runDueRotation runs the erasure key renewal or key rotation that is due, if this node is the leader.
+// runDueRotation runs the erasure key renewal or key rotation that is due.
 func (r *Rotator) runDueRotation(ctx context.Context) (err error) {
 	defer func() {
 		var p Progress
@@ -127,9 +109,6 @@ func (r *Rotator) runDueRotation(ctx context.Context) (err error) {
 		}
 		r.progress.Store(&p)
 	}()
-	if !r.Raft.IsLeader() || r.Keys.Sealed() {
-		return nil
-	}
 	if err := r.Raft.Read(ctx); err != nil {
 		return err
 	}
@@ -158,9 +137,8 @@ func (r *Rotator) runDueRotation(ctx context.Context) (err error) {
 	return r.finishRenewal(ctx, now)
 }
 
-func (r *Rotator) activeRenewal() (now *command.Renewal, err error) {
-	err = r.State.View(func(v *state.View) (err error) { now, err = v.ShardRotation(); return err })
-	return now, err
+func (r *Rotator) activeRenewal() (*command.Renewal, error) {
+	return state.Read(r.State, (*state.View).ShardRotation)
 }
 
 // openShards pairs the shards with their tenants' keys.
@@ -270,12 +248,7 @@ func (r *Rotator) finishRenewal(ctx context.Context, now *command.Renewal) error
 func (r *Rotator) waitForKeyUsers(ctx context.Context, before string) error {
 	r.progress.Store(&Progress{Step: "requests in progress must end before " + before, PausedUntil: r.Now().Add(r.Pause)})
 	defer r.progress.Store(nil)
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(r.Pause):
-		return nil
-	}
+	return task.Sleep(ctx, r.Pause)
 }
 
 // rewrapSubjectKeys rewraps the tenant's subject keys that use earlier epochs, and returns their number.
@@ -323,8 +296,7 @@ func (r *Rotator) rewrapSubjectKeys(ctx context.Context, now *command.Renewal, t
 // wipeErasedData removes the remains of erased subjects from this node's disk. Their keys were removed with the old
 // key-ring, but deleted rows remain in the state's free pages and in Raft log entries.
 func (r *Rotator) wipeErasedData(ctx context.Context) error {
-	var last *command.Renewal
-	err := r.State.View(func(v *state.View) (err error) { last, err = v.RotationAwaitingWipe(r.Node); return err })
+	last, err := state.Read(r.State, func(v *state.View) (*command.Renewal, error) { return v.RotationAwaitingWipe(r.Node) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil
 	}
@@ -333,12 +305,7 @@ func (r *Rotator) wipeErasedData(ctx context.Context) error {
 	}
 	if r.wiped < last.Until {
 		err := r.State.WipeFreePages(func() error {
-			select {
-			case <-ctx.Done():
-				return ctx.Err()
-			case <-time.After(wipePause):
-				return nil
-			}
+			return task.Sleep(ctx, wipePause)
 		})
 		if err != nil {
 			return err

@@ -46,7 +46,7 @@ type KeyLevel struct {
 // rotationCutoff returns the time before which keys are due for replacement: Age ago, or the last rotation
 // request if that is later. It also returns the time of that request.
 func (r *Rotator) rotationCutoff() (before time.Time, asked int64, err error) {
-	err = r.State.View(func(v *state.View) error { asked = v.RotationCutoff(); return nil })
+	asked, err = state.Read(r.State, func(v *state.View) (int64, error) { return v.RotationCutoff(), nil })
 	before = r.Now().Add(-r.Age)
 	if at := time.Unix(0, asked); at.After(before) {
 		before = at
@@ -401,13 +401,13 @@ func (r *Rotator) rotateErasureKeys(ctx context.Context, before time.Time) (did 
 // oldShards returns the shards whose keys are older than before, up to the limit of one renewal. It also
 // returns the number of old shards and of all shards.
 func (r *Rotator) oldShards(before time.Time) (all []*command.Shards, old, of int, err error) {
-	var rows []*command.Tenant
-	if err := r.State.View(func(v *state.View) (err error) { rows, err = v.Tenants(); return err }); err != nil {
+	rows, err := state.Read(r.State, (*state.View).Tenants)
+	if err != nil {
 		return nil, 0, 0, err
 	}
 	for _, t := range rows {
-		var s *command.Shards
-		if err := r.State.View(func(v *state.View) error { s = v.OldShards(t, before.UnixNano()); return nil }); err != nil {
+		s, err := state.Read(r.State, func(v *state.View) (*command.Shards, error) { return v.OldShards(t, before.UnixNano()), nil })
+		if err != nil {
 			return nil, 0, 0, err
 		}
 		if len(s.Shards) > 0 && old+len(s.Shards) <= state.MaxShards {
@@ -443,8 +443,8 @@ func (r *Rotator) Levels(ctx context.Context) (all []KeyLevel, err error) {
 		ring.Old++
 	}
 	tenants := KeyLevel{Name: "tenants"}
-	var rows []*command.Tenant
-	if err := r.State.View(func(v *state.View) (err error) { rows, err = v.Tenants(); return err }); err != nil {
+	rows, err := state.Read(r.State, (*state.View).Tenants)
+	if err != nil {
 		return nil, err
 	}
 	for _, t := range rows {

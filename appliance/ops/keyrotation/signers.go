@@ -11,7 +11,6 @@ import (
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/cluster/pki"
-	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -56,8 +55,7 @@ func (s SigningKeys) rotateCAIfDue(ctx context.Context, before time.Time) error 
 
 // caCreatedAt returns when the newest CA was created, or the zero time on a standalone node, which has none.
 func (s SigningKeys) caCreatedAt() (since time.Time, err error) {
-	var row *command.Authority
-	err = s.State.View(func(v *state.View) (err error) { row, err = v.CA(); return err })
+	row, err := state.Read(s.State, (*state.View).CA)
 	if errors.Is(err, state.ErrNotFound) {
 		return since, nil
 	}

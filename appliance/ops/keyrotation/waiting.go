@@ -18,8 +18,8 @@ func (r *Rotator) describeWaiting() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var rows []*command.Tenant
-	if err := r.State.View(func(v *state.View) (err error) { rows, err = v.Tenants(); return err }); err != nil {
+	rows, err := state.Read(r.State, (*state.View).Tenants)
+	if err != nil {
 		return "", err
 	}
 	var reasons []string

@@ -1,10 +1,8 @@
 package membership
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 
@@ -95,19 +93,8 @@ func (s *Service) announceAddress(ctx context.Context) {
 func (s *Service) sendAddress(ctx context.Context, node string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*pollInterval)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, addressPath, bytes.NewReader([]byte(s.Address)))
-	if err != nil {
-		return err
-	}
-	answer, err := s.Port.Do(peer.RPC, node, r)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("status %d", answer.StatusCode)
-	}
-	return nil
+	_, _, err := peer.Call(ctx, s.Port.On(peer.RPC), node, peer.Request{Method: http.MethodPost, Path: addressPath, Body: []byte(s.Address), Limit: maxReport})
+	return err
 }
 
 // serveAddress changes the address of the calling member only.

@@ -1,11 +1,9 @@
 package membership
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"time"
 
@@ -73,24 +71,12 @@ func (s *Service) RenewCertificate(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, certificatePath, bytes.NewReader(request))
+	w, err := peer.CallJSON[JoinResponse](ctx, s.Port.On(peer.RPC), leader,
+		peer.Request{Method: http.MethodPost, Path: certificatePath, Body: request, Limit: maxJoin})
+	if status := (*peer.StatusError)(nil); errors.As(err, &status) {
+		return fmt.Errorf("the leader refused: %.200s", status.Body)
+	}
 	if err != nil {
-		return err
-	}
-	answer, err := s.Port.Do(peer.RPC, leader, r)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(answer.Body, maxJoin))
-	if err != nil {
-		return err
-	}
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("the leader refused: %.200s", b)
-	}
-	w := &JoinResponse{}
-	if err := json.Unmarshal(b, w); err != nil {
 		return err
 	}
 	return s.Identity.InstallCertificate(w.Certificate, w.Authority)

@@ -1,11 +1,10 @@
 package membership
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"io"
 	"net/http"
 
 	"gatehouse/appliance/base/access"
@@ -65,27 +64,19 @@ func (s *Service) requestResize(ctx context.Context, node string, q resizeReques
 	if err != nil {
 		return nil, err
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, resizePath, bytes.NewReader(b))
-	if err != nil {
-		return nil, err
-	}
-	answer, err := s.Port.Do(peer.RPC, node, r)
-	if err != nil {
+	out, err := peer.CallJSON[*Sizing](ctx, s.Port.On(peer.RPC), node, peer.Request{Method: http.MethodPost, Path: resizePath, Body: b, Limit: maxReport})
+	var status *peer.StatusError
+	switch {
+	case err == nil:
+		return out, nil
+	case !errors.As(err, &status):
 		return nil, problem.New(problem.Unavailable, "%s does not answer", s.Directory.Name(node)).
 			WithAdvice("look at 'gatehouse cluster status', which also shows whether the change was made").WithCause(err)
 	}
-	defer answer.Body.Close()
-	if b, err = io.ReadAll(io.LimitReader(answer.Body, maxReport)); err != nil {
-		return nil, err
-	}
-	if answer.StatusCode == http.StatusOK {
-		out := &Sizing{}
-		return out, json.Unmarshal(b, out)
-	}
-	if why := problem.ParseFromPeer(b); why != nil {
+	if why := problem.ParseFromPeer(status.Body); why != nil {
 		return nil, why
 	}
-	return nil, fmt.Errorf("%s answered with status %d", s.Directory.Name(node), answer.StatusCode)
+	return nil, fmt.Errorf("%s answered with status %d", s.Directory.Name(node), status.Code)
 }
 
 func (s *Service) serveResize(w http.ResponseWriter, r *http.Request) {

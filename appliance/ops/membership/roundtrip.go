@@ -3,14 +3,15 @@ package membership
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/cluster/peer"
 )
 
@@ -71,14 +72,7 @@ func (s *Service) probePeers(ctx context.Context) {
 	if s.Port == nil {
 		return
 	}
-	tick := time.NewTicker(cmp.Or(s.ProbeInterval, pollInterval))
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for task.Sleep(ctx, cmp.Or(s.ProbeInterval, pollInterval)) == nil {
 		up := slices.DeleteFunc(s.Directory.Others(s.Node), func(node string) bool { return !s.watch.isUp(node) })
 		s.roundTrips.forgetExcept(up)
 		var all sync.WaitGroup
@@ -96,19 +90,12 @@ func (s *Service) probePeers(ctx context.Context) {
 func (s *Service) ping(ctx context.Context, node string) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, pollInterval)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, pingPath, nil)
-	if err != nil {
-		return 0, err
-	}
 	began := time.Now()
-	answer, err := s.Port.Do(peer.RPC, node, r)
-	if err != nil {
-		return 0, err
+	_, _, err := peer.Call(ctx, s.Port.On(peer.RPC), node, peer.Request{Method: http.MethodGet, Path: pingPath, Limit: maxReport})
+	if errors.As(err, new(*peer.StatusError)) { // an earlier release lacks the path, but has answered all the same
+		err = nil
 	}
-	took := time.Since(began)
-	defer answer.Body.Close()
-	_, err = io.Copy(io.Discard, io.LimitReader(answer.Body, maxReport)) // so that the connection is reused
-	return took, err
+	return time.Since(began), err
 }
 
 // roundTrip returns the round trip between two members, or 0 if it is not known. If both have measured it, the shorter

@@ -313,3 +313,13 @@ func (s *Service) Finalise(ctx context.Context, c access.Caller) (uint32, error)
 	_, err = s.Propose(ctx, withoutTenant(c), command.Type_FINALISE, &command.Finalise{Version: version}, nil, e)
 	return version, err
 }
+
+// RequiredRelease returns the release that a command version needs, as reported by a member that supports it.
+func RequiredRelease(v *state.View, version uint64) string {
+	rows, err := v.Members()
+	i := slices.IndexFunc(rows, func(m *command.Member) bool { return m.RemovedNs == 0 && uint64(m.Commands) >= version })
+	if err != nil || i < 0 {
+		return "the release that this node ran before"
+	}
+	return "release " + rows[i].Release
+}

@@ -1,7 +1,6 @@
 package membership
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +13,7 @@ import (
 	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
 	alarm "gatehouse/cluster/watch"
@@ -316,10 +316,8 @@ func (s *Service) moveLeadership(ctx context.Context, node string) error {
 		if leader == node || node == "" && leader != "" && leader != from {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if task.Sleep(ctx, pollInterval/10) != nil {
 			return problem.New(problem.ClusterState, "%s is still the leader", s.Directory.Name(leader))
-		case <-time.After(pollInterval / 10):
 		}
 	}
 }
@@ -334,29 +332,22 @@ func (s *Service) requestTransfer(ctx context.Context, node string) error {
 
 // askLeader sends the leader a request that concerns node.
 func (s *Service) askLeader(ctx context.Context, path, node string) error {
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, path, bytes.NewReader([]byte(node)))
-	if err != nil {
-		return err
-	}
-	answer, err := s.Port.Do(peer.RPC, s.Raft.Status().Leader, r)
-	if err != nil {
+	_, _, err := peer.Call(ctx, s.Port.On(peer.RPC), s.Raft.Status().Leader,
+		peer.Request{Method: http.MethodPost, Path: path, Body: []byte(node), Limit: maxReport})
+	var status *peer.StatusError
+	switch {
+	case err == nil:
+		return nil
+	case !errors.As(err, &status):
 		return problem.New(problem.Unavailable, "the leader cannot be reached").WithCause(err)
 	}
-	defer answer.Body.Close()
-	if answer.StatusCode == http.StatusOK {
-		return nil
-	}
-	b, err := io.ReadAll(io.LimitReader(answer.Body, maxReport))
-	if err != nil {
-		return err
-	}
-	if why := problem.ParseFromPeer(b); why != nil {
+	if why := problem.ParseFromPeer(status.Body); why != nil {
 		return why
 	}
-	if answer.StatusCode == http.StatusNotFound {
+	if status.Code == http.StatusNotFound {
 		return problem.New(problem.ClusterState, "the leader runs an earlier release, which cannot do this: upgrade it first")
 	}
-	return fmt.Errorf("the leader answered with status %d", answer.StatusCode)
+	return fmt.Errorf("the leader answered with status %d", status.Code)
 }
 
 func (s *Service) transferLeadership(ctx context.Context, node string) error {

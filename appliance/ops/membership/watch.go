@@ -2,16 +2,15 @@ package membership
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
 )
@@ -89,9 +88,8 @@ func (s *Service) Run(ctx context.Context) {
 	defer own.Wait()
 	own.Go(func() { s.maintainIdentity(ctx) })
 	own.Go(func() { s.probePeers(ctx) })
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	for led := ""; ; {
+	led := ""
+	for range task.Every(ctx, pollInterval, nil) {
 		s.pollPeers(ctx)
 		s.logExclusion()
 		if leader := s.Raft.Status().Leader; leader != led {
@@ -109,28 +107,16 @@ func (s *Service) Run(ctx context.Context) {
 		}
 		s.Directory.retrySave()
 		s.watch.polls.Add(1)
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
 	}
 }
 
 // maintainIdentity keeps this node's certificate, announced address and location up to date until ctx ends. It runs
 // apart from the polls, because its requests may go to a leader that hangs.
 func (s *Service) maintainIdentity(ctx context.Context) {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	for {
+	for range task.Every(ctx, pollInterval, nil) {
 		s.renewCertificateIfDue(ctx)
 		s.announceAddress(ctx)
 		s.announceLocation(ctx)
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
 	}
 }
 
@@ -160,17 +146,9 @@ func (s *Service) pollPeers(ctx context.Context) {
 func (s *Service) fetchReport(ctx context.Context, node string) (*Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, pollInterval)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("%s?directory=%d", statusPath, s.Directory.Index()), nil)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := s.Port.Do(peer.RPC, node, r)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	out := &Report{}
-	return out, json.NewDecoder(io.LimitReader(answer.Body, maxReport)).Decode(out)
+	path := fmt.Sprintf("%s?directory=%d", statusPath, s.Directory.Index())
+	r, err := peer.CallJSON[Report](ctx, s.Port.On(peer.RPC), node, peer.Request{Method: http.MethodGet, Path: path, Limit: maxReport})
+	return &r, err
 }
 
 // isCaughtUp reports whether a member has the recent entries and all pictures. After a restore, all nodes fetch their

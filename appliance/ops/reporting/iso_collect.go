@@ -171,8 +171,7 @@ func (s *Service) addUsers(ctx context.Context, c access.Caller, r *ISO) error {
 				access.ByDemo: u.Demo}),
 			CreatedAt: timeFromNs(u.CreatedNs), EndedAt: timeFromNs(u.DisabledNs)})
 	}
-	var p *command.Provider
-	err = s.Store.State.View(func(v *state.View) (err error) { p, err = v.Provider(c.Tenant); return err })
+	p, err := state.Read(s.Store.State, func(v *state.View) (*command.Provider, error) { return v.Provider(c.Tenant) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil
 	}
@@ -229,8 +228,8 @@ func (s *Service) addKeys(ctx context.Context, c access.Caller, r *ISO) error {
 		}
 		r.Keys = append(r.Keys, k)
 	}
-	var t *command.Tenant
-	if err := s.Store.State.View(func(v *state.View) (err error) { t, err = v.Tenant(c.Tenant); return err }); err != nil {
+	t, err := state.Read(s.Store.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(c.Tenant) })
+	if err != nil {
 		return err
 	}
 	since := timeFromNs(max(t.KeyNs, t.CreatedNs))

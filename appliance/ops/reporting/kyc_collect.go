@@ -149,7 +149,7 @@ func (s *Service) screeningOf(ctx context.Context, c access.Caller, subject stri
 
 // loadResult returns a session's result, or nil if it has none.
 func (s *Service) loadResult(row *command.Session) (r *command.Result, err error) {
-	err = s.Store.State.View(func(v *state.View) (err error) { r, err = v.Result(row.Tenant, row.Id); return err })
+	r, err = state.Read(s.Store.State, func(v *state.View) (*command.Result, error) { return v.Result(row.Tenant, row.Id) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil, nil
 	}

@@ -62,11 +62,11 @@ func (b *bank) ActorName(_, actor string) string {
 func newBank(t *testing.T) *bank {
 	b := &bank{Cluster: kyctest.New(t), t: t}
 	st := b.Cluster.Store
-	policies, err := policy.New(policy.Config{Proposer: st.Proposer, Cluster: st.Cluster, State: st.State, Keys: st.Keys})
+	policies, err := policy.New(policy.Config{Backend: st.Backend})
 	b.must(nil, err)
-	lists := screening.New(screening.Config{Proposer: st.Proposer, Cluster: st.Cluster, State: st.State, Keys: st.Keys,
-		Log: st.Log, Policies: policies, Results: st})
-	log, err := auditlog.Open(auditlog.Config{Proposer: st.Proposer, Dir: t.TempDir(), Cluster: st.Cluster, State: st.State, Keys: st.Keys, Log: st.Log})
+	lists := screening.New(screening.Config{Backend: st.Backend,
+		Policies: policies, Results: st})
+	log, err := auditlog.Open(auditlog.Config{Backend: st.Backend, Dir: t.TempDir()})
 	b.must(nil, err)
 	b.Service = reporting.New(reporting.Config{Store: st, Reviews: review.New(st, lists, policies, nil), Screening: lists, AuditLog: log,
 		Pictures: b, Names: b, Version: "test"})

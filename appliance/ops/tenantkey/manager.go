@@ -7,9 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +15,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/cluster/peer"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -35,29 +34,16 @@ const (
 
 var errNoHSM = errors.New("this node has no HSM: start it with --hsm-library, --hsm-token and --hsm-pin-file")
 
-// Cluster provides the read barrier that precedes reading the state for a caller.
-type Cluster interface{ Read(context.Context) error }
-
-// Peers sends requests to the other members.
-type Peers interface {
-	Others() []string
-	Do(node string, r *http.Request) (*http.Response, error)
-}
-
 // Config holds the dependencies of a Manager.
 type Config struct {
-	*proposal.Proposer
-	Cluster Cluster
-	State   *state.State
-	Keys    *keys.Store
-	HSM     *hsm.Client // nil if the node has none
-	Peers   Peers
-	Name    func(node string) string
+	proposal.Backend
+	HSM   *hsm.Client // nil if the node has none
+	Peers peer.Members
+	Name  func(node string) string
 	// Locked must wipe all of a tenant's plaintext from memory. Unlocked is called when the tenant can be used again.
 	Locked, Unlocked func(tenant string)
 	// Every is the interval at which each key is checked. Zero means a minute.
 	Every time.Duration
-	Log   *slog.Logger
 }
 
 // Manager locks and unlocks the tenants of one node. It is safe for concurrent use.
@@ -122,9 +108,8 @@ func (m *Manager) AwaitUnlock(ctx context.Context) {
 	}
 }
 
-func (m *Manager) tenants() (all []*command.Tenant, err error) {
-	err = m.State.View(func(v *state.View) (err error) { all, err = v.Tenants(); return err })
-	return all, err
+func (m *Manager) tenants() ([]*command.Tenant, error) {
+	return state.Read(m.State, (*state.View).Tenants)
 }
 
 func (m *Manager) protectedTenants() ([]*command.Tenant, error) {
@@ -206,9 +191,8 @@ func (m *Manager) hasMoved(row *command.Tenant) bool {
 	return err == nil && !isSameKey(now.HsmKey, row.HsmKey)
 }
 
-func (m *Manager) readTenant(tenant string) (row *command.Tenant, err error) {
-	err = m.State.View(func(v *state.View) (err error) { row, err = v.Tenant(tenant); return err })
-	return row, err
+func (m *Manager) readTenant(tenant string) (*command.Tenant, error) {
+	return state.Read(m.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(tenant) })
 }
 
 // unlock has the HSM decrypt a tenant's secret, and hands it to the key store.

@@ -20,7 +20,7 @@ func (absentPeers) Do(string, *http.Request) (*http.Response, error) { return ni
 
 func newManager(c *kyctest.Cluster) *Manager {
 	s := c.Store
-	return New(Config{Proposer: s.Proposer, Cluster: c, State: s.State, Keys: s.Keys, Peers: absentPeers{}, Log: s.Log,
+	return New(Config{Backend: s.Backend, Peers: absentPeers{},
 		Name: func(node string) string { return node }, Locked: func(string) {}, Unlocked: func(string) {}, Every: 1})
 }
 

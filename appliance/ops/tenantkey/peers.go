@@ -1,10 +1,8 @@
 package tenantkey
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,6 +11,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/cluster/peer"
 	"gatehouse/store/command"
 )
 
@@ -115,17 +114,9 @@ func (m *Manager) ask(ctx context.Context, node, path string, question, answer a
 	if err != nil {
 		return err
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, path, bytes.NewReader(body))
+	b, _, err := peer.Call(ctx, m.Peers, node, peer.Request{Method: http.MethodPost, Path: path, Body: body, Limit: maxMessage})
 	if err != nil {
 		return err
 	}
-	response, err := m.Peers.Do(node, r)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return errors.New(response.Status)
-	}
-	return json.NewDecoder(io.LimitReader(response.Body, maxMessage)).Decode(answer)
+	return json.Unmarshal(b, answer)
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log/slog"
 	"slices"
 	"sync"
 
@@ -15,16 +14,12 @@ import (
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
-	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
 // ExporterConfig holds the dependencies of a Service.
 type ExporterConfig struct {
-	*proposal.Proposer
-	Cluster  interface{ Read(context.Context) error }
-	State    *state.State
-	Keys     *keys.Store
+	proposal.Backend
 	AuditLog *auditlog.Service
 	// Blobs returns the stored bytes of a blob and their number, wherever the cluster keeps them.
 	Blobs interface {
@@ -34,7 +29,6 @@ type ExporterConfig struct {
 	Dir      string
 	HasSpace func(bytes uint64) bool
 	Version  string
-	Log      *slog.Logger
 }
 
 // Exporter writes the export of a tenant once two platform administrators have approved it, and lists the people who
@@ -57,35 +51,35 @@ type ExportStatus struct {
 }
 
 // Status returns the exports of a tenant, which may have been deleted.
-func (s *Exporter) Status(ctx context.Context, tenant string) (status ExportStatus, err error) {
-	if err := s.Cluster.Read(ctx); err != nil {
+func (e *Exporter) Status(ctx context.Context, tenant string) (status ExportStatus, err error) {
+	if err := e.Cluster.Read(ctx); err != nil {
 		return status, err
 	}
-	err = s.State.View(func(v *state.View) error {
+	err = e.State.View(func(v *state.View) error {
 		t, err := v.TenantRecord(tenant)
 		if err != nil {
 			return tenantError(err)
 		}
 		status.Exports = t.Exports
-		status.Request, err = s.openRequest(v, t)
+		status.Request, err = e.openRequest(v, t)
 		return err
 	})
 	return status, err
 }
 
 // openRequest returns the request to export a tenant, or nil.
-func (s *Exporter) openRequest(v *state.View, t *command.Tenant) (*command.TenantRequest, error) {
-	all, err := v.TenantRequests(t, s.Now().UnixNano())
+func (e *Exporter) openRequest(v *state.View, t *command.Tenant) (*command.TenantRequest, error) {
+	all, err := v.TenantRequests(t, e.Now().UnixNano())
 	return state.ExportRequest(all), err
 }
 
 // approvedRequest returns a tenant and the approved request with this id.
-func (s *Exporter) approvedRequest(v *state.View, tenant, export string) (*command.Tenant, *command.TenantRequest, error) {
+func (e *Exporter) approvedRequest(v *state.View, tenant, export string) (*command.Tenant, *command.TenantRequest, error) {
 	t, err := v.Tenant(tenant)
 	if err != nil {
 		return nil, nil, tenantError(err)
 	}
-	r, err := s.openRequest(v, t)
+	r, err := e.openRequest(v, t)
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -100,28 +94,28 @@ func (s *Exporter) approvedRequest(v *state.View, tenant, export string) (*comma
 
 // Confirm records that a download has arrived whole, which ends the approval. The node cannot know that itself: the last
 // megabytes may be lost after it has sent them.
-func (s *Exporter) Confirm(ctx context.Context, c access.Caller, tenant, export string, sha256 []byte) error {
-	status, err := s.Status(ctx, tenant)
+func (e *Exporter) Confirm(ctx context.Context, c access.Caller, tenant, export string, sha256 []byte) error {
+	status, err := e.Status(ctx, tenant)
 	if err != nil {
 		return err
 	}
 	if !slices.ContainsFunc(status.Exports, func(x *command.TenantExport) bool { return x.Id == export }) || export == state.MergedExports {
 		return problem.New(problem.NotFound, "no download of this export has started").WithAdvice("download it first")
 	}
-	return s.record(ctx, c, audit.TenantExportReceive, &command.RecordExport{Tenant: tenant, Export: export, Received: sha256})
+	return e.record(ctx, c, audit.TenantExportReceive, &command.RecordExport{Tenant: tenant, Export: export, Received: sha256})
 }
 
-func (s *Exporter) record(ctx context.Context, c access.Caller, action audit.Action, step *command.RecordExport) error {
+func (e *Exporter) record(ctx context.Context, c access.Caller, action audit.Action, step *command.RecordExport) error {
 	c.Tenant = ""
-	_, err := s.Propose(ctx, c, command.Type_RECORD_EXPORT, step, nil, proposal.Event(c, action, "tenant", step.Tenant))
+	_, err := e.Propose(ctx, c, command.Type_RECORD_EXPORT, step, nil, proposal.Event(c, action, "tenant", step.Tenant))
 	return err
 }
 
 // Erasures lists the people who were erased since an export's first download, or since the first export if export is
 // empty. It leaves out those erased by retention unless expired is set: their periods may still run where the tenant has
 // gone on working.
-func (s *Exporter) Erasures(ctx context.Context, c access.Caller, tenant, export string, expired bool) (*command.TenantExport, *auditlog.Erasures, error) {
-	status, err := s.Status(ctx, tenant)
+func (e *Exporter) Erasures(ctx context.Context, c access.Caller, tenant, export string, expired bool) (*command.TenantExport, *auditlog.Erasures, error) {
+	status, err := e.Status(ctx, tenant)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -133,7 +127,7 @@ func (s *Exporter) Erasures(ctx context.Context, c access.Caller, tenant, export
 		return nil, nil, problem.New(problem.NotFound, "the tenant has no such export on record").WithField("export").
 			WithAdvice("leave it out, to list the erasures since the first export")
 	}
-	list, err := s.AuditLog.ErasuresSince(ctx, c, tenant, status.Exports[i].First, expired)
+	list, err := e.AuditLog.ErasuresSince(ctx, c, tenant, status.Exports[i].First, expired)
 	return status.Exports[i], list, err
 }
 

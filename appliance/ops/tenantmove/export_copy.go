@@ -36,39 +36,39 @@ func (c *tenantCopy) close() {
 }
 
 // copyTenant copies a tenant whose export is approved. The caller closes the copy.
-func (s *Exporter) copyTenant(ctx context.Context, tenant, export string) (_ *tenantCopy, err error) {
+func (e *Exporter) copyTenant(ctx context.Context, tenant, export string) (_ *tenantCopy, err error) {
 	c := &tenantCopy{}
 	defer func() {
 		if err != nil {
 			c.close()
 		}
 	}()
-	if c.rows, err = newSpool[tenantfile.Row](s.Dir, s.HasSpace); err != nil {
+	if c.rows, err = newSpool[tenantfile.Row](e.Dir, e.HasSpace); err != nil {
 		return nil, err
 	}
-	if c.blobs, err = newSpool[blobOwner](s.Dir, s.HasSpace); err != nil {
+	if c.blobs, err = newSpool[blobOwner](e.Dir, e.HasSpace); err != nil {
 		return nil, err
 	}
-	snapshot, err := s.State.Snapshot()
+	snapshot, err := e.State.Snapshot()
 	if err != nil {
 		return nil, err
 	}
-	err = snapshot.Read(func(v *state.View) error { return s.readTenant(ctx, v, c, tenant, export) })
+	err = snapshot.Read(func(v *state.View) error { return e.readTenant(ctx, v, c, tenant, export) })
 	if err := errors.Join(err, snapshot.Close()); err != nil {
 		return nil, err
 	}
 	if err := errors.Join(c.rows.finish(), c.blobs.finish()); err != nil {
 		return nil, err
 	}
-	return c, s.signLogs(c)
+	return c, e.signLogs(c)
 }
 
-func (s *Exporter) readTenant(ctx context.Context, v *state.View, c *tenantCopy, tenant, export string) error {
-	t, request, err := s.approvedRequest(v, tenant, export)
+func (e *Exporter) readTenant(ctx context.Context, v *state.View, c *tenantCopy, tenant, export string) error {
+	t, request, err := e.approvedRequest(v, tenant, export)
 	if err != nil {
 		return err
 	}
-	key, err := s.Keys.Tenant(t.Id, t.Key)
+	key, err := e.Keys.Tenant(t.Id, t.Key)
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (s *Exporter) readTenant(ctx context.Context, v *state.View, c *tenantCopy,
 		return err
 	}
 	c.request = request
-	if err := s.describeSource(v, c, t); err != nil {
+	if err := e.describeSource(v, c, t); err != nil {
 		return err
 	}
 	return v.ExportRows(t.Id, func(r state.ExportedRow) error {
@@ -88,7 +88,7 @@ func (s *Exporter) readTenant(ctx context.Context, v *state.View, c *tenantCopy,
 }
 
 // describeSource fills in all of the manifest but its tables and signatures.
-func (s *Exporter) describeSource(v *state.View, c *tenantCopy, t *command.Tenant) (err error) {
+func (e *Exporter) describeSource(v *state.View, c *tenantCopy, t *command.Tenant) (err error) {
 	found, err1 := v.BootstrapRecord()
 	models, err2 := v.Models()
 	head, err3 := v.Head(t.Id)
@@ -96,7 +96,7 @@ func (s *Exporter) describeSource(v *state.View, c *tenantCopy, t *command.Tenan
 		return err
 	}
 	c.point = &command.ExportPoint{Index: v.Index(), TimeNs: v.Time(), Epoch: v.Epoch(), LogSize: uint64(head.Size)}
-	c.manifest = tenantfile.Manifest{ID: c.request.Id, Created: s.Now().UTC().Truncate(time.Second), Release: s.Version, Cluster: found.Cluster,
+	c.manifest = tenantfile.Manifest{ID: c.request.Id, Created: e.Now().UTC().Truncate(time.Second), Release: e.Version, Cluster: found.Cluster,
 		Tenant: t.Id, Name: t.Name, Index: v.Index(), TimeNs: v.Time(), CommandVersion: v.Version(),
 		Pack: models.Active.GetName(), TemplateSpace: models.Active.GetModel(), MigrationStage: models.Stage, Origin: head.Origin}
 	c.logs, err = v.ExportedLogs(t.Id)
@@ -139,18 +139,18 @@ func exportSubjectKey(key *keys.Tenant, row *command.Subject) (secret []byte, er
 }
 
 // signLogs completes the manifest. It uses the state, so the snapshot must be closed.
-func (s *Exporter) signLogs(c *tenantCopy) (err error) {
+func (e *Exporter) signLogs(c *tenantCopy) (err error) {
 	for _, l := range c.logs {
-		checkpoint, err := s.AuditLog.SignLog(l.Name, l.Origin, l.Size)
+		checkpoint, err := e.AuditLog.SignLog(l.Name, l.Origin, l.Size)
 		if err != nil {
 			return err
 		}
-		public, err := s.Keys.Verifiers(l.Origin)
+		public, err := e.Keys.Verifiers(l.Origin)
 		if err != nil {
 			return err
 		}
 		c.manifest.Logs = append(c.manifest.Logs, tenantfile.Log{Name: l.Row, Origin: l.Origin, Size: l.Size, Checkpoint: string(checkpoint), Keys: public})
 	}
-	c.manifest.Keys, err = s.Keys.Verifiers(c.manifest.Origin)
+	c.manifest.Keys, err = e.Keys.Verifiers(c.manifest.Origin)
 	return err
 }

@@ -32,23 +32,23 @@ type Download struct {
 
 // Start copies the records of a tenant whose export is approved, and records the download in the audit logs. With
 // skipLost, a blob of which no copy is left counts as deleted instead of failing the export. The caller must call Close.
-func (s *Exporter) Start(ctx context.Context, c access.Caller, tenant, export string, skipLost bool) (_ *Download, err error) {
-	if err := s.Cluster.Read(ctx); err != nil {
+func (e *Exporter) Start(ctx context.Context, c access.Caller, tenant, export string, skipLost bool) (_ *Download, err error) {
+	if err := e.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	if !s.running.TryLock() {
+	if !e.running.TryLock() {
 		return nil, problem.New(problem.Busy, "this node is already writing the export of a tenant").WithAdvice("wait for it, or use another node")
 	}
-	d := &Download{service: s, caller: c, skipLost: skipLost}
+	d := &Download{service: e, caller: c, skipLost: skipLost}
 	defer func() {
 		if err != nil {
 			d.Close()
 		}
 	}()
-	if d.tenantCopy, err = s.copyTenant(ctx, tenant, export); err != nil {
+	if d.tenantCopy, err = e.copyTenant(ctx, tenant, export); err != nil {
 		return nil, err
 	}
-	return d, s.record(ctx, c, audit.TenantExport, &command.RecordExport{Tenant: tenant, Export: export, Start: d.point})
+	return d, e.record(ctx, c, audit.TenantExport, &command.RecordExport{Tenant: tenant, Export: export, Start: d.point})
 }
 
 // Close releases the copy.
@@ -176,8 +176,7 @@ func (d *Download) writeBlob(ctx context.Context, b blobOwner) error {
 }
 
 func (d *Download) isDeleted(name string) (gone bool, err error) {
-	err = d.service.State.View(func(v *state.View) error { gone = !v.HasBlob(name); return nil })
-	return gone, err
+	return state.Read(d.service.State, func(v *state.View) (bool, error) { return !v.HasBlob(name), nil })
 }
 
 // describeFailure returns a sentence for the administrator. The node's log has the error itself.

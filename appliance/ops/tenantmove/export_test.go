@@ -60,10 +60,10 @@ func newWorld(t *testing.T) *world {
 			Client: &command.Client{Id: c.Client, Tenant: c.Tenant, Name: "x", Roles: []string{state.PlatformAdmin}, Key: key[:], CreatedNs: 1}})
 	}
 	w.Advance(48 * time.Hour)
-	logs, err := auditlog.Open(auditlog.Config{Proposer: s.Proposer, Dir: t.TempDir(), Cluster: s.Cluster, State: s.State, Keys: s.Keys, Log: s.Log})
+	logs, err := auditlog.Open(auditlog.Config{Backend: s.Backend, Dir: t.TempDir()})
 	must(t, err)
-	w.Exporter = tenantmove.NewExporter(tenantmove.ExporterConfig{Proposer: s.Proposer, Cluster: s.Cluster, State: s.State, Keys: s.Keys, AuditLog: logs,
-		Blobs: s.Copies.(*replica.Replica), Dir: t.TempDir(), HasSpace: func(uint64) bool { return !w.full }, Version: "test", Log: s.Log})
+	w.Exporter = tenantmove.NewExporter(tenantmove.ExporterConfig{Backend: s.Backend, AuditLog: logs,
+		Blobs: s.Copies.(*replica.Replica), Dir: t.TempDir(), HasSpace: func(uint64) bool { return !w.full }, Version: "test"})
 	w.identity, w.recipient, err = tenantfile.GenerateIdentity(false)
 	must(t, err)
 	return w

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -19,7 +18,6 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
-	"gatehouse/store/keys"
 	"gatehouse/store/state"
 	"gatehouse/store/tenantfile"
 )
@@ -29,11 +27,8 @@ const maxName = 128
 
 // ImporterConfig holds the dependencies of a Service.
 type ImporterConfig struct {
-	*proposal.Proposer
-	Dir     string // holds the scratch states, and nothing else
-	Cluster interface{ Read(context.Context) error }
-	State   *state.State
-	Keys    *keys.Store
+	proposal.Backend
+	Dir string // holds the scratch states, and nothing else
 	// Distributor gives the tenant of an unfinished import its erasure keys on all nodes.
 	Distributor interface {
 		ImportTenant(ctx context.Context, tenant string, wrapped []byte) error
@@ -48,7 +43,6 @@ type ImporterConfig struct {
 	Builtins func() []*command.ModelPack
 	// Tick advances the state's clock, which finishes the first scans of a new cluster.
 	Tick func(context.Context) error
-	Log  *slog.Logger
 }
 
 // Importer brings a tenant that another cluster has exported into this one. It is safe for concurrent use.
@@ -71,7 +65,7 @@ type ImportResult struct {
 
 // Import imports the tenant with this id from the decrypted stream of its export. An empty name keeps the tenant's.
 // After an interruption the same file continues the import. A file that turns out to be invalid abandons it.
-func (s *Importer) Import(ctx context.Context, c access.Caller, tenant, name string, plain io.Reader) (*ImportResult, error) {
+func (i *Importer) Import(ctx context.Context, c access.Caller, tenant, name string, plain io.Reader) (*ImportResult, error) {
 	c.Tenant = "" // the commands are the cluster's
 	file, err := tenantfile.NewReader(plain)
 	if err != nil {
@@ -81,7 +75,7 @@ func (s *Importer) Import(ctx context.Context, c access.Caller, tenant, name str
 	if name == "" {
 		name = file.Manifest.Name
 	}
-	if err := s.checkManifest(ctx, &file.Manifest, tenant, name); err != nil {
+	if err := i.checkManifest(ctx, &file.Manifest, tenant, name); err != nil {
 		return nil, err
 	}
 	manifest, err := json.Marshal(file.Manifest)
@@ -89,14 +83,14 @@ func (s *Importer) Import(ctx context.Context, c access.Caller, tenant, name str
 		return nil, err
 	}
 	sum := sha256.Sum256(manifest)
-	u := &upload{Importer: s, caller: c, file: file, request: &command.BeginImport{Tenant: tenant, Name: name, Cluster: file.Manifest.Cluster, File: sum[:]}}
-	if u.request.Pack, err = s.choosePack(&file.Manifest); err != nil {
+	u := &upload{Importer: i, caller: c, file: file, request: &command.BeginImport{Tenant: tenant, Name: name, Cluster: file.Manifest.Cluster, File: sum[:]}}
+	if u.request.Pack, err = i.choosePack(&file.Manifest); err != nil {
 		return nil, err
 	}
 	row, err := u.run(ctx)
 	if isInvalidFile(err) && u.attempt != nil && u.attempt.Rows == 0 {
-		if err := s.abandon(context.WithoutCancel(ctx), c, tenant, u.attempt.Attempt, "invalid_file"); err != nil {
-			s.Log.Warn("the import of an invalid export could not be abandoned", "tenant", tenant, "error", err)
+		if err := i.abandon(context.WithoutCancel(ctx), c, tenant, u.attempt.Attempt, "invalid_file"); err != nil {
+			i.Log.Warn("the import of an invalid export could not be abandoned", "tenant", tenant, "error", err)
 		}
 	}
 	if err != nil {
@@ -106,7 +100,7 @@ func (s *Importer) Import(ctx context.Context, c access.Caller, tenant, name str
 }
 
 // checkManifest refuses a file before its upload if that is bound to fail. The state checks the id and the name.
-func (s *Importer) checkManifest(ctx context.Context, m *tenantfile.Manifest, tenant, name string) error {
+func (i *Importer) checkManifest(ctx context.Context, m *tenantfile.Manifest, tenant, name string) error {
 	switch {
 	case m.Tenant != tenant:
 		return problem.New(problem.BadValue, "the export holds the tenant %s", m.Tenant).WithField("tenant")
@@ -120,26 +114,26 @@ func (s *Importer) checkManifest(ctx context.Context, m *tenantfile.Manifest, te
 		return problem.New(problem.NotAnExport, "the tenant was exported during a model migration").
 			WithAdvice("retire the other model pack in the source cluster, and export the tenant again")
 	}
-	if err := s.Cluster.Read(ctx); err != nil {
+	if err := i.Cluster.Read(ctx); err != nil {
 		return err
 	}
-	return s.State.View(func(v *state.View) error { return checkTarget(v, tenant) })
+	return i.State.View(func(v *state.View) error { return checkTarget(v, tenant) })
 }
 
 // choosePack returns the built-in pack that the cluster must take over for a tenant's faces, or nil if the active one fits.
-func (s *Importer) choosePack(m *tenantfile.Manifest) (*command.ModelPack, error) {
+func (i *Importer) choosePack(m *tenantfile.Manifest) (*command.ModelPack, error) {
 	if m.TemplateSpace == "" || m.Rows(templatesTable) == 0 { // each template is checked as it arrives
 		return nil, nil
 	}
-	own, err := s.TemplateSpace()
+	own, err := i.TemplateSpace()
 	if err != nil || own == m.TemplateSpace {
 		return nil, err
 	}
-	all, canTakeOver := s.Builtins(), false
+	all, canTakeOver := i.Builtins(), false
 	find := func(model string) int {
 		return slices.IndexFunc(all, func(p *command.ModelPack) bool { return p.Model == model })
 	}
-	if err := s.State.View(func(v *state.View) error { canTakeOver = v.SupportsPackTakeover(); return nil }); err != nil {
+	if err := i.State.View(func(v *state.View) error { canTakeOver = v.SupportsPackTakeover(); return nil }); err != nil {
 		return nil, err
 	}
 	if !canTakeOver || find(own) < 0 || find(m.TemplateSpace) < 0 { // a bank's own pack was chosen on purpose
@@ -168,22 +162,21 @@ func checkTarget(v *state.View, tenant string) error {
 }
 
 // Imports returns the imports that are unfinished, or whose rows are still being deleted.
-func (s *Importer) Imports(ctx context.Context) (all []*command.TenantImport, err error) {
-	if err := s.Cluster.Read(ctx); err != nil {
+func (i *Importer) Imports(ctx context.Context) (all []*command.TenantImport, err error) {
+	if err := i.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	err = s.State.View(func(v *state.View) (err error) { all, err = v.Imports(); return err })
-	return all, err
+	return state.Read(i.State, (*state.View).Imports)
 }
 
 // Abandon ends a tenant's unfinished import, and deletes what it has added.
-func (s *Importer) Abandon(ctx context.Context, c access.Caller, tenant string) error {
+func (i *Importer) Abandon(ctx context.Context, c access.Caller, tenant string) error {
 	c.Tenant = ""
-	return s.abandon(ctx, c, tenant, 0, "")
+	return i.abandon(ctx, c, tenant, 0, "")
 }
 
-func (s *Importer) abandon(ctx context.Context, c access.Caller, tenant string, attempt uint64, reason string) error {
+func (i *Importer) abandon(ctx context.Context, c access.Caller, tenant string, attempt uint64, reason string) error {
 	e := proposal.Event(c, audit.TenantImportAbandon, "tenant", tenant)
 	e.Reason = reason
-	return s.propose(ctx, c, command.Type_ABANDON_IMPORT, &command.AbandonImport{Tenant: tenant, Attempt: attempt}, e)
+	return i.propose(ctx, c, command.Type_ABANDON_IMPORT, &command.AbandonImport{Tenant: tenant, Attempt: attempt}, e)
 }

@@ -56,8 +56,8 @@ func scratchError(err error) error {
 }
 
 // propose proposes a command of an import, and says what a refusal means for one.
-func (s *Importer) propose(ctx context.Context, c access.Caller, t command.Type, payload proto.Message, events ...*command.Event) error {
-	a, err := s.Propose(ctx, c, t, payload, nil, events...)
+func (i *Importer) propose(ctx context.Context, c access.Caller, t command.Type, payload proto.Message, events ...*command.Event) error {
+	a, err := i.Propose(ctx, c, t, payload, nil, events...)
 	return refusalError(state.Refusal(a.GetRefusal()), err)
 }
 
@@ -74,7 +74,7 @@ func (u *upload) nameConflict(ctx context.Context, refusal error) error {
 	var c *state.ImportConflict
 	err := u.Cluster.Read(ctx)
 	if err == nil {
-		err = u.State.View(func(v *state.View) (err error) { c, err = u.staging.FindConflict(v); return err })
+		c, err = state.Read(u.State, func(v *state.View) (*state.ImportConflict, error) { return u.staging.FindConflict(v) })
 	}
 	if err != nil || c == nil {
 		return refusal

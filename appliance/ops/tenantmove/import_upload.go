@@ -110,7 +110,7 @@ func (u *upload) begin(ctx context.Context) error {
 
 // loadAttempt returns the import, unless it was abandoned or another upload has taken it over.
 func (u *upload) loadAttempt(attempt uint64) (is *command.TenantImport, err error) {
-	err = u.State.View(func(v *state.View) (err error) { is, err = v.Import(u.request.Tenant); return err })
+	is, err = state.Read(u.State, func(v *state.View) (*command.TenantImport, error) { return v.Import(u.request.Tenant) })
 	switch {
 	case errors.Is(err, state.ErrNotFound) || is.GetTable() != "":
 		return nil, refusalError(state.NoImport, nil)
@@ -164,6 +164,5 @@ func (u *upload) importedTenant(ctx context.Context) (t *command.Tenant, err err
 	if err := u.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	err = u.State.View(func(v *state.View) (err error) { t, err = v.Tenant(u.request.Tenant); return err })
-	return t, err
+	return state.Read(u.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(u.request.Tenant) })
 }

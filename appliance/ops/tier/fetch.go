@@ -115,7 +115,6 @@ func (s *Service) CheckReadable(ctx context.Context) error {
 	return nil
 }
 
-func (s *Service) usage(target uint32) (u *command.TierUsage, err error) {
-	err = s.State.View(func(v *state.View) error { u, err = v.TierUsage(target); return err })
-	return u, err
+func (s *Service) usage(target uint32) (*command.TierUsage, error) {
+	return state.Read(s.State, func(v *state.View) (*command.TierUsage, error) { return v.TierUsage(target) })
 }

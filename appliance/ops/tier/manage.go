@@ -97,8 +97,8 @@ func (s *Service) checkLocation(l backup.Location) error {
 	if len(l.Authority)+len(l.Access.Key)+len(l.Access.Secret) > maxAccess {
 		return bad("the store's CA certificate and credentials are longer than %d KiB", maxAccess>>10)
 	}
-	var both state.Backups
-	if err := s.State.View(func(v *state.View) (err error) { both, err = v.Backups(); return err }); err != nil {
+	both, err := state.Read(s.State, (*state.View).Backups)
+	if err != nil {
 		return err
 	}
 	for _, other := range []string{s.Data, both[0].GetTarget(), both[0].GetKeys(), both[1].GetTarget(), both[1].GetKeys()} {

@@ -107,7 +107,9 @@ func (r *round) drainJob(keep func(ctx context.Context, name string, data []byte
 func (r *round) deleteJob(from *target) job {
 	return job{
 		page: func(after string) (names []string, next string, err error) {
-			err = r.State.View(func(v *state.View) error { names = v.TierDeletions(from.Number, after, state.MaxTierBatch); return nil })
+			names, err = state.Read(r.State, func(v *state.View) ([]string, error) {
+				return v.TierDeletions(from.Number, after, state.MaxTierBatch), nil
+			})
 			return names, nextCursor(names), err
 		},
 		handle: func(ctx context.Context, name string) (bool, error) {

@@ -48,8 +48,8 @@ func (s *Service) Step(ctx context.Context) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	var report *command.TierReport
-	if err := s.State.View(func(v *state.View) error { report, err = v.TierReport(); return err }); err != nil {
+	report, err := state.Read(s.State, (*state.View).TierReport)
+	if err != nil {
 		return false, err
 	}
 	if s.work == nil || s.work.revision != t.Revision {

@@ -65,10 +65,10 @@ func TestTenantDeletionEmptiesTheTier(t *testing.T) {
 func TestTenantExportReadsTheTier(t *testing.T) {
 	w, dir, session := tieredWorld(t)
 	s := w.Store
-	logs, err := auditlog.Open(auditlog.Config{Proposer: s.Proposer, Dir: t.TempDir(), Cluster: s.Cluster, State: s.State, Keys: s.Keys, Log: s.Log})
+	logs, err := auditlog.Open(auditlog.Config{Backend: s.Backend, Dir: t.TempDir()})
 	w.must(err)
-	exports := tenantmove.NewExporter(tenantmove.ExporterConfig{Proposer: s.Proposer, Cluster: s.Cluster, State: s.State, Keys: s.Keys, AuditLog: logs,
-		Blobs: s.Copies.(*replica.Replica), Dir: t.TempDir(), HasSpace: func(uint64) bool { return true }, Version: "test", Log: s.Log})
+	exports := tenantmove.NewExporter(tenantmove.ExporterConfig{Backend: s.Backend, AuditLog: logs,
+		Blobs: s.Copies.(*replica.Replica), Dir: t.TempDir(), HasSpace: func(uint64) bool { return true }, Version: "test"})
 	identity, recipient, err := tenantfile.GenerateIdentity(false)
 	w.must(err)
 	request := w.approve(state.ActionExport, recipient)

@@ -7,7 +7,6 @@ package tier
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"log/slog"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
@@ -80,44 +80,30 @@ func New(c Config) *Service {
 }
 
 // Wake makes Run take its next step at once, after a change of the configuration.
-func (s *Service) Wake() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
-}
+func (s *Service) Wake() { task.Signal(s.wake) }
 
 // Run checks the targets, and does the tier's work whenever this node leads and is unsealed, until ctx is done.
 func (s *Service) Run(ctx context.Context, isLeader func() bool) {
-	for ctx.Err() == nil {
-		begun, pause := time.Now(), s.Every
-		s.checkTargets(ctx)
-		if !isLeader() || s.Keys.Sealed() {
+	task.Job{When: task.UnsealedLeader(isLeader, s.Keys), Every: s.Every, Wake: s.wake, Trouble: "the storage tier's work waits", Log: s.Log,
+		Rest: func(ctx context.Context) {
+			s.checkTargets(ctx)
 			s.work = nil
-		} else {
-			more, err := s.Step(ctx)
-			if err != nil && ctx.Err() == nil && !errors.Is(err, keys.ErrSealed) {
-				s.Log.Warn("the storage tier's work waits", "error", err)
+		},
+		Step: func(ctx context.Context) (more bool, err error) {
+			begun := time.Now()
+			s.checkTargets(ctx)
+			if more, err = s.Step(ctx); more { // leave half of the time to verifications
+				_ = task.Sleep(ctx, min(s.Every, time.Since(begun)))
 			}
-			if more { // leave half of the time to verifications
-				pause = min(pause, time.Since(begun))
-			}
-		}
-		select {
-		case <-ctx.Done():
-		case <-s.wake:
-		case <-time.After(pause):
-		}
-	}
+			return more, err
+		}}.Run(ctx)
 }
 
-func (s *Service) config() (t *command.Tier, err error) {
-	err = s.State.View(func(v *state.View) error { t, err = v.Tier(); return err })
-	return t, err
+func (s *Service) config() (*command.Tier, error) {
+	return state.Read(s.State, (*state.View).Tier)
 }
 
 // mark returns the mark of a picture in the tier, or nil.
-func (s *Service) mark(name string) (m *command.TieredBlob, err error) {
-	err = s.State.View(func(v *state.View) error { m, err = v.TieredBlob(name); return err })
-	return m, err
+func (s *Service) mark(name string) (*command.TieredBlob, error) {
+	return state.Read(s.State, func(v *state.View) (*command.TieredBlob, error) { return v.TieredBlob(name) })
 }

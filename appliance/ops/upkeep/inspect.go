@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/state"
 )
 
@@ -48,10 +49,8 @@ func (i Inspector) Run(ctx context.Context) error {
 
 func (i Inspector) inspectOnce(ctx context.Context) error {
 	for late := time.Now().Add(inspectWait); time.Now().Before(late) && !i.Started(); {
-		select {
-		case <-ctx.Done():
+		if task.Sleep(ctx, inspectPoll) != nil {
 			return nil
-		case <-time.After(inspectPoll):
 		}
 	}
 	pace, start := rate.NewLimiter(inspectRate, inspectBurst), time.Now()

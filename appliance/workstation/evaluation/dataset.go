@@ -47,11 +47,11 @@ type Dataset struct {
 }
 
 // Path returns the path at which a picture can be opened.
-func (s *Dataset) Path(p Picture) string {
+func (d *Dataset) Path(p Picture) string {
 	if filepath.IsAbs(p.File) {
 		return p.File
 	}
-	return filepath.Join(s.Dir, p.File)
+	return filepath.Join(d.Dir, p.File)
 }
 
 // ReadDataset lists the pictures in dir. Their labels come from the CSV file labels, or else from LabelsFile, or else
@@ -85,13 +85,13 @@ func ReadDataset(ctx context.Context, dir, labels string) (*Dataset, error) {
 }
 
 // listFiles returns the files below a folder. It follows links, except those to a folder above.
-func (s *Dataset) listFiles(ctx context.Context, folder string, above []fs.FileInfo) ([]string, error) {
-	entries, err := os.ReadDir(filepath.Join(s.Dir, folder))
+func (d *Dataset) listFiles(ctx context.Context, folder string, above []fs.FileInfo) ([]string, error) {
+	entries, err := os.ReadDir(filepath.Join(d.Dir, folder))
 	if err != nil && folder == "" {
 		return nil, errors.Unwrap(err)
 	}
 	if err != nil {
-		s.Skipped = append(s.Skipped, Skipped{folder, "the folder cannot be read: " + errors.Unwrap(err).Error()})
+		d.Skipped = append(d.Skipped, Skipped{folder, "the folder cannot be read: " + errors.Unwrap(err).Error()})
 	}
 	var files []string
 	for _, entry := range entries {
@@ -99,12 +99,12 @@ func (s *Dataset) listFiles(ctx context.Context, folder string, above []fs.FileI
 			continue
 		}
 		name := path.Join(folder, entry.Name())
-		info, err := os.Stat(filepath.Join(s.Dir, name))
+		info, err := os.Stat(filepath.Join(d.Dir, name))
 		switch {
 		case err != nil || !info.IsDir():
 			files = append(files, name) // reading it will tell what is wrong
 		case !slices.ContainsFunc(above, func(a fs.FileInfo) bool { return os.SameFile(a, info) }):
-			below, err := s.listFiles(ctx, name, append(above, info))
+			below, err := d.listFiles(ctx, name, append(above, info))
 			if err != nil {
 				return nil, err
 			}
@@ -150,10 +150,10 @@ func splitFolderName(name string) (group, sex string) {
 }
 
 // unifyGroups gives groups that differ only in case one spelling.
-func (s *Dataset) unifyGroups() error {
+func (d *Dataset) unifyGroups() error {
 	spellings := map[string]string{}
-	for i := range s.Pictures {
-		p := &s.Pictures[i]
+	for i := range d.Pictures {
+		p := &d.Pictures[i]
 		key := strings.ToLower(p.Group)
 		spellings[key] = cmp.Or(spellings[key], p.Group)
 		p.Group = spellings[key]

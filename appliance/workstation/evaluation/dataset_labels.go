@@ -26,7 +26,7 @@ const (
 )
 
 // labelByFile labels the pictures by a CSV file, and skips those that it does not list.
-func (s *Dataset) labelByFile(name string, files []string) error {
+func (d *Dataset) labelByFile(name string, files []string) error {
 	info, err := os.Stat(name)
 	if err == nil && (!info.Mode().IsRegular() || info.Size() > maxLabelsSize) {
 		return fmt.Errorf("not a file of at most %d MiB", maxLabelsSize>>20)
@@ -35,7 +35,7 @@ func (s *Dataset) labelByFile(name string, files []string) error {
 	if err != nil {
 		return errors.Unwrap(err)
 	}
-	if s.Pictures, err = parseLabels(text); err != nil {
+	if d.Pictures, err = parseLabels(text); err != nil {
 		return err
 	}
 	// Labels that were written on Windows or macOS may differ from a name in case or Unicode form.
@@ -44,8 +44,8 @@ func (s *Dataset) labelByFile(name string, files []string) error {
 	for _, f := range files {
 		listed[f], folded[fold(f)] = false, f
 	}
-	for i := range s.Pictures {
-		p := &s.Pictures[i]
+	for i := range d.Pictures {
+		p := &d.Pictures[i]
 		if _, exists := listed[p.File]; !exists {
 			p.File = cmp.Or(folded[fold(p.File)], p.File)
 		}
@@ -53,7 +53,7 @@ func (s *Dataset) labelByFile(name string, files []string) error {
 	}
 	for _, f := range files {
 		if !listed[f] {
-			s.Skipped = append(s.Skipped, Skipped{f, "not listed in the labels"})
+			d.Skipped = append(d.Skipped, Skipped{f, "not listed in the labels"})
 		}
 	}
 	return nil

@@ -100,36 +100,36 @@ func checkRedirect(r *http.Request, via []*http.Request) error {
 }
 
 // Download returns the contents of a file of at most limit bytes.
-func (c *Hub) Download(ctx context.Context, f HubFile, limit int64) ([]byte, error) {
+func (h *Hub) Download(ctx context.Context, f HubFile, limit int64) ([]byte, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stall := time.AfterFunc(c.stall, func() { cancel(errStalled) })
+	stall := time.AfterFunc(h.stall, func() { cancel(errStalled) })
 	defer stall.Stop()
-	b, err := c.download(ctx, f, limit, func() { stall.Reset(c.stall) })
+	b, err := h.download(ctx, f, limit, func() { stall.Reset(h.stall) })
 	if err != nil && ctx.Err() != nil {
 		if err = context.Cause(ctx); errors.Is(err, errStalled) {
-			err = fmt.Errorf("%w for %v; try again", err, c.stall)
+			err = fmt.Errorf("%w for %v; try again", err, h.stall)
 		} else {
 			err = ctx.Err()
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s from %s: %w", f, c.endpoint.Host, err)
+		return nil, fmt.Errorf("%s from %s: %w", f, h.endpoint.Host, err)
 	}
 	return b, nil
 }
 
-func (c *Hub) download(ctx context.Context, f HubFile, limit int64, onData func()) ([]byte, error) {
-	address := c.endpoint.String() + "/" + escapePath(f.Repository) + "/resolve/" + url.PathEscape(f.revision()) + "/" + escapePath(f.Name)
+func (h *Hub) download(ctx context.Context, f HubFile, limit int64, onData func()) ([]byte, error) {
+	address := h.endpoint.String() + "/" + escapePath(f.Repository) + "/resolve/" + url.PathEscape(f.revision()) + "/" + escapePath(f.Name)
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return nil, err
 	}
 	request.Header.Set("User-Agent", "gatehouse")
-	if c.token != "" {
-		request.Header.Set("Authorization", "Bearer "+c.token)
+	if h.token != "" {
+		request.Header.Set("Authorization", "Bearer "+h.token)
 	}
-	response, err := c.http.Do(request)
+	response, err := h.http.Do(request)
 	if err != nil {
 		return nil, explainTransportError(err)
 	}
@@ -137,7 +137,7 @@ func (c *Hub) download(ctx context.Context, f HubFile, limit int64, onData func(
 	tooLarge := fmt.Errorf("the file is larger than the limit of %d MiB", limit>>20)
 	switch {
 	case response.StatusCode != http.StatusOK:
-		return nil, c.explainStatus(response)
+		return nil, h.explainStatus(response)
 	case response.ContentLength > limit:
 		return nil, tooLarge
 	}
@@ -149,8 +149,8 @@ func (c *Hub) download(ctx context.Context, f HubFile, limit int64, onData func(
 		}
 		body.Write(chunk[:n])
 		onData()
-		if c.Progress != nil {
-			c.Progress(int64(body.Len()), response.ContentLength)
+		if h.Progress != nil {
+			h.Progress(int64(body.Len()), response.ContentLength)
 		}
 		if errors.Is(err, io.EOF) {
 			return body.Bytes(), nil
@@ -176,12 +176,12 @@ func explainTransportError(err error) error {
 		"or download the file elsewhere and name it with 'file:' in the recipe", err)
 }
 
-func (c *Hub) explainStatus(r *http.Response) error {
+func (h *Hub) explainStatus(r *http.Response) error {
 	remedy := "try again later"
 	switch r.StatusCode {
 	case http.StatusUnauthorized:
 		remedy = "the repository is private, gated or misspelt; check its name, and set HF_TOKEN to an access token"
-		if c.token != "" {
+		if h.token != "" {
 			remedy = "HF_TOKEN was not accepted, or the repository is misspelt; check both"
 		}
 	case http.StatusForbidden:

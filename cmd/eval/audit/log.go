@@ -202,10 +202,10 @@ func (l *tenantLog) found(ctx context.Context, cluster string) error {
 }
 
 func (l *tenantLog) openService() (err error) {
-	l.service, err = auditlog.Open(auditlog.Config{Proposer: l.acts, Dir: filepath.Join(l.dir, "audit"), Cluster: l.cluster,
-		State: l.cluster.state, Keys: l.keys,
+	l.service, err = auditlog.Open(auditlog.Config{Backend: proposal.Backend{Proposer: l.acts, Cluster: l.cluster, State: l.cluster.state, Keys: l.keys, Log: slog.New(slog.DiscardHandler)}, Dir: filepath.Join(l.dir, "audit"),
+
 		IsLeader: func() bool { return true }, Tick: func(ctx context.Context) error { return l.tick(ctx, l.acts) },
-		Log: slog.New(slog.DiscardHandler), Version: "eval"})
+		Version: "eval"})
 	return err
 }
 

@@ -113,9 +113,9 @@ func fill(ctx context.Context, progress io.Writer, data string, by Owner, outcom
 	if err != nil {
 		return 0, err
 	}
-	seals, err := auditlog.Open(auditlog.Config{Proposer: d.acts, Dir: filepath.Join(data, "audit"), Cluster: m,
-		State: m.State, IsLeader: func() bool { return true },
-		Keys: k, Tick: d.tick, Log: slog.New(slog.NewTextHandler(progress, &slog.HandlerOptions{Level: slog.LevelWarn})), Version: "eval"})
+	seals, err := auditlog.Open(auditlog.Config{Backend: proposal.Backend{Proposer: d.acts, Cluster: m, State: m.State, Keys: k, Log: slog.New(slog.NewTextHandler(progress, &slog.HandlerOptions{Level: slog.LevelWarn}))}, Dir: filepath.Join(data, "audit"),
+		IsLeader: func() bool { return true },
+		Tick:     d.tick, Version: "eval"})
 	if err != nil {
 		return 0, err
 	}

@@ -75,7 +75,7 @@ func Run(ctx context.Context, r *figure.Report, sessions int) (err error) {
 	t := figure.Table{Title: fmt.Sprintf("A year of %s sessions in %d branches", figure.Size(sessions), branches), Head: []string{"report", "ms"},
 		Note: fmt.Sprintf("Medians of %d runs, from the query to the finished CSV, without HTTP and with the file in the page cache. The counters were "+
 			"written without their sessions, into a file of %d MB; the year before is empty. Days are those of %s.", runs, (size-free)/1e6, zone)}
-	service := statistics.New(&records.Store{Proposer: &proposal.Proposer{Now: time.Now}, Cluster: alone{}, State: s})
+	service := statistics.New(&records.Store{Backend: proposal.Backend{Proposer: &proposal.Proposer{Now: time.Now}, Cluster: alone{}, State: s}})
 	for _, q := range queries {
 		q.From, q.To, q.Zone = "2025-01-01", "2025-12-31", zone
 		ms, err := measure(ctx, service, q.Query, sessions)

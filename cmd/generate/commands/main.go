@@ -1,5 +1,7 @@
-// Command commands generates the commands' Go code from command.proto, with the compiler and the generator
-// that go.mod pins. `make generate` runs it in the root of the repository, and `make lint` fails if its
+// Command commands generates from command.proto the commands' Go code, the state machine's dispatch and the table of
+// commands in its specification. It uses the compiler and the generator that go.mod pins.
+//
+// `make generate` runs it in the root of the repository, and `make lint` fails if its
 // output differs from what is checked in. It must not import our packages, which may not compile until it has
 // run.
 package main
@@ -59,5 +61,5 @@ func generate(dir, file string) error {
 			return err
 		}
 	}
-	return nil
+	return writeRules("store/state", files[0].Enums().ByName("Type"))
 }

@@ -1,6 +1,7 @@
 package mrz
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -104,3 +105,9 @@ func stripFillers(s string) string {
 }
 
 func isFiller(r rune) bool { return r == '<' }
+
+// Errors of this package.
+var (
+	ErrFormat = errors.New("not a machine-readable zone")
+	ErrField  = errors.New("cannot be written in a machine-readable zone")
+)

@@ -1,3 +1,9 @@
+// Package vectors reads and writes the file formats of nearest-neighbour benchmarks: .fvecs for vectors and
+// .ivecs for neighbour IDs. Each row is a little-endian 32-bit count followed by that many 32-bit values
+// (http://corpus-texmex.irisa.fr). All rows have the same length.
+//
+// A Reader checks a file's dimension against its size before allocating. It does not validate values: NaN is
+// read as NaN.
 package vectors
 
 import (
@@ -95,3 +101,11 @@ func wrapEOF(err error, row int) error {
 	}
 	return err
 }
+
+// Errors of this package. They are wrapped with the offending value.
+var (
+	ErrEmpty     = errors.New("file contains no vectors")
+	ErrDimension = errors.New("invalid number of values in a row")
+	ErrUneven    = errors.New("rows have different numbers of values")
+	ErrTruncated = errors.New("the last row is cut off")
+)

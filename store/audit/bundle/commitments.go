@@ -69,17 +69,17 @@ func (s *commitmentStore) readLeafHashes(seq int64) map[[sha256.Size]byte]bool {
 
 // checkDisclosures checks the format of the disclosures and, given a key, that they open the logged
 // commitments. A truncated bundle is detected again by the next read.
-func (c *verifier) checkDisclosures(r io.Reader) {
-	if !c.disclosures {
-		c.addNote("the bundle contains disclosures, which were not decrypted because no key was given")
+func (v *verifier) checkDisclosures(r io.Reader) {
+	if !v.disclosures {
+		v.addNote("the bundle contains disclosures, which were not decrypted because no key was given")
 	}
-	if seq, err := c.readDisclosures(bufio.NewReaderSize(r, maxSealedLine+1)); err != nil {
-		c.addFinding(stepDisclosures, CodeDisclosure, seq, "%s: %s", disclosuresName, err)
+	if seq, err := v.readDisclosures(bufio.NewReaderSize(r, maxSealedLine+1)); err != nil {
+		v.addFinding(stepDisclosures, CodeDisclosure, seq, "%s: %s", disclosuresName, err)
 	}
 }
 
 // readDisclosures reads all lines. If an error concerns one leaf, it also returns that leaf's seq.
-func (c *verifier) readDisclosures(lines *bufio.Reader) (*int64, error) {
+func (v *verifier) readDisclosures(lines *bufio.Reader) (*int64, error) {
 	line, err := readLine(lines)
 	if err != nil {
 		return nil, err
@@ -91,16 +91,16 @@ func (c *verifier) readDisclosures(lines *bufio.Reader) (*int64, error) {
 	if h.AEAD != aead().ID() || h.KDF != kdf().ID() || h.KEM != kem().ID() {
 		return nil, fmt.Errorf("%w: encrypted with unsupported algorithms", errFormat)
 	}
-	if h.Info != hpkeInfo(c.m.Origin, c.m.From, c.m.To) {
+	if h.Info != hpkeInfo(v.m.Origin, v.m.From, v.m.To) {
 		return nil, fmt.Errorf("%w: encrypted for another bundle", errFormat)
 	}
 	var o *disclosureDecrypter
-	if c.disclosures {
-		if o, err = newDisclosureDecrypter(c.o.Secret, h); err != nil {
+	if v.disclosures {
+		if o, err = newDisclosureDecrypter(v.o.Secret, h); err != nil {
 			return nil, fmt.Errorf("encrypted for another key, or altered: %w", err)
 		}
 	}
-	for last := c.m.From - 1; ; {
+	for last := v.m.From - 1; ; {
 		line, err := readLine(lines)
 		if err == io.EOF {
 			return nil, nil
@@ -111,34 +111,34 @@ func (c *verifier) readDisclosures(lines *bufio.Reader) (*int64, error) {
 		if err != nil {
 			return nil, err
 		}
-		if l.Seq <= last || l.Seq >= c.m.To {
+		if l.Seq <= last || l.Seq >= v.m.To {
 			return nil, fmt.Errorf("%w: leaf %d is out of order or out of range", errFormat, l.Seq)
 		}
 		last = l.Seq
 		if o == nil {
 			continue
 		}
-		if err := c.checkOpenings(o, l); err != nil {
+		if err := v.checkOpenings(o, l); err != nil {
 			return &l.Seq, err
 		}
 	}
 }
 
 // checkOpenings decrypts a leaf's values and checks them against the logged commitments.
-func (c *verifier) checkOpenings(o *disclosureDecrypter, l *sealedLine) error {
+func (v *verifier) checkOpenings(o *disclosureDecrypter, l *sealedLine) error {
 	openings, err := o.open(l)
 	if err != nil {
 		return fmt.Errorf("record %d: encrypted for another key, or altered: %w", l.Seq, err)
 	}
-	logged := c.commitments.readLeafHashes(l.Seq)
+	logged := v.commitments.readLeafHashes(l.Seq)
 	for _, opening := range openings {
-		made, err := opening.Commit(c.m.Tenant)
+		made, err := opening.Commit(v.m.Tenant)
 		if err != nil || !logged[commitmentSum(opening.Field, made)] {
 			return fmt.Errorf("record %d: the value disclosed as %.60q differs from the logged one", l.Seq, opening.Field)
 		}
-		c.v.Disclosed++
-		if c.o.Opened != nil {
-			c.o.Opened(l.Seq, opening)
+		v.v.Disclosed++
+		if v.o.Opened != nil {
+			v.o.Opened(l.Seq, opening)
 		}
 	}
 	return nil

@@ -16,9 +16,9 @@ import (
 const maxClockAhead = 24 * time.Hour
 
 // checkEntries checks each leaf of an entries member against its position.
-func (c *verifier) checkEntries(s memberSpec, r io.Reader) error {
-	if c.next != s.first {
-		c.reportMissing(c.next, s.first)
+func (v *verifier) checkEntries(s memberSpec, r io.Reader) error {
+	if v.next != s.first {
+		v.reportMissing(v.next, s.first)
 	}
 	const readBuffer = 256 << 10 // more than a leaf
 	lines := bufio.NewReaderSize(r, readBuffer)
@@ -26,7 +26,7 @@ func (c *verifier) checkEntries(s memberSpec, r io.Reader) error {
 		line, err := lines.ReadSlice('\n')
 		if err == io.EOF && len(line) == 0 {
 			if seq < end {
-				c.reportMissing(seq, end)
+				v.reportMissing(seq, end)
 			}
 			return nil
 		}
@@ -34,12 +34,12 @@ func (c *verifier) checkEntries(s memberSpec, r io.Reader) error {
 			return err
 		}
 		if seq == end {
-			c.incomplete = true
-			c.addFinding(stepOrder, CodeOrder, &seq, "there are more records than the %d of %s", s.leaves, s.name)
+			v.incomplete = true
+			v.addFinding(stepOrder, CodeOrder, &seq, "there are more records than the %d of %s", s.leaves, s.name)
 			return nil
 		}
 		if err != nil || len(line) > audit.MaxLeaf+1 {
-			c.addFinding(stepForm, CodeAltered, &seq, "record %d is too long, or is cut off", seq)
+			v.addFinding(stepForm, CodeAltered, &seq, "record %d is too long, or is cut off", seq)
 			for err == bufio.ErrBufferFull { // skip the rest of the line
 				_, err = lines.ReadSlice('\n')
 			}
@@ -48,62 +48,62 @@ func (c *verifier) checkEntries(s memberSpec, r io.Reader) error {
 			}
 			line = []byte{'\n'} // a placeholder whose hash matches nothing signed
 		}
-		c.checkLeaf(seq, line[:len(line)-1])
+		v.checkLeaf(seq, line[:len(line)-1])
 	}
 }
 
 // reportMissing records that leaves are missing from seq up to end.
-func (c *verifier) reportMissing(seq, end int64) {
-	c.incomplete, c.next = true, end
-	c.addFinding(stepOrder, CodeOrder, &seq, "record %d, or one between it and %d, is missing", seq, end-1)
+func (v *verifier) reportMissing(seq, end int64) {
+	v.incomplete, v.next = true, end
+	v.addFinding(stepOrder, CodeOrder, &seq, "record %d, or one between it and %d, is missing", seq, end-1)
 }
 
 // checkLeaf checks the leaf at position seq.
-func (c *verifier) checkLeaf(seq int64, b []byte) {
-	c.v.Leaves++
-	c.next = seq + 1
-	if !c.incomplete {
-		c.tree.append(b)
-		c.compareAnchors()
+func (v *verifier) checkLeaf(seq int64, b []byte) {
+	v.v.Leaves++
+	v.next = seq + 1
+	if !v.incomplete {
+		v.tree.append(b)
+		v.compareAnchors()
 	}
 	l, err := audit.DecodeLeaf(b)
 	if err != nil {
-		c.addFinding(stepForm, CodeAltered, &seq, "record %d: %s", seq, err)
+		v.addFinding(stepForm, CodeAltered, &seq, "record %d: %s", seq, err)
 		return
 	}
 	switch {
-	case l.Log != c.m.Origin:
-		c.addFinding(stepOrder, CodeOrder, &seq, "record %d was replaced by one from log %s", seq, l.Log)
+	case l.Log != v.m.Origin:
+		v.addFinding(stepOrder, CodeOrder, &seq, "record %d was replaced by one from log %s", seq, l.Log)
 	case l.Seq > seq:
-		c.addFinding(stepOrder, CodeOrder, &seq, "record %d is missing here: record %d is in its place", seq, l.Seq)
+		v.addFinding(stepOrder, CodeOrder, &seq, "record %d is missing here: record %d is in its place", seq, l.Seq)
 	case l.Seq < seq:
-		c.addFinding(stepOrder, CodeOrder, &seq, "record %d is in the place of record %d", l.Seq, seq)
+		v.addFinding(stepOrder, CodeOrder, &seq, "record %d is in the place of record %d", l.Seq, seq)
 	}
 	if !l.Action.Valid() {
-		if c.v.Unknown++; c.v.Unknown == 1 {
-			c.unknown = fmt.Sprintf("%s, event %d", l.Action, seq)
+		if v.v.Unknown++; v.v.Unknown == 1 {
+			v.unknown = fmt.Sprintf("%s, event %d", l.Action, seq)
 		}
 	}
 	if seq == 0 {
-		c.v.start = parseEpochStart(c.m.Origin, l)
+		v.v.start = parseEpochStart(v.m.Origin, l)
 	}
-	c.checkTime(seq, l)
-	c.v.countDecision(l)
-	if c.observe != nil {
-		c.observe(l)
+	v.checkTime(seq, l)
+	v.v.countDecision(l)
+	if v.observe != nil {
+		v.observe(l)
 	}
-	if c.m.Challenge != nil && seq == *c.m.Challenge && recordsNonce(l, c.m.Nonce) {
-		c.fresh = true
+	if v.m.Challenge != nil && seq == *v.m.Challenge && recordsNonce(l, v.m.Nonce) {
+		v.fresh = true
 	}
 	if isErasure(l.Action) {
 		line := erasureLine(l)
-		c.v.Erasures++
-		c.v.countLinked(l)
-		c.erasures.sum.Write(line)
-		c.erasures.size += int64(len(line))
+		v.v.Erasures++
+		v.v.countLinked(l)
+		v.erasures.sum.Write(line)
+		v.erasures.size += int64(len(line))
 	}
-	if c.disclosures && !c.commitments.add(seq, l.PII) {
-		c.addFinding(stepDisclosures, CodeDisclosure, &seq, "there are more than %d personal values in a bundle with disclosures", maxCommitments)
+	if v.disclosures && !v.commitments.add(seq, l.PII) {
+		v.addFinding(stepDisclosures, CodeDisclosure, &seq, "there are more than %d personal values in a bundle with disclosures", maxCommitments)
 	}
 }
 
@@ -113,11 +113,11 @@ type timeTracker struct {
 	latest audit.Time
 }
 
-func (c *verifier) checkTime(seq int64, l *audit.Leaf) {
-	k := &c.clock
+func (v *verifier) checkTime(seq int64, l *audit.Leaf) {
+	k := &v.clock
 	if !k.known {
-		c.v.FirstTime = l.TS
-		if last, ok := c.o.State.LastHead(c.m.Origin); ok && last.Size == seq && last.Latest > 0 {
+		v.v.FirstTime = l.TS
+		if last, ok := v.o.State.LastHead(v.m.Origin); ok && last.Size == seq && last.Latest > 0 {
 			k.latest = last.Latest
 		} else if seq > 0 {
 			k.latest = l.TSMono // may come from a leaf before the range
@@ -127,65 +127,65 @@ func (c *verifier) checkTime(seq int64, l *audit.Leaf) {
 	k.latest = max(k.latest, l.TS)
 	switch {
 	case l.TSMono != k.latest:
-		c.addFinding(stepTime, CodeTime, &seq, "record %d: ts_mono is %s, but the latest ts so far is %s", seq, l.TSMono, k.latest)
-	case l.TS < k.latest-audit.Time(c.o.ClockTolerance):
-		c.addFinding(stepTime, CodeTime, &seq, "record %d: ts %s is behind %s, by more than %s", seq, l.TS, k.latest, c.o.ClockTolerance)
-	case l.TS > audit.Time(c.o.Now.Add(maxClockAhead).UnixNano()):
-		c.addFinding(stepTime, CodeTime, &seq, "record %d: ts %s is in the future", seq, l.TS)
+		v.addFinding(stepTime, CodeTime, &seq, "record %d: ts_mono is %s, but the latest ts so far is %s", seq, l.TSMono, k.latest)
+	case l.TS < k.latest-audit.Time(v.o.ClockTolerance):
+		v.addFinding(stepTime, CodeTime, &seq, "record %d: ts %s is behind %s, by more than %s", seq, l.TS, k.latest, v.o.ClockTolerance)
+	case l.TS > audit.Time(v.o.Now.Add(maxClockAhead).UnixNano()):
+		v.addFinding(stepTime, CodeTime, &seq, "record %d: ts %s is in the future", seq, l.TS)
 	}
 	k.latest = max(k.latest, l.TSMono)
-	c.v.LastTime = k.latest
+	v.v.LastTime = k.latest
 }
 
 // checkErasures checks that erasures.jsonl matches the erasures in the leaves.
-func (c *verifier) checkErasures(f manifestEntry) {
-	if f.Size != c.erasures.size || f.SHA256 != hex.EncodeToString(c.erasures.sum.Sum(nil)) {
-		c.addFinding(stepErasures, CodeOrder, nil, "%s does not list the %d erasures in the records", erasuresName, c.v.Erasures)
+func (v *verifier) checkErasures(f manifestEntry) {
+	if f.Size != v.erasures.size || f.SHA256 != hex.EncodeToString(v.erasures.sum.Sum(nil)) {
+		v.addFinding(stepErasures, CodeOrder, nil, "%s does not list the %d erasures in the records", erasuresName, v.v.Erasures)
 	}
 }
 
 // runFinalChecks runs the checks that need the whole bundle.
-func (c *verifier) runFinalChecks() {
-	if c.m.From == c.m.To {
-		c.addNote("the bundle has no records: the range is empty")
+func (v *verifier) runFinalChecks() {
+	if v.m.From == v.m.To {
+		v.addNote("the bundle has no records: the range is empty")
 	}
-	if c.v.Unknown > 0 {
-		c.addNote("%d of its events have an action that this release does not know, the first being %s: they are verified like all others, but "+
-			"only a later release can explain them", c.v.Unknown, c.unknown)
+	if v.v.Unknown > 0 {
+		v.addNote("%d of its events have an action that this release does not know, the first being %s: they are verified like all others, but "+
+			"only a later release can explain them", v.v.Unknown, v.unknown)
 	}
-	if c.disclosures && c.v.Disclosed < c.commitments.n {
-		c.addNote("%d of the %d personal values in its records are disclosed: the others were erased or withheld", c.v.Disclosed, c.commitments.n)
+	if v.disclosures && v.v.Disclosed < v.commitments.n {
+		v.addNote("%d of the %d personal values in its records are disclosed: the others were erased or withheld", v.v.Disclosed, v.commitments.n)
 	}
-	if !c.disclosures && c.o.Secret != nil {
-		c.addNote("the bundle contains no disclosures, although you gave a key")
+	if !v.disclosures && v.o.Secret != nil {
+		v.addNote("the bundle contains no disclosures, although you gave a key")
 	}
-	if c.next < c.m.To {
-		c.reportMissing(c.next, c.m.To)
+	if v.next < v.m.To {
+		v.reportMissing(v.next, v.m.To)
 	}
-	if !c.incomplete {
-		c.v.Root = c.tree.root()
-		if c.end != nil && c.v.Root != c.end.Root {
-			first, last := max(c.m.From, c.anchors.same), c.m.To-1
-			if c.anchors.differs > 0 {
-				last = c.anchors.differs - 1
+	if !v.incomplete {
+		v.v.Root = v.tree.root()
+		if v.end != nil && v.v.Root != v.end.Root {
+			first, last := max(v.m.From, v.anchors.same), v.m.To-1
+			if v.anchors.differs > 0 {
+				last = v.anchors.differs - 1
 			}
-			c.addFinding(stepRoot, CodeAltered, nil, "the records hash to %v, but checkpoint-end has %v: at least one of the records %d to %d was altered",
-				c.v.Root, c.end.Root, first, last)
+			v.addFinding(stepRoot, CodeAltered, nil, "the records hash to %v, but checkpoint-end has %v: at least one of the records %d to %d was altered",
+				v.v.Root, v.end.Root, first, last)
 		}
 	}
-	if c.end != nil && c.v.Leaves > 0 {
-		for _, w := range c.end.Cosigned {
-			if w.At.Before(time.Unix(0, int64(c.v.LastTime)).Add(-c.o.ClockTolerance)) {
-				c.addFinding(stepTime, CodeTime, nil, "%s cosigned at %s, before the last record's time, %s", w.Name, w.At.Format(time.RFC3339), c.v.LastTime)
+	if v.end != nil && v.v.Leaves > 0 {
+		for _, w := range v.end.Cosigned {
+			if w.At.Before(time.Unix(0, int64(v.v.LastTime)).Add(-v.o.ClockTolerance)) {
+				v.addFinding(stepTime, CodeTime, nil, "%s cosigned at %s, before the last record's time, %s", w.Name, w.At.Format(time.RFC3339), v.v.LastTime)
 			}
 		}
 	}
 	switch {
-	case c.m.Nonce != "" && !c.fresh:
-		c.addFinding(stepFreshness, CodeStale, c.m.Challenge, "record %d does not contain the nonce", *c.m.Challenge)
-	case c.o.Nonce == "":
-	case c.m.Nonce != c.o.Nonce:
-		c.addFinding(stepFreshness, CodeStale, nil, "the bundle contains the nonce %q, not %.128q", c.m.Nonce, c.o.Nonce)
+	case v.m.Nonce != "" && !v.fresh:
+		v.addFinding(stepFreshness, CodeStale, v.m.Challenge, "record %d does not contain the nonce", *v.m.Challenge)
+	case v.o.Nonce == "":
+	case v.m.Nonce != v.o.Nonce:
+		v.addFinding(stepFreshness, CodeStale, nil, "the bundle contains the nonce %q, not %.128q", v.m.Nonce, v.o.Nonce)
 	}
-	c.compareEpochs()
+	v.compareEpochs()
 }

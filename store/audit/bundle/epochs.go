@@ -48,16 +48,16 @@ func parseEpochStart(origin string, l *audit.Leaf) *epochStart {
 // checkEpoch checks that the log belongs to the last verified epoch, the next epoch, or an earlier epoch
 // whose end is known. It returns false if it recorded a finding and the remaining start checks should be
 // skipped.
-func (c *verifier) checkEpoch() bool {
-	m, memory := c.m, c.o.State
+func (v *verifier) checkEpoch() bool {
+	m, memory := v.m, v.o.State
 	if ended, ok := memory.EpochEnd(m.Origin); ok {
-		c.ended = &ended
+		v.ended = &ended
 		switch {
 		case m.To < ended.Size:
-			c.addFinding(stepStart, CodeStart, nil, "the bundle ends at size %d of %s, but that log was closed at size %d: ask for a bundle that ends there",
+			v.addFinding(stepStart, CodeStart, nil, "the bundle ends at size %d of %s, but that log was closed at size %d: ask for a bundle that ends there",
 				m.To, m.Origin, ended.Size)
-		case m.To == ended.Size && c.end != nil && c.end.Root != ended.Root:
-			c.addFinding(stepStart, CodeFork, nil, "%s at size %d has the root %v, but the next epoch states %v", m.Origin, m.To, c.end.Root, ended.Root)
+		case m.To == ended.Size && v.end != nil && v.end.Root != ended.Root:
+			v.addFinding(stepStart, CodeFork, nil, "%s at size %d has the root %v, but the next epoch states %v", m.Origin, m.To, v.end.Root, ended.Root)
 		default:
 			return true
 		}
@@ -68,17 +68,17 @@ func (c *verifier) checkEpoch() bool {
 	switch next, _ := audit.NextEpoch(earlier); {
 	case earlier == "":
 	case known && head.Before == nil:
-		c.addNote("%s continues %s, but it was never checked whether events were lost in between: the first event of %s states how many were kept",
+		v.addNote("%s continues %s, but it was never checked whether events were lost in between: the first event of %s states how many were kept",
 			m.Origin, earlier, m.Origin)
 	case known && next == m.Origin && seen.Size < head.Before.Size:
-		c.noteUnverified(earlier, head.Before.Size, seen.Size)
+		v.noteUnverified(earlier, head.Before.Size, seen.Size)
 	case known:
 	case next != m.Origin:
-		c.addFinding(stepStart, CodeStart, nil,
+		v.addFinding(stepStart, CodeStart, nil,
 			"you verified %s last, and the first event of %s states how much of it was kept: ask for a bundle of that epoch first", earlier, next)
 		return false
 	case m.From > 0:
-		c.addFinding(stepStart, CodeStart, nil,
+		v.addFinding(stepStart, CodeStart, nil,
 			"the bundle begins at size %d of %s, but the first event of that log states how much of %s was kept: ask for a bundle from 0",
 			m.From, m.Origin, earlier)
 		return false
@@ -89,21 +89,21 @@ func (c *verifier) checkEpoch() bool {
 // isClosed reports whether the log is known to continue in a later epoch, because a later epoch was verified
 // or has anchored this log, or in another cluster. If so, the system log is neither compared with the auditor's state nor stored in
 // it, since the state may hold either epoch.
-func (c *verifier) isClosed() bool {
-	if c.ended != nil || c.m.System == nil {
-		return c.ended != nil
+func (v *verifier) isClosed() bool {
+	if v.ended != nil || v.m.System == nil {
+		return v.ended != nil
 	}
-	_, _, own, _ := audit.ParseOrigin(c.m.Origin)
-	_, _, anchored, _ := audit.ParseOrigin(c.m.System.Origin)
-	return anchored > own || c.importer() != ""
+	_, _, own, _ := audit.ParseOrigin(v.m.Origin)
+	_, _, anchored, _ := audit.ParseOrigin(v.m.System.Origin)
+	return anchored > own || v.importer() != ""
 }
 
 // importer returns the cluster that has anchored the log, if that is not the cluster that wrote it.
-func (c *verifier) importer() string {
-	if c.m.System == nil {
+func (v *verifier) importer() string {
+	if v.m.System == nil {
 		return ""
 	}
-	if cluster, _, _, _ := audit.ParseOrigin(c.m.System.Origin); cluster != c.m.Cluster {
+	if cluster, _, _, _ := audit.ParseOrigin(v.m.System.Origin); cluster != v.m.Cluster {
 		return cluster
 	}
 	return ""
@@ -111,58 +111,58 @@ func (c *verifier) importer() string {
 
 // compareEpochs compares the verified log with what another epoch records about it. It runs last, because
 // only a verified leaf can be trusted.
-func (c *verifier) compareEpochs() {
-	if c.v.Finding != nil || c.m.To == 0 {
+func (v *verifier) compareEpochs() {
+	if v.v.Finding != nil || v.m.To == 0 {
 		return
 	}
-	if c.ended != nil { // a later epoch was verified before
-		if c.m.To > c.ended.Size {
-			c.reportLoss(c.m.Origin, c.m.To, c.ended.Size, "%s has %d events here, but the next epoch states that it ended with %d",
-				c.m.Origin, c.m.To, c.ended.Size)
+	if v.ended != nil { // a later epoch was verified before
+		if v.m.To > v.ended.Size {
+			v.reportLoss(v.m.Origin, v.m.To, v.ended.Size, "%s has %d events here, but the next epoch states that it ended with %d",
+				v.m.Origin, v.m.To, v.ended.Size)
 		}
 		return
 	}
-	earlier, seen := c.o.State.PreviousEpoch(c.m.Origin)
-	s := c.v.start
-	if _, known := c.o.State.LastHead(c.m.Origin); known || earlier == "" || s == nil {
+	earlier, seen := v.o.State.PreviousEpoch(v.m.Origin)
+	s := v.v.start
+	if _, known := v.o.State.LastHead(v.m.Origin); known || earlier == "" || s == nil {
 		return
 	}
 	switch {
 	case seen.Size == s.before.Size && seen.Root != s.before.Root, seen.Size == s.signed.Size && seen.Root != s.signed.Root:
-		c.addFinding(stepEpochs, CodeFork, nil, "%s at size %d had the root %v on %s, but this bundle states a different one",
+		v.addFinding(stepEpochs, CodeFork, nil, "%s at size %d had the root %v on %s, but this bundle states a different one",
 			earlier, seen.Size, seen.Root, seenDate(seen))
 		return
 	case seen.Size > s.before.Size:
-		c.reportLoss(earlier, seen.Size, s.before.Size, "%s had %d events when you verified it on %s, but this bundle states that it ended with %d",
+		v.reportLoss(earlier, seen.Size, s.before.Size, "%s had %d events when you verified it on %s, but this bundle states that it ended with %d",
 			earlier, seen.Size, seenDate(seen), s.before.Size)
 		return
 	case seen.Size < s.before.Size:
-		c.noteUnverified(earlier, s.before.Size, seen.Size)
+		v.noteUnverified(earlier, s.before.Size, seen.Size)
 	}
 	if s.signed.Size > s.before.Size {
-		c.addNote("%s once had %d events, according to the log itself, and %d of them are lost: others may have seen them",
+		v.addNote("%s once had %d events, according to the log itself, and %d of them are lost: others may have seen them",
 			earlier, s.signed.Size, s.signed.Size-s.before.Size)
 	}
 }
 
 // noteUnverified records that the auditor has not verified the last events of a closed epoch.
-func (c *verifier) noteUnverified(origin string, ended, seen int64) {
-	c.v.Unverified += ended - seen
-	c.addNote("%s ended with %d events, and you have verified %d of them: until you verify a bundle of the others, it is not proven that the "+
+func (v *verifier) noteUnverified(origin string, ended, seen int64) {
+	v.v.Unverified += ended - seen
+	v.addNote("%s ended with %d events, and you have verified %d of them: until you verify a bundle of the others, it is not proven that the "+
 		"log was not rewritten", origin, ended, seen)
 }
 
 // reportLoss records that a log has lost events. This is a finding unless the auditor has accepted exactly
 // that number.
-func (c *verifier) reportLoss(origin string, seen, kept int64, format string, args ...any) {
-	c.v.Loss = &trust.Loss{Log: origin, Seen: seen, Kept: kept}
-	if missing := seen - kept; c.o.AcceptLoss != missing {
+func (v *verifier) reportLoss(origin string, seen, kept int64, format string, args ...any) {
+	v.v.Loss = &trust.Loss{Log: origin, Seen: seen, Kept: kept}
+	if missing := seen - kept; v.o.AcceptLoss != missing {
 		are := "are"
 		if missing == 1 {
 			are = "is"
 		}
-		c.addFinding(stepEpochs, CodeLoss, nil, format+": %d %s missing", append(args, missing, are)...)
+		v.addFinding(stepEpochs, CodeLoss, nil, format+": %d %s missing", append(args, missing, are)...)
 		return
 	}
-	c.addNote("you accepted a loss: %s had %d events and kept %d", origin, seen, kept)
+	v.addNote("you accepted a loss: %s had %d events and kept %d", origin, seen, kept)
 }

@@ -19,11 +19,11 @@ func packedFormat(head []byte) string {
 }
 
 // reportMalformed records why a file that starts with head is not a bundle.
-func (c *verifier) reportMalformed(head []byte, err error) {
-	if c.v.Packed = packedFormat(head); c.v.Packed == "" {
-		c.addFinding(stepManifest, CodeManifest, nil, "%s", err)
+func (v *verifier) reportMalformed(head []byte, err error) {
+	if v.v.Packed = packedFormat(head); v.v.Packed == "" {
+		v.addFinding(stepManifest, CodeManifest, nil, "%s", err)
 		return
 	}
-	c.addFinding(stepManifest, CodeManifest, nil, "the file is packed with %s: unpack it first", c.v.Packed)
-	c.v.Finding.Meaning = "The file is a compressed archive, not a bundle, so nothing in it was verified."
+	v.addFinding(stepManifest, CodeManifest, nil, "the file is packed with %s: unpack it first", v.v.Packed)
+	v.v.Finding.Meaning = "The file is a compressed archive, not a bundle, so nothing in it was verified."
 }

@@ -23,23 +23,23 @@ type anchorState struct {
 	differs int64 // size of the first mismatching anchor; 0 if none
 }
 
-func (c *verifier) checkSystemConsistency(b []byte) error {
+func (v *verifier) checkSystemConsistency(b []byte) error {
 	proof, err := parseHashes(b)
 	if err != nil {
 		return err
 	}
-	s := c.m.System
-	if c.systemStart == nil || c.systemEnd == nil {
+	s := v.m.System
+	if v.systemStart == nil || v.systemEnd == nil {
 		return nil
 	}
-	if err := audit.VerifyConsistency(s.From, s.To, proof, c.systemStart.Root, c.systemEnd.Root); err != nil {
-		c.reportFork(stepSystem, c.systemStart.note, c.systemEnd.note, tlog.Hash{}, proof, "%s: %s", s.Origin, err)
+	if err := audit.VerifyConsistency(s.From, s.To, proof, v.systemStart.Root, v.systemEnd.Root); err != nil {
+		v.reportFork(stepSystem, v.systemStart.note, v.systemEnd.note, tlog.Hash{}, proof, "%s: %s", s.Origin, err)
 	}
 	return nil
 }
 
 // checkAnchors verifies each anchor as it is read, and keeps its size and root.
-func (c *verifier) checkAnchors(r io.Reader) error {
+func (v *verifier) checkAnchors(r io.Reader) error {
 	lines := bufio.NewReaderSize(r, maxAnchorLine+1)
 	for {
 		line, err := readLine(lines)
@@ -52,55 +52,55 @@ func (c *verifier) checkAnchors(r io.Reader) error {
 		if err != nil {
 			return err
 		}
-		c.checkAnchor(a)
-		c.v.Anchors++
+		v.checkAnchor(a)
+		v.v.Anchors++
 	}
-	if c.anchors.invalid {
+	if v.anchors.invalid {
 		return nil
 	}
-	if err := c.anchors.order.checkComplete(); err != nil {
-		c.anchors.invalid = true
-		c.addFinding(stepSystem, CodeOrder, nil, "%s: %s", anchorsName, err)
+	if err := v.anchors.order.checkComplete(); err != nil {
+		v.anchors.invalid = true
+		v.addFinding(stepSystem, CodeOrder, nil, "%s: %s", anchorsName, err)
 	}
 	return nil
 }
 
-func (c *verifier) checkAnchor(a *Anchor) {
-	s := &c.anchors
-	if s.invalid = s.invalid || c.systemEnd == nil; s.invalid {
+func (v *verifier) checkAnchor(a *Anchor) {
+	s := &v.anchors
+	if s.invalid = s.invalid || v.systemEnd == nil; s.invalid {
 		return
 	}
-	said, err := a.verify(&c.systemEnd.Checkpoint, c.m.Origin)
+	said, err := a.verify(&v.systemEnd.Checkpoint, v.m.Origin)
 	if err == nil {
 		err = s.order.checkNext(a.Seq, said.size)
 	}
 	if err != nil {
 		s.invalid = true
-		c.addFinding(stepSystem, CodeFork, nil, "record %d of %s: %s", a.Seq, c.m.System.Origin, err)
+		v.addFinding(stepSystem, CodeFork, nil, "record %d of %s: %s", a.Seq, v.m.System.Origin, err)
 		return
 	}
 	s.last = said
-	if said.size <= c.m.To {
+	if said.size <= v.m.To {
 		s.ahead = append(s.ahead, said)
 	}
 }
 
 // checkLastAnchorProof checks that the larger tree in the last anchor extends the bundle's tree.
-func (c *verifier) checkLastAnchorProof(b []byte) error {
+func (v *verifier) checkLastAnchorProof(b []byte) error {
 	proof, err := parseHashes(b)
 	if err != nil {
 		return err
 	}
-	s := &c.anchors
+	s := &v.anchors
 	s.beyond = true
-	if s.invalid || c.end == nil {
+	if s.invalid || v.end == nil {
 		return nil
 	}
-	if s.last.size <= c.m.To {
+	if s.last.size <= v.m.To {
 		return fmt.Errorf("%w: unexpected proof: the last anchor is not beyond the end of the range", errFormat)
 	}
-	if err := audit.VerifyConsistency(c.m.To, s.last.size, proof, c.end.Root, s.last.root); err != nil {
-		c.addFinding(stepSystem, CodeFork, nil, "the system's log anchors %s at size %d: %s", c.m.Origin, s.last.size, err)
+	if err := audit.VerifyConsistency(v.m.To, s.last.size, proof, v.end.Root, s.last.root); err != nil {
+		v.addFinding(stepSystem, CodeFork, nil, "the system's log anchors %s at size %d: %s", v.m.Origin, s.last.size, err)
 	}
 	return nil
 }
@@ -115,19 +115,19 @@ func (s *anchorState) requireLastAnchorProof(to int64) error {
 }
 
 // compareAnchors compares the tree's root with the anchor at its current size, if there is one.
-func (c *verifier) compareAnchors() {
-	s := &c.anchors
-	if len(s.ahead) == 0 || s.ahead[0].size != c.tree.size {
+func (v *verifier) compareAnchors() {
+	s := &v.anchors
+	if len(s.ahead) == 0 || s.ahead[0].size != v.tree.size {
 		return
 	}
 	said := s.ahead[0]
 	s.ahead = s.ahead[1:]
-	switch root := c.tree.root(); {
+	switch root := v.tree.root(); {
 	case root == said.root:
 		s.same = said.size
 	case s.differs == 0:
 		s.differs = said.size
-		c.addFinding(stepSystem, CodeFork, nil, "%s at size %d has the root %v, but the system log has anchored %v", c.m.Origin, said.size, root, said.root)
+		v.addFinding(stepSystem, CodeFork, nil, "%s at size %d has the root %v, but the system log has anchored %v", v.m.Origin, said.size, root, said.root)
 	}
 }
 

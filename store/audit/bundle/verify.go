@@ -106,58 +106,58 @@ func Verify(ctx context.Context, r io.Reader, o Options) (*Verdict, error) {
 
 // addFinding records a finding, unless one from the same or an earlier step exists. It reports whether it
 // did.
-func (c *verifier) addFinding(s step, code int, leaf *int64, format string, args ...any) bool {
-	if c.v.Finding != nil && c.findingStep <= s {
+func (v *verifier) addFinding(s step, code int, leaf *int64, format string, args ...any) bool {
+	if v.v.Finding != nil && v.findingStep <= s {
 		return false
 	}
-	c.findingStep = s
-	c.v.Finding = &Finding{Code: code, Step: s.String(), Leaf: leaf, Detail: fmt.Sprintf(format, args...), Meaning: explainCode(code)}
+	v.findingStep = s
+	v.v.Finding = &Finding{Code: code, Step: s.String(), Leaf: leaf, Detail: fmt.Sprintf(format, args...), Meaning: explainCode(code)}
 	return true
 }
 
-func (c *verifier) addNote(format string, args ...any) {
-	c.v.Notes = append(c.v.Notes, fmt.Sprintf(format, args...))
+func (v *verifier) addNote(format string, args ...any) {
+	v.v.Notes = append(v.v.Notes, fmt.Sprintf(format, args...))
 }
 
 // verifyMembers verifies the members in order. An error means that the bundle is malformed or the stream
 // failed.
-func (c *verifier) verifyMembers(a *tarReader) error {
+func (v *verifier) verifyMembers(a *tarReader) error {
 	b, err := readUnlistedMember(a, manifestName, maxManifest)
 	if err != nil {
 		return err
 	}
-	if c.m, err = parseManifest(b); err != nil {
+	if v.m, err = parseManifest(b); err != nil {
 		return fmt.Errorf("%s: %w", manifestName, err)
 	}
-	slots, err := c.m.matchLayout()
+	slots, err := v.m.matchLayout()
 	if err != nil {
 		return fmt.Errorf("%s: %w", manifestName, err)
 	}
-	c.v.Origin, c.v.Tenant, c.v.From, c.v.To, c.v.Nonce = c.m.Origin, c.m.Tenant, c.m.From, c.m.To, c.m.Nonce
-	c.next, c.tree.size = c.m.From, c.m.From
-	if c.o.Observe != nil {
-		c.observe = c.o.Observe(c.m.Origin, c.m.From, c.m.To)
+	v.v.Origin, v.v.Tenant, v.v.From, v.v.To, v.v.Nonce = v.m.Origin, v.m.Tenant, v.m.From, v.m.To, v.m.Nonce
+	v.next, v.tree.size = v.m.From, v.m.From
+	if v.o.Observe != nil {
+		v.observe = v.o.Observe(v.m.Origin, v.m.From, v.m.To)
 	}
-	c.anchors.order = newAnchorOrderChecker(c.m)
+	v.anchors.order = newAnchorOrderChecker(v.m)
 	for _, s := range slots {
-		c.disclosures = c.disclosures || s.name == disclosuresName && c.o.Secret != nil
+		v.disclosures = v.disclosures || s.name == disclosuresName && v.o.Secret != nil
 	}
 	sig, err := readUnlistedMember(a, signatureName, audit.MaxCheckpoint)
 	if err != nil {
 		return err
 	}
-	if err := c.checkSignature(sig, sha256.Sum256(b)); err != nil {
+	if err := v.checkSignature(sig, sha256.Sum256(b)); err != nil {
 		return fmt.Errorf("%s: %w", signatureName, err)
 	}
-	for i, f := range c.m.Files {
-		if err := c.readMember(a, slots[i], f); err != nil {
+	for i, f := range v.m.Files {
+		if err := v.readMember(a, slots[i], f); err != nil {
 			return err
 		}
 	}
 	if err := a.expectEnd(); err != nil {
 		return err
 	}
-	c.runFinalChecks()
+	v.runFinalChecks()
 	return nil
 }
 
@@ -174,14 +174,14 @@ func readUnlistedMember(a *tarReader, name string, max int64) ([]byte, error) {
 	return b, m.close()
 }
 
-func (c *verifier) readMember(a *tarReader, s memberSpec, f manifestEntry) error {
+func (v *verifier) readMember(a *tarReader, s memberSpec, f manifestEntry) error {
 	m, err := a.next(f.Name, f.Size, s.max)
 	if err != nil {
 		return err
 	}
 	sum := sha256.New()
 	body := io.TeeReader(m, sum)
-	if err := c.checkMember(s, f, body); err != nil {
+	if err := v.checkMember(s, f, body); err != nil {
 		return fmt.Errorf("%s: %w", f.Name, err)
 	}
 	if _, err := io.Copy(io.Discard, body); err != nil {
@@ -197,23 +197,23 @@ func (c *verifier) readMember(a *tarReader, s memberSpec, f manifestEntry) error
 }
 
 // checkMember checks a member's content. The caller hashes whatever is left unread.
-func (c *verifier) checkMember(s memberSpec, f manifestEntry, r io.Reader) error {
+func (v *verifier) checkMember(s memberSpec, f manifestEntry, r io.Reader) error {
 	switch s.name {
 	case anchorsName:
-		return c.checkAnchors(r)
+		return v.checkAnchors(r)
 	case keysName: // everything before the leaves has been read
-		return c.checkHeads()
+		return v.checkHeads()
 	case erasuresName:
-		c.checkErasures(f)
+		v.checkErasures(f)
 		return nil
 	case disclosuresName:
-		c.checkDisclosures(r)
+		v.checkDisclosures(r)
 		return nil
 	case reportName:
 		return nil
 	}
 	if s.leaves > 0 {
-		return c.checkEntries(s, r)
+		return v.checkEntries(s, r)
 	}
 	b, err := io.ReadAll(r)
 	if err != nil {
@@ -221,35 +221,35 @@ func (c *verifier) checkMember(s memberSpec, f manifestEntry, r io.Reader) error
 	}
 	switch s.name {
 	case startName:
-		c.start, err = c.verifyCheckpoint(s.name, b, c.m.Origin, c.m.From)
+		v.start, err = v.verifyCheckpoint(s.name, b, v.m.Origin, v.m.From)
 	case endName:
-		c.end, err = c.verifyCheckpoint(s.name, b, c.m.Origin, c.m.To)
+		v.end, err = v.verifyCheckpoint(s.name, b, v.m.Origin, v.m.To)
 	case systemStartName:
-		c.systemStart, err = c.verifyCheckpoint(s.name, b, c.m.System.Origin, c.m.System.From)
+		v.systemStart, err = v.verifyCheckpoint(s.name, b, v.m.System.Origin, v.m.System.From)
 	case systemEndName:
-		c.systemEnd, err = c.verifyCheckpoint(s.name, b, c.m.System.Origin, c.m.System.To)
+		v.systemEnd, err = v.verifyCheckpoint(s.name, b, v.m.System.Origin, v.m.System.To)
 	case consistencyName:
-		c.proof, err = parseHashes(b)
+		v.proof, err = parseHashes(b)
 	case rangeName:
-		err = c.loadRange(b)
+		err = v.loadRange(b)
 	case systemConsistencyName:
-		err = c.checkSystemConsistency(b)
+		err = v.checkSystemConsistency(b)
 	case beyondName:
-		err = c.checkLastAnchorProof(b)
+		err = v.checkLastAnchorProof(b)
 	}
 	return err
 }
 
 // checkSignature checks bundle.sig. It returns an error if the manifest is not the one that was signed.
-func (c *verifier) checkSignature(sig []byte, manifest [sha256.Size]byte) error {
-	text, _, err := c.o.Policy.VerifyNote(sig, c.m.Origin, c.m.To)
+func (v *verifier) checkSignature(sig []byte, manifest [sha256.Size]byte) error {
+	text, _, err := v.o.Policy.VerifyNote(sig, v.m.Origin, v.m.To)
 	if err != nil {
-		c.reportUntrusted(signatureName, err)
+		v.reportUntrusted(signatureName, err)
 		return nil
 	}
 	lines := strings.Split(text, "\n")
-	if len(lines) != 5 || lines[0] != signatureHeader || lines[1] != c.m.Origin || lines[4] != "" {
-		c.addFinding(stepSignature, CodeSignature, nil, "%s signs an unexpected text: %.100q", signatureName, text)
+	if len(lines) != 5 || lines[0] != signatureHeader || lines[1] != v.m.Origin || lines[4] != "" {
+		v.addFinding(stepSignature, CodeSignature, nil, "%s signs an unexpected text: %.100q", signatureName, text)
 		return nil
 	}
 	if lines[2] != hex.EncodeToString(manifest[:]) {
@@ -259,19 +259,19 @@ func (c *verifier) checkSignature(sig []byte, manifest [sha256.Size]byte) error 
 	if err != nil || at.UTC().Format(time.RFC3339) != lines[3] {
 		return fmt.Errorf("%w: invalid timestamp %.40q", errFormat, lines[3])
 	}
-	c.v.Exported = at
+	v.v.Exported = at
 	return nil
 }
 
 // reportUntrusted records why a signed note is not trusted.
-func (c *verifier) reportUntrusted(name string, err error) {
+func (v *verifier) reportUntrusted(name string, err error) {
 	switch {
 	case errors.Is(err, trust.ErrQuorum):
-		c.addFinding(stepQuorum, CodeQuorum, nil, "%s: %s", name, err)
+		v.addFinding(stepQuorum, CodeQuorum, nil, "%s: %s", name, err)
 	case errors.Is(err, trust.ErrUnknownKey):
-		c.addFinding(stepSignature, CodeUnknownKey, nil, "%s: %s", name, err)
+		v.addFinding(stepSignature, CodeUnknownKey, nil, "%s: %s", name, err)
 	default:
-		c.addFinding(stepSignature, CodeSignature, nil, "%s: %s", name, err)
+		v.addFinding(stepSignature, CodeSignature, nil, "%s: %s", name, err)
 	}
 }
 

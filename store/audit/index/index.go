@@ -1,6 +1,13 @@
+// Package index finds the leaves of an audit log by session, subject, actor, action, object and time. Each
+// segment has one inverted index, kept in memory while it grows (Builder) and in a small file afterwards.
+//
+// An index is derived only from the leaves, can be rebuilt at any time, and is never trusted. Callers must
+// verify each leaf found against the log and compare the searched field, because a Term is only a digest of
+// its value. A damaged file must cause an error, never an incomplete result.
 package index
 
 import (
+	"errors"
 	"sort"
 
 	"gatehouse/store/audit"
@@ -125,3 +132,10 @@ func (x *Index) Bounds(fromTS, toTS audit.Time) (from, to int64) {
 func (s *span) searchStrides(late func(audit.Time) bool) int {
 	return sort.Search(len(s.times), func(i int) bool { return late(s.times[i]) })
 }
+
+var (
+	// ErrDamaged is wrapped with the file name and offset.
+	ErrDamaged = errors.New("an index of an audit log is damaged: it can be rebuilt from the log")
+	// ErrOrder means that a leaf is out of sequence, belongs to another log, or exceeds MaxLeaves.
+	ErrOrder = errors.New("the leaf is out of sequence for the index")
+)

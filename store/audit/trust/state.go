@@ -109,21 +109,21 @@ func ParseState(b []byte) (*AuditorState, error) {
 }
 
 // LastHead returns the last verified head of a log. m may be nil.
-func (m *AuditorState) LastHead(origin string) (Head, bool) {
-	if m == nil {
+func (s *AuditorState) LastHead(origin string) (Head, bool) {
+	if s == nil {
 		return Head{}, false
 	}
-	h, ok := m.heads[origin]
+	h, ok := s.heads[origin]
 	return h, ok
 }
 
 // LaterEpoch returns the origin of a verified later epoch of the log, or "" if there is none.
-func (m *AuditorState) LaterEpoch(origin string) string {
+func (s *AuditorState) LaterEpoch(origin string) string {
 	cluster, tenant, epoch, err := audit.ParseOrigin(origin)
-	if m == nil || err != nil {
+	if s == nil || err != nil {
 		return ""
 	}
-	for _, other := range slices.Sorted(maps.Keys(m.heads)) {
+	for _, other := range slices.Sorted(maps.Keys(s.heads)) {
 		if c, t, e, err := audit.ParseOrigin(other); err == nil && c == cluster && t == tenant && e > epoch {
 			return other
 		}
@@ -133,35 +133,35 @@ func (m *AuditorState) LaterEpoch(origin string) string {
 
 // PreviousEpoch returns the origin and head of the newest verified epoch before origin, or zero values if
 // there is none.
-func (m *AuditorState) PreviousEpoch(origin string) (string, Head) {
+func (s *AuditorState) PreviousEpoch(origin string) (string, Head) {
 	cluster, tenant, epoch, err := audit.ParseOrigin(origin)
-	if m == nil || err != nil {
+	if s == nil || err != nil {
 		return "", Head{}
 	}
 	found, newest := "", int64(0)
-	for other := range m.heads {
+	for other := range s.heads {
 		if c, t, e, err := audit.ParseOrigin(other); err == nil && c == cluster && t == tenant && e < epoch && e > newest {
 			found, newest = other, e
 		}
 	}
-	return found, m.heads[found]
+	return found, s.heads[found]
 }
 
 // Follows reports whether any epoch of the log was verified.
-func (m *AuditorState) Follows(origin string) bool {
-	_, known := m.LastHead(origin)
-	earlier, _ := m.PreviousEpoch(origin)
-	return known || earlier != "" || m.LaterEpoch(origin) != ""
+func (s *AuditorState) Follows(origin string) bool {
+	_, known := s.LastHead(origin)
+	earlier, _ := s.PreviousEpoch(origin)
+	return known || earlier != "" || s.LaterEpoch(origin) != ""
 }
 
 // OtherTenant returns a verified log of another tenant in the same cluster, unless the state also follows origin.
 // Two tenants cannot share a state, because their bundles hold different ranges of the same system log.
-func (m *AuditorState) OtherTenant(origin string) string {
+func (s *AuditorState) OtherTenant(origin string) string {
 	cluster, _, _, err := audit.ParseOrigin(origin)
-	if m == nil || err != nil || m.Follows(origin) {
+	if s == nil || err != nil || s.Follows(origin) {
 		return ""
 	}
-	for _, other := range slices.Sorted(maps.Keys(m.heads)) {
+	for _, other := range slices.Sorted(maps.Keys(s.heads)) {
 		if c, t, _, err := audit.ParseOrigin(other); err == nil && c == cluster && t != audit.System {
 			return other
 		}
@@ -170,9 +170,9 @@ func (m *AuditorState) OtherTenant(origin string) string {
 }
 
 // EpochEnd returns how a log ended, as recorded in the first leaf of the next epoch.
-func (m *AuditorState) EpochEnd(origin string) (FinalHead, bool) {
+func (s *AuditorState) EpochEnd(origin string) (FinalHead, bool) {
 	next, err := audit.NextEpoch(origin)
-	if h, ok := m.LastHead(next); err == nil && ok && h.Before != nil {
+	if h, ok := s.LastHead(next); err == nil && ok && h.Before != nil {
 		return *h.Before, true
 	}
 	return FinalHead{}, false
@@ -180,23 +180,23 @@ func (m *AuditorState) EpochEnd(origin string) (FinalHead, bool) {
 
 // SetPreviousEnd stores the end of the previous epoch, as recorded in the first leaf of origin. It does
 // nothing if origin has no stored head.
-func (m *AuditorState) SetPreviousEnd(origin string, before FinalHead) {
-	if h, ok := m.heads[origin]; ok {
+func (s *AuditorState) SetPreviousEnd(origin string, before FinalHead) {
+	if h, ok := s.heads[origin]; ok {
 		h.Before = &before
-		m.heads[origin] = h
+		s.heads[origin] = h
 	}
 }
 
 // AcceptLoss records a loss that the auditor considers legitimate.
-func (m *AuditorState) AcceptLoss(l Loss) {
+func (s *AuditorState) AcceptLoss(l Loss) {
 	l.Accepted = l.Accepted.UTC().Truncate(time.Second)
-	m.losses = append(m.losses, l)
+	s.losses = append(s.losses, l)
 }
 
 // SetHead stores c, parsed from note, as the last head of its log. latest is the ts_mono of its last leaf, or
 // 0. It returns ErrRollback or ErrFork if c contradicts the stored head. The caller must have verified the
 // note, and that c extends the stored head.
-func (m *AuditorState) SetHead(c *audit.Checkpoint, note []byte, latest audit.Time, at time.Time) error {
+func (s *AuditorState) SetHead(c *audit.Checkpoint, note []byte, latest audit.Time, at time.Time) error {
 	noted, err := audit.ParseCheckpoint(note)
 	if err != nil {
 		return err
@@ -204,7 +204,7 @@ func (m *AuditorState) SetHead(c *audit.Checkpoint, note []byte, latest audit.Ti
 	if noted.Text() != c.Text() {
 		return fmt.Errorf("%w: the note does not match size %d of %s", audit.ErrCheckpoint, c.Size, c.Origin)
 	}
-	last, ok := m.heads[c.Origin]
+	last, ok := s.heads[c.Origin]
 	switch {
 	case ok && c.Size < last.Size:
 		return fmt.Errorf("%w: %s has %d records, but had %d on %s", ErrRollback, c.Origin, c.Size, last.Size, last.Seen.Format(time.DateOnly))
@@ -214,16 +214,16 @@ func (m *AuditorState) SetHead(c *audit.Checkpoint, note []byte, latest audit.Ti
 	if ok && c.Size == last.Size { // no new leaf was read
 		latest = max(latest, last.Latest)
 	}
-	if m.heads == nil {
-		m.heads = map[string]Head{}
+	if s.heads == nil {
+		s.heads = map[string]Head{}
 	}
-	m.heads[c.Origin] = Head{c.Size, c.Root, string(note), at.UTC().Truncate(time.Second), latest, last.Before}
+	s.heads[c.Origin] = Head{c.Size, c.Root, string(note), at.UTC().Truncate(time.Second), latest, last.Before}
 	return nil
 }
 
 // Write replaces the state file durably. Callers must serialise concurrent read-modify-write cycles.
-func (m *AuditorState) Write(path string) error {
-	b, err := m.Encode()
+func (s *AuditorState) Write(path string) error {
+	b, err := s.Encode()
 	if err != nil {
 		return err
 	}
@@ -231,19 +231,19 @@ func (m *AuditorState) Write(path string) error {
 }
 
 // Encode returns the content of the state file.
-func (m *AuditorState) Encode() ([]byte, error) {
-	b, err := m.encode()
+func (s *AuditorState) Encode() ([]byte, error) {
+	b, err := s.encode()
 	if err != nil {
 		return nil, fmt.Errorf("writing the auditor's state: %w", err)
 	}
 	if len(b) > maxStateSize {
-		return nil, fmt.Errorf("%w: too large (%d bytes for %d logs, limit %d): start another state file", ErrStateFile, len(b), len(m.heads), maxStateSize)
+		return nil, fmt.Errorf("%w: too large (%d bytes for %d logs, limit %d): start another state file", ErrStateFile, len(b), len(s.heads), maxStateSize)
 	}
 	return b, nil
 }
 
-func (m *AuditorState) encode() ([]byte, error) {
-	f := stateFile{format, m.heads, m.losses}
+func (s *AuditorState) encode() ([]byte, error) {
+	f := stateFile{format, s.heads, s.losses}
 	if f.Logs == nil {
 		f.Logs = map[string]Head{}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine"
 	"gatehouse/engine/pack"
@@ -215,17 +216,10 @@ func (r *Registry) Loaded() (all []*Pack) {
 }
 
 // Wake tells Run that the state's packs may have changed.
-func (r *Registry) Wake() {
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
-}
+func (r *Registry) Wake() { task.Signal(r.wake) }
 
 // Run loads the packs that the state names, and frees the others, until ctx is done.
 func (r *Registry) Run(ctx context.Context) {
-	tick := time.NewTicker(retryEvery)
-	defer tick.Stop()
 	var reported Status
 	var revision uint64
 	report := func(row *command.Models, loaded ...*Pack) {
@@ -238,7 +232,7 @@ func (r *Registry) Run(ctx context.Context) {
 			r.OnChange(ctx, loaded)
 		}
 	}
-	for {
+	for range task.Every(ctx, retryEvery, r.wake) {
 		if row, err := r.readRow(); err == nil { // a failed state stops the node
 			report(row) // at once, because a load can take minutes
 			for _, ref := range refsOf(row) {
@@ -248,12 +242,6 @@ func (r *Registry) Run(ctx context.Context) {
 			}
 			report(row)
 			r.freeUnused(row)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		case <-r.wake:
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
@@ -21,8 +20,8 @@ type Alarms struct{ Stale, Unreadable string }
 // Alarms loads each tenant's active version, so that a node reports a lost one before a verification needs it. That may
 // wait for another node. Stale items of test tenants are ignored.
 func (s *Service) Alarms(ctx context.Context) (Alarms, error) {
-	var tenants []*command.Tenant
-	if err := s.store.State.View(func(v *state.View) (err error) { tenants, err = v.Tenants(); return err }); err != nil {
+	tenants, err := state.Read(s.store.State, (*state.View).Tenants)
+	if err != nil {
 		return Alarms{}, err
 	}
 	var stale, unreadable []string

@@ -45,9 +45,8 @@ func New(store *records.Store) *Service {
 	return &Service{store: store, cache: map[string]map[string]*loaded{}}
 }
 
-func (s *Service) tenant(name string) (t *command.Tenant, err error) {
-	err = s.store.State.View(func(v *state.View) error { t, err = v.Tenant(name); return err })
-	return t, err
+func (s *Service) tenant(name string) (*command.Tenant, error) {
+	return state.Read(s.store.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(name) })
 }
 
 // Status returns the trust store of the caller's tenant, with a preview of its pending change.

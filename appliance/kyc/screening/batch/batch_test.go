@@ -45,8 +45,8 @@ type bank struct {
 func newBank(t *testing.T, version uint32) *bank {
 	b := &bank{Cluster: kyctest.NewAt(t, version), t: t, policies: &policies{}, officer: kyctest.Caller(kyctest.Bank, "clara", access.Compliance)}
 	s := b.Store
-	b.lists = screening.New(screening.Config{Proposer: s.Proposer, Cluster: s.Cluster, State: s.State, Keys: s.Keys, Blobs: s.Blobs, Copies: s.Copies,
-		Log: s.Log, Policies: b.policies, Results: s})
+	b.lists = screening.New(screening.Config{Backend: s.Backend, Blobs: s.Blobs, Copies: s.Copies,
+		Policies: b.policies, Results: s})
 	b.batch = batch.New(s, b.lists)
 	t.Cleanup(b.lists.Drop)
 	return b

@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
@@ -214,10 +215,8 @@ func (r *Run) screen(ctx context.Context, c *row) (err error) {
 		if !errors.Is(err, screening.ErrLoading) {
 			break
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(loadingPause):
+		if err := task.Sleep(ctx, loadingPause); err != nil {
+			return err
 		}
 	}
 	switch {

@@ -66,7 +66,7 @@ func (c *compactor) internCodes(codes, was []string) []string {
 
 // reserve makes room for an entry for each line that contains mark. Reading the file twice is cheap, whereas a
 // slice that grows step by step is in memory twice at each step.
-func (g *builder) reserve(ctx context.Context, f File, mark string) error {
+func (b *builder) reserve(ctx context.Context, f File, mark string) error {
 	r, err := f.Open(ctx)
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func (g *builder) reserve(ctx context.Context, f File, mark string) error {
 			n++
 		}
 	}
-	g.list.Entries = slices.Grow(g.list.Entries, n)
+	b.list.Entries = slices.Grow(b.list.Entries, n)
 	return nil
 }
 

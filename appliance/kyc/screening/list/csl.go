@@ -33,16 +33,16 @@ type cslDocument struct {
 	Country string `json:"country"`
 }
 
-func (g *builder) addCSLParty(at position, p *cslParty) error {
+func (b *builder) addCSLParty(at position, p *cslParty) error {
 	// An end date does not expire the entry: orders are renewed, and the publisher removes what has ended.
-	r := record{id: p.ID, kind: partyKind(p.Type), names: []Name{{Text: p.Name}}, births: g.parseBirths(at, parseAnyDate, p.Births...),
+	r := record{id: p.ID, kind: partyKind(p.Type), names: []Name{{Text: p.Name}}, births: b.parseBirths(at, parseAnyDate, p.Births...),
 		countries: slices.Concat(p.Nationalities, p.Citizenships), programs: append([]string{p.Source}, p.Programs...),
 		remarks: []string{p.Title, p.Remarks, labelled("End date", p.End)}}
 	r.addNames(false, p.Aliases...)
 	for _, id := range p.IDs {
 		r.addOFACDetail(id.Type, id.Number, id.Country)
 	}
-	_, err := g.mergeRecord(&r)
+	_, err := b.mergeRecord(&r)
 	return err
 }
 
@@ -97,7 +97,7 @@ func readCSLJSON(ctx context.Context, g *builder, f *detectedFile) error {
 	return nil
 }
 
-func (g *builder) readCSLObject(r *jsonReader) error {
+func (b *builder) readCSLObject(r *jsonReader) error {
 	if err := r.expect('{'); err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (g *builder) readCSLObject(r *jsonReader) error {
 		switch {
 		case err != nil:
 		case key == "results":
-			found, err = g.readCSLResults(r)
+			found, err = b.readCSLResults(r)
 		case key == "total":
 			err = r.next(&announced)
 		default:
@@ -129,7 +129,7 @@ func (g *builder) readCSLObject(r *jsonReader) error {
 	return nil
 }
 
-func (g *builder) readCSLResults(r *jsonReader) (found int, err error) {
+func (b *builder) readCSLResults(r *jsonReader) (found int, err error) {
 	if err := r.expect('['); err != nil {
 		return 0, err
 	}
@@ -138,7 +138,7 @@ func (g *builder) readCSLResults(r *jsonReader) (found int, err error) {
 		if err := r.next(&p); err != nil {
 			return 0, err
 		}
-		if err := g.addCSLParty(r, &p); err != nil {
+		if err := b.addCSLParty(r, &p); err != nil {
 			return 0, err
 		}
 	}

@@ -51,7 +51,7 @@ func readEUXML(ctx context.Context, g *builder, f *detectedFile) error {
 	})
 }
 
-func (g *builder) addEUEntity(d *xmlReader, s *euEntity) error {
+func (b *builder) addEUEntity(d *xmlReader, s *euEntity) error {
 	r := record{id: s.ID, kind: Person, remarks: append([]string{s.Reference}, s.Remarks...)}
 	if strings.EqualFold(s.Subject.Code, "enterprise") {
 		r.kind = Organisation
@@ -69,14 +69,14 @@ func (g *builder) addEUEntity(d *xmlReader, s *euEntity) error {
 	for _, id := range s.Documents {
 		r.documents = append(r.documents, Document{id.Type, id.Number, id.Code})
 	}
-	for _, b := range s.Births {
-		if born, ok := b.date(); ok {
+	for _, birth := range s.Births {
+		if born, ok := birth.date(); ok {
 			r.births = append(r.births, born)
-		} else if said := b.Date + b.Year + b.From; said != "" { // otherwise it is only a place of birth
-			g.skipDate(d.withLine(errBirth).Error(), said+" "+b.Calendar)
+		} else if said := birth.Date + birth.Year + birth.From; said != "" { // otherwise it is only a place of birth
+			b.skipDate(d.withLine(errBirth).Error(), said+" "+birth.Calendar)
 		}
 	}
-	e, err := g.addXMLRecord(&r, s.Raw)
+	e, err := b.addXMLRecord(&r, s.Raw)
 	if err == nil {
 		e.preferLatinName()
 	}

@@ -162,22 +162,22 @@ type builder struct {
 
 // getOrAddEntry returns the entry with that ID, creating it if needed. The pointer is valid until the next
 // call.
-func (g *builder) getOrAddEntry(id string) (e *Entry, fresh bool, err error) {
+func (b *builder) getOrAddEntry(id string) (e *Entry, fresh bool, err error) {
 	id = CleanID(id)
-	i, there := g.at[id]
+	i, there := b.at[id]
 	if !there {
 		if id == "" {
 			return nil, false, formatErrorf("an entry has no id")
 		}
-		if len(g.list.Entries) == maxEntries {
+		if len(b.list.Entries) == maxEntries {
 			return nil, false, fmt.Errorf("%w: more than %d entries", ErrTooLarge, maxEntries)
 		}
-		i = len(g.list.Entries)
+		i = len(b.list.Entries)
 		id = strings.Clone(id)
-		g.at[id] = i
-		g.list.Entries = append(g.list.Entries, Entry{ID: id})
+		b.at[id] = i
+		b.list.Entries = append(b.list.Entries, Entry{ID: id})
 	}
-	e = &g.list.Entries[i]
+	e = &b.list.Entries[i]
 	if len(e.Names) > maxParts || len(e.Births) > maxParts || len(e.Documents) > maxParts {
 		return nil, false, formatErrorf("the entry %s has more than %d names, dates or documents", id, maxParts)
 	}
@@ -185,9 +185,9 @@ func (g *builder) getOrAddEntry(id string) (e *Entry, fresh bool, err error) {
 }
 
 // skipDate records a date that could not be parsed.
-func (g *builder) skipDate(at string, text string) {
-	if g.list.Unread++; len(g.list.UnreadAt) < maxUnread {
-		g.list.UnreadAt = append(g.list.UnreadAt, fmt.Sprintf("%s: %.100q", at, text))
+func (b *builder) skipDate(at string, text string) {
+	if b.list.Unread++; len(b.list.UnreadAt) < maxUnread {
+		b.list.UnreadAt = append(b.list.UnreadAt, fmt.Sprintf("%s: %.100q", at, text))
 	}
 }
 

@@ -147,7 +147,7 @@ var (
 )
 
 // parseRemarks extracts dates, nationalities, documents and weak aliases from OFAC remarks.
-func (g *builder) parseRemarks(e *Entry, t *csvTable, text string) {
+func (b *builder) parseRemarks(e *Entry, t *csvTable, text string) {
 	for part := range strings.SplitSeq(strings.TrimSuffix(text, "."), "; ") {
 		if m := aliasRemark.FindStringSubmatch(part); m != nil {
 			e.addName(m[1], true)
@@ -155,16 +155,16 @@ func (g *builder) parseRemarks(e *Entry, t *csvTable, text string) {
 			if d, ok := parseTextDate(m[1]); ok {
 				e.addBirth(d)
 			} else {
-				g.skipDate(t.withLine(errBirth).Error(), m[1])
+				b.skipDate(t.withLine(errBirth).Error(), m[1])
 			}
 		} else if m := countryRemark.FindStringSubmatch(part); m != nil {
-			e.addNationality(g.countries.code(m[1]))
+			e.addNationality(b.countries.code(m[1]))
 		} else if m := walletRemark.FindStringSubmatch(part); m != nil {
 			e.addDocument(m[1], m[2], "")
 		} else if m := bankRemark.FindStringSubmatch(part); m != nil {
-			e.addDocument(bankCode, m[1], g.countries.code(m[2]))
+			e.addDocument(bankCode, m[1], b.countries.code(m[2]))
 		} else if m := documentRemark.FindStringSubmatch(part); m != nil && !strings.Contains(m[1], "Phone") && !strings.HasPrefix(m[1], "Linked To") {
-			e.addDocument(m[1], m[2], g.countries.code(m[3]))
+			e.addDocument(m[1], m[2], b.countries.code(m[3]))
 		}
 	}
 	e.addRemark(text)

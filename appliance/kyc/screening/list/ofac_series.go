@@ -26,30 +26,30 @@ const minSDNEntries = 100
 var nonSDNProgram = regexp.MustCompile(`^(NS-|FSE-|CMIC-|CAPTA|561-)`)
 
 // countListing records that the file puts an entry on one of OFAC's lists.
-func (g *builder) countListing(name string) {
-	if g.listed == nil {
-		g.listed = map[string]int{}
+func (b *builder) countListing(name string) {
+	if b.listed == nil {
+		b.listed = map[string]int{}
 	}
 	if name = clean(name); name == sdnList || name == consolidatedList {
-		g.listed[name]++
+		b.listed[name]++
 	}
 }
 
 // ofacSeries returns which of OFAC's lists was read, or "" if the content does not tell. Some parties are on
 // both, so the majority decides. The CSV files and the short XML do not name their list, but its programs and the
 // directives of sectoral sanctions show it.
-func (g *builder) ofacSeries() string {
+func (b *builder) ofacSeries() string {
 	switch {
-	case !slices.Contains([]Format{OFAC, OFACAdvanced, OFACShort, OFACEnhanced}, g.list.Format):
+	case !slices.Contains([]Format{OFAC, OFACAdvanced, OFACShort, OFACEnhanced}, b.list.Format):
 		return ""
-	case g.listed[consolidatedList] > g.listed[sdnList]:
+	case b.listed[consolidatedList] > b.listed[sdnList]:
 		return Consolidated
-	case g.listed[consolidatedList] < g.listed[sdnList]:
+	case b.listed[consolidatedList] < b.listed[sdnList]:
 		return SDN
 	}
-	all, nonSDN := len(g.list.Entries), 0
-	for i := range g.list.Entries {
-		if e := &g.list.Entries[i]; slices.ContainsFunc(e.Programs, nonSDNProgram.MatchString) || strings.Contains(e.Remarks, "Subject to Directive") {
+	all, nonSDN := len(b.list.Entries), 0
+	for i := range b.list.Entries {
+		if e := &b.list.Entries[i]; slices.ContainsFunc(e.Programs, nonSDNProgram.MatchString) || strings.Contains(e.Remarks, "Subject to Directive") {
 			nonSDN++
 		}
 	}

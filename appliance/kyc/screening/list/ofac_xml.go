@@ -65,8 +65,8 @@ func readShortOFAC(ctx context.Context, g *builder, f *detectedFile) error {
 	return err
 }
 
-func (g *builder) addSDNEntry(d *xmlReader, s *sdnEntry) error {
-	r := record{id: s.ID, kind: partyKind(s.Type), names: []Name{s.name()}, births: g.parseBirths(d, parseTextDate, s.Births...),
+func (b *builder) addSDNEntry(d *xmlReader, s *sdnEntry) error {
+	r := record{id: s.ID, kind: partyKind(s.Type), names: []Name{s.name()}, births: b.parseBirths(d, parseTextDate, s.Births...),
 		countries: slices.Concat(s.Nationalities, s.Citizenships), programs: s.Programs,
 		remarks: []string{s.Title, s.Owner, s.Remarks, labelled("Place of Birth", strings.Join(s.Places, "; "))}}
 	for _, a := range s.Aliases {
@@ -75,7 +75,7 @@ func (g *builder) addSDNEntry(d *xmlReader, s *sdnEntry) error {
 	for _, id := range s.IDs {
 		r.addOFACDetail(id.Type, id.Number, id.Country)
 	}
-	_, err := g.addXMLRecord(&r, s.Raw)
+	_, err := b.addXMLRecord(&r, s.Raw)
 	return err
 }
 
@@ -125,10 +125,10 @@ func readEnhancedOFAC(ctx context.Context, g *builder, f *detectedFile) error {
 	})
 }
 
-func (g *builder) addEnhancedEntity(d *xmlReader, s *enhancedEntity) error {
+func (b *builder) addEnhancedEntity(d *xmlReader, s *enhancedEntity) error {
 	r := record{id: s.ID, kind: partyKind(s.Type), programs: s.Programs, remarks: []string{s.Title, s.Remarks}}
 	for _, name := range s.Lists {
-		g.countListing(name)
+		b.countListing(name)
 	}
 	for _, primary := range []bool{true, false} {
 		for _, n := range s.Names {
@@ -140,7 +140,7 @@ func (g *builder) addEnhancedEntity(d *xmlReader, s *enhancedEntity) error {
 	for _, f := range s.Features {
 		switch strings.ToLower(clean(f.Type)) {
 		case "birthdate":
-			r.births = append(r.births, g.parseBirths(d, parseAnyDate, f.Value)...)
+			r.births = append(r.births, b.parseBirths(d, parseAnyDate, f.Value)...)
 		case "nationality country", "citizenship country":
 			r.countries = append(r.countries, f.Value)
 		default:
@@ -150,7 +150,7 @@ func (g *builder) addEnhancedEntity(d *xmlReader, s *enhancedEntity) error {
 	for _, id := range s.Documents {
 		r.documents = append(r.documents, Document{id.Type, id.Number, id.Country})
 	}
-	e, err := g.addXMLRecord(&r, s.Raw)
+	e, err := b.addXMLRecord(&r, s.Raw)
 	if err == nil {
 		e.preferLatinName()
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // record is a party as a file describes it in one place, before its values are cleaned and deduplicated.
@@ -35,7 +36,7 @@ func (r *record) addNumbers(kind string, numbers []string) {
 type position interface{ withLine(error) error }
 
 // parseBirths returns the dates that parse accepts, and records the others as unread.
-func (g *builder) parseBirths(at position, parse func(string) (Date, bool), texts ...string) (all []Date) {
+func (b *builder) parseBirths(at position, parse func(string) (Date, bool), texts ...string) (all []Date) {
 	for _, text := range texts {
 		if text = clean(text); text == "" {
 			continue
@@ -43,18 +44,18 @@ func (g *builder) parseBirths(at position, parse func(string) (Date, bool), text
 		switch d, ok := parse(text); {
 		case ok:
 			all = append(all, d)
-		case len(g.list.UnreadAt) < maxUnread:
-			g.skipDate(at.withLine(errBirth).Error(), text)
+		case len(b.list.UnreadAt) < maxUnread:
+			b.skipDate(at.withLine(errBirth).Error(), text)
 		default: // finding the line may be costly
-			g.list.Unread++
+			b.list.Unread++
 		}
 	}
 	return all
 }
 
 // mergeRecord adds a record to the entry with its ID. The pointer is valid until the next entry is added.
-func (g *builder) mergeRecord(r *record) (*Entry, error) {
-	e, fresh, err := g.getOrAddEntry(clean(r.id))
+func (b *builder) mergeRecord(r *record) (*Entry, error) {
+	e, fresh, err := b.getOrAddEntry(clean(r.id))
 	if err != nil {
 		return nil, err
 	}
@@ -74,10 +75,10 @@ func (g *builder) mergeRecord(r *record) (*Entry, error) {
 		e.addBirth(d)
 	}
 	for _, c := range r.countries {
-		e.addNationality(g.countries.code(c))
+		e.addNationality(b.countries.code(c))
 	}
 	for _, d := range r.documents {
-		e.addDocument(d.Kind, d.Number, g.countries.code(d.Country))
+		e.addDocument(d.Kind, d.Number, b.countries.code(d.Country))
 	}
 	for _, p := range r.programs {
 		e.addProgram(p)
@@ -89,20 +90,20 @@ func (g *builder) mergeRecord(r *record) (*Entry, error) {
 }
 
 // addCompacted adds a record of a long list, and compacts its entry at once to keep the peak of memory low.
-func (g *builder) addCompacted(r *record) error {
-	e, err := g.mergeRecord(r)
+func (b *builder) addCompacted(r *record) error {
+	e, err := b.mergeRecord(r)
 	if err == nil {
-		g.compact(e)
+		b.compact(e)
 	}
 	return err
 }
 
 // addXMLRecord adds a record whose ID must be new, and hashes the XML that it was read from.
-func (g *builder) addXMLRecord(r *record, raw []byte) (*Entry, error) {
-	if _, there := g.at[CleanID(clean(r.id))]; there {
+func (b *builder) addXMLRecord(r *record, raw []byte) (*Entry, error) {
+	if _, there := b.at[CleanID(clean(r.id))]; there {
 		return nil, formatErrorf("duplicate entry %s", CleanID(clean(r.id)))
 	}
-	e, err := g.mergeRecord(r)
+	e, err := b.mergeRecord(r)
 	if err == nil {
 		e.Sum = sumXML(e.Sum, raw)
 	}
@@ -111,10 +112,10 @@ func (g *builder) addXMLRecord(r *record, raw []byte) (*Entry, error) {
 
 // sumContents hashes each entry by what was read of it, in any order. Aggregators reorder values and add time
 // stamps with each export, which must not reopen the hits that were judged.
-func (g *builder) sumContents() {
+func (b *builder) sumContents() {
 	var parts []string
-	for i := range g.list.Entries {
-		e := &g.list.Entries[i]
+	for i := range b.list.Entries {
+		e := &b.list.Entries[i]
 		parts = append(parts[:0], "k"+string(e.Kind), "r"+e.Remarks)
 		for _, n := range e.Names {
 			parts = append(parts, fmt.Sprint("n", n.Weak, n.Text))
@@ -142,4 +143,35 @@ func labelled(label, text string) string {
 		return ""
 	}
 	return strings.TrimRight(label, " :-") + ": " + text
+}
+
+const (
+	// maxID is the most bytes that the state machine accepts in the key of a hit or judgement.
+	maxID = 256
+	// idPrefix is how many characters of an unusable id are kept for people to recognise it.
+	idPrefix = 48
+)
+
+// CleanID returns an entry id that the audit log and the state machine accept. A usable id is
+// returned unchanged, so that stored judgements keep applying. Any other id is stripped of its
+// control characters, shortened, and given a hash of the original, so that different ids stay
+// different in every version of a list.
+func CleanID(id string) string {
+	if len(id) <= maxID && utf8.ValidString(id) && !strings.ContainsFunc(id, isUnloggable) {
+		return id
+	}
+	var prefix []rune
+	for _, r := range id {
+		if len(prefix) < idPrefix && !isUnloggable(r) && r != utf8.RuneError {
+			prefix = append(prefix, r)
+		}
+	}
+	sum := sha256.Sum256([]byte(id))
+	return fmt.Sprintf("%s~%x", strings.TrimSpace(string(prefix)), sum[:8])
+}
+
+// isUnloggable reports whether the audit log refuses r: a control character, a line separator or a
+// bidirectional control. The ranges are fixed because all releases must derive the same ID.
+func isUnloggable(r rune) bool {
+	return r < 0x20 || 0x7f <= r && r < 0xa0 || 0x2028 <= r && r <= 0x202e || 0x2066 <= r && r <= 0x2069
 }

@@ -35,48 +35,49 @@ func readOldUK(ctx context.Context, g *builder, f *detectedFile) error {
 		remarks: []string{"position", "other information"}})
 }
 
-func (g *builder) readUKTable(ctx context.Context, f *detectedFile, b *ukColumns) error {
+func (b *builder) readUKTable(ctx context.Context, f *detectedFile, columns *ukColumns) error {
 	var err error
-	if g.list.Published, err = readReportDate(ctx, f.file); err != nil {
+	if b.list.Published, err = readReportDate(ctx, f.file); err != nil {
 		return err
 	}
 	return eachRow(ctx, f, func(t *csvTable) error {
-		e, fresh, err := g.getOrAddEntry(t.get(b.id))
+		e, fresh, err := b.getOrAddEntry(t.get(columns.id))
 		if err != nil {
 			return err
 		}
 		if fresh {
-			e.Kind = ukKind(t.get(b.kind))
+			e.Kind = ukKind(t.get(columns.kind))
 		}
 		e.Sum = t.hashRow(e.Sum, "")
-		name, weak := ukName(t), isWeakUKAlias(t.get(b.strength))
+		name, weak := ukName(t), isWeakUKAlias(t.get(columns.strength))
 		e.addName(name, weak)
-		e.addName(t.get(b.original), weak)
-		if strings.EqualFold(t.get(b.role), "primary name") { // the rows are in alphabetical order
+		e.addName(t.get(columns.original), weak)
+		if strings.EqualFold(t.get(columns.role), "primary name") { // the rows are in alphabetical order
 			e.setPrimary(func(n Name) bool { return n.Text == name })
 		}
-		for _, text := range splitItems(t.get(b.birth)) {
+		for _, text := range splitItems(t.get(columns.birth)) {
 			if d, ok := parseUKDate(text); ok {
 				e.addBirth(d)
 			} else {
-				g.skipDate(t.withLine(errBirth).Error(), text)
+				b.skipDate(t.withLine(errBirth).Error(), text)
 			}
 		}
-		for _, n := range splitItems(t.get(b.nationality)) {
-			e.addNationality(g.countries.code(n))
+		for _, n := range splitItems(t.get(columns.nationality)) {
+			e.addNationality(b.countries.code(n))
 		}
-		for _, d := range []struct{ kind, number, more string }{{"Passport", b.passport, b.passportMore},
-			{"National ID", b.identity, b.identityMore}, {"IMO", "imo number", ""}} {
+		for _, d := range []struct{ kind, number, more string }{{"Passport", columns.passport, columns.passportMore},
+			{"National ID", columns.identity, columns.identityMore}, {"IMO", "imo number", ""}} {
 			for _, number := range splitItems(t.get(d.number)) {
 				e.addDocument(d.kind+" "+t.get(d.more), number, "")
 			}
 		}
-		e.addProgram(t.get(b.program))
-		for _, r := range b.remarks {
+		e.addProgram(t.get(columns.program))
+		for _, r := range columns.remarks {
 			e.addRemark(t.get(r))
 		}
 		return nil
-	}, b.id, b.kind, b.birth, b.nationality, b.passport, b.original, "Name 1", "Name 2", "Name 3", "Name 4", "Name 5", "Name 6")
+	}, columns.id, columns.kind, columns.birth, columns.nationality, columns.passport, columns.original,
+		"Name 1", "Name 2", "Name 3", "Name 4", "Name 5", "Name 6")
 }
 
 // ukName joins the parts of a row's name. The sixth is the surname.

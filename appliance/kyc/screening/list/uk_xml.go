@@ -42,8 +42,8 @@ func readUKXML(ctx context.Context, g *builder, f *detectedFile) error {
 	})
 }
 
-func (g *builder) addUKDesignation(d *xmlReader, s *ukDesignation) error {
-	r := record{id: s.ID, kind: ukKind(clean(s.Type)), births: g.parseBirths(d, parseUKDate, s.Births...), countries: s.Nationalities,
+func (b *builder) addUKDesignation(d *xmlReader, s *ukDesignation) error {
+	r := record{id: s.ID, kind: ukKind(clean(s.Type)), births: b.parseBirths(d, parseUKDate, s.Births...), countries: s.Nationalities,
 		programs: s.Regimes, remarks: slices.Concat(s.Positions, []string{s.Other, s.Reasons})}
 	for _, primary := range []bool{true, false} {
 		for _, n := range s.Names {
@@ -57,6 +57,6 @@ func (g *builder) addUKDesignation(d *xmlReader, s *ukDesignation) error {
 	r.addNumbers("National ID", s.Identifiers)
 	r.addNumbers("Registration", s.Registrations)
 	r.addNumbers("IMO", s.IMO)
-	_, err := g.addXMLRecord(&r, s.Raw)
+	_, err := b.addXMLRecord(&r, s.Raw)
 	return err
 }

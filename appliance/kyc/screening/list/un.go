@@ -82,7 +82,7 @@ func readUN(ctx context.Context, g *builder, f *detectedFile) error {
 	})
 }
 
-func (g *builder) fillUNEntry(e *Entry, one *unEntry, d *xmlReader) {
+func (b *builder) fillUNEntry(e *Entry, one *unEntry, d *xmlReader) {
 	e.Sum = sumXML(e.Sum, one.Raw)
 	e.addName(strings.Join([]string{one.First, one.Second, one.Third, one.Fourth}, " "), false)
 	e.addName(one.Original, false)
@@ -90,29 +90,29 @@ func (g *builder) fillUNEntry(e *Entry, one *unEntry, d *xmlReader) {
 		for _, name := range splitNames(a.Name) {
 			e.addName(name, strings.EqualFold(clean(a.Quality), "low"))
 		}
-		if b, ok := parseISODate(clean(a.Birth)); ok {
-			e.addBirth(b)
+		if birth, ok := parseISODate(clean(a.Birth)); ok {
+			e.addBirth(birth)
 		}
 		for _, m := range aliasBirth.FindAllStringSubmatch(clean(a.Note), -1) {
-			if b, ok := parseTextDate(strings.ReplaceAll(m[1], ".", "")); ok {
-				e.addBirth(b)
+			if birth, ok := parseTextDate(strings.ReplaceAll(m[1], ".", "")); ok {
+				e.addBirth(birth)
 			}
 		}
 	}
-	for _, b := range one.Births {
-		if found, ok := b.date(); ok {
+	for _, birth := range one.Births {
+		if found, ok := birth.date(); ok {
 			e.addBirth(found)
-		} else if said := clean(b.Date + " " + b.Year + " " + b.From + " " + b.To + " " + b.Note); said != "" {
-			g.skipDate(d.withLine(errBirth).Error(), said)
+		} else if said := clean(birth.Date + " " + birth.Year + " " + birth.From + " " + birth.To + " " + birth.Note); said != "" {
+			b.skipDate(d.withLine(errBirth).Error(), said)
 		}
 	}
 	for _, n := range one.Nationality {
 		if clean(n) != "na" { // not available, rather than Namibia
-			e.addNationality(g.countries.code(n))
+			e.addNationality(b.countries.code(n))
 		}
 	}
 	for _, doc := range one.Documents {
-		e.addDocument(doc.Type+" "+doc.More, doc.Number, g.countries.code(doc.Country+doc.Place))
+		e.addDocument(doc.Type+" "+doc.More, doc.Number, b.countries.code(doc.Country+doc.Place))
 	}
 	e.addProgram(one.Program)
 	for _, post := range one.Posts {

@@ -86,12 +86,12 @@ func New(seed uint64) (*Generator, error) {
 	return c, nil
 }
 
-func (c *Generator) parseLine(u *culture, what string, words []string) error {
+func (g *Generator) parseLine(u *culture, what string, words []string) error {
 	switch what {
 	case "share":
 		n, err := strconv.Atoi(words[0])
 		for range n {
-			c.draw = append(c.draw, u)
+			g.draw = append(g.draw, u)
 		}
 		return err
 	case "name":
@@ -144,33 +144,33 @@ func (u *culture) composeSurnames() {
 }
 
 // Chance returns true with probability p.
-func (c *Generator) Chance(p float64) bool { return c.Float64() < p }
+func (g *Generator) Chance(p float64) bool { return g.Float64() < p }
 
 // pickWord picks a word, favouring the first ones. Real registers are more skewed than this.
-func (c *Generator) pickWord(w []Part) Part {
-	return w[int(math.Pow(c.Float64(), 1.5)*float64(len(w)))]
+func (g *Generator) pickWord(w []Part) Part {
+	return w[int(math.Pow(g.Float64(), 1.5)*float64(len(w)))]
 }
 
 // Person returns the next person.
-func (c *Generator) Person() *Person { return c.newPerson(c.draw[c.IntN(len(c.draw))]) }
+func (g *Generator) Person() *Person { return g.newPerson(g.draw[g.IntN(len(g.draw))]) }
 
 // Relative returns another person of the same culture as p.
-func (c *Generator) Relative(p *Person) *Person {
-	for _, u := range c.cultures {
+func (g *Generator) Relative(p *Person) *Person {
+	for _, u := range g.cultures {
 		if u.name == p.Culture {
-			return c.newPerson(u)
+			return g.newPerson(u)
 		}
 	}
-	return c.Person()
+	return g.Person()
 }
 
-func (c *Generator) newPerson(u *culture) *Person {
-	p := &Person{Culture: u.name, Woman: c.Chance(0.25)} // the share of women on the lists
-	p.Birth = list.Date{Year: 1935 + c.IntN(70), Month: 1 + c.IntN(12), Day: 1 + c.IntN(28)}
-	p.Nationality = c.pickWord(u.words["nationality"]).Latin
+func (g *Generator) newPerson(u *culture) *Person {
+	p := &Person{Culture: u.name, Woman: g.Chance(0.25)} // the share of women on the lists
+	p.Birth = list.Date{Year: 1935 + g.IntN(70), Month: 1 + g.IntN(12), Day: 1 + g.IntN(28)}
+	p.Nationality = g.pickWord(u.words["nationality"]).Latin
 	for _, f := range u.form {
-		if c.IntN(100) < f.chance {
-			part := c.pickPart(u, f.role, p.Woman)
+		if g.IntN(100) < f.chance {
+			part := g.pickPart(u, f.role, p.Woman)
 			part.Role = f.role
 			p.Parts = append(p.Parts, part)
 		}
@@ -178,28 +178,28 @@ func (c *Generator) newPerson(u *culture) *Person {
 	return p
 }
 
-func (c *Generator) pickPart(u *culture, role Role, woman bool) Part {
+func (g *Generator) pickPart(u *culture, role Role, woman bool) Part {
 	given := firstList(u.words, woman, "given", "woman", "man")
 	switch role {
 	case Surname, Particle:
-		return c.pickWord(firstList(u.words, woman, string(role)+"-woman", string(role)))
+		return g.pickWord(firstList(u.words, woman, string(role)+"-woman", string(role)))
 	case Patronymic:
-		return c.pickWord(firstList(u.words, woman, "daughter", "father", "man"))
+		return g.pickWord(firstList(u.words, woman, "daughter", "father", "man"))
 	case Kunya:
-		child := c.pickWord(u.words["man"])
+		child := g.pickWord(u.words["man"])
 		return Part{Latin: "Abu " + child.Latin, Native: "أبو " + child.Native}
 	case Middle:
 		if w := u.words["middle"]; len(w) > 0 {
-			return c.pickWord(w)
+			return g.pickWord(w)
 		}
 	}
 	syllables := u.words["syllable"]
 	if len(syllables) == 0 {
-		return c.pickWord(given)
+		return g.pickWord(given)
 	}
-	p := syllables[c.IntN(len(syllables))]
-	if c.Chance(0.82) { // the share of two syllables in Chinese given names
-		q := syllables[c.IntN(len(syllables))]
+	p := syllables[g.IntN(len(syllables))]
+	if g.Chance(0.82) { // the share of two syllables in Chinese given names
+		q := syllables[g.IntN(len(syllables))]
 		p = Part{Latin: p.Latin + " " + q.Latin, Native: p.Native + q.Native}
 	}
 	return p

@@ -108,9 +108,8 @@ func CheckVersion(v *state.View) error {
 		WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
 }
 
-func (s *Service) loadTenant(tenant string) (t *command.Tenant, err error) {
-	err = s.Store.State.View(func(v *state.View) (err error) { t, err = v.Tenant(tenant); return err })
-	return t, err
+func (s *Service) loadTenant(tenant string) (*command.Tenant, error) {
+	return state.Read(s.Store.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(tenant) })
 }
 
 // secrets decrypts a connector's secrets.

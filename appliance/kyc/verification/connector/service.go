@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine"
@@ -120,12 +121,8 @@ func (s *Service) askOne(ctx context.Context, c access.Caller, session *command.
 	}
 	message, start := fmt.Sprintf("%s_%d_%s", session.Id, session.Attempt, d.Name), time.Now()
 	signal, err := s.post(ctx, d, secrets, message, r)
-	for try := 1; try < tries && err != nil && ctx.Err() == nil; try++ {
-		select {
-		case <-ctx.Done():
-		case <-time.After(s.Pause):
-			signal, err = s.post(ctx, d, secrets, message, r)
-		}
+	for try := 1; try < tries && err != nil && task.Sleep(ctx, s.Pause) == nil; try++ {
+		signal, err = s.post(ctx, d, secrets, message, r)
 	}
 	if ctx.Err() != nil { // the node stops, and the session is verified again
 		return engine.Signal{}, ctx.Err()

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"gatehouse/appliance/base/task"
 )
 
 // ErrFull means that the queue is full; see Pool.RetryAfter.
@@ -246,10 +248,7 @@ func (p *Pool) NotifyChanged(session string) {
 
 func (p *Pool) notify(session string) {
 	for c := range p.watchers[session] {
-		select {
-		case c <- struct{}{}:
-		default:
-		}
+		task.Signal(c)
 	}
 }
 

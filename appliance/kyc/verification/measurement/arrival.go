@@ -51,17 +51,17 @@ func (v *Verifier) CheckDocument(ctx context.Context, in Evidence, side Input) (
 }
 
 // isOfQuality reports whether a reason says that a picture is poor, and not that it looks altered or that the other side is still to come.
-func (w *verification) isOfQuality(code string, in Evidence) bool {
-	d, isWhole := w.document, in.DocumentBack != nil
+func (v *verification) isOfQuality(code string, in Evidence) bool {
+	d, isWhole := v.document, in.DocumentBack != nil
 	switch code {
 	case "document.blurred": // a little blur does no harm if the verification gets what it needs
-		return !d.Trusted || w.portrait != nil && w.portrait.defect != ""
+		return !d.Trusted || v.portrait != nil && v.portrait.defect != ""
 	case "document.hidden", "document.unsure":
 		return d.MRZ != nil
 	case "document.illegible", "document.no_portrait":
 		return d.MRZ != nil && (isWhole || !hasMRZOnBack(d))
 	case "document.unread":
-		return isWhole || d.ShouldHaveMRZ() || w.portrait == nil && len(d.Fields) == 0
+		return isWhole || d.ShouldHaveMRZ() || v.portrait == nil && len(d.Fields) == 0
 	}
 	return false
 }

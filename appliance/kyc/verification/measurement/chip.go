@@ -3,6 +3,7 @@ package measurement
 import (
 	"bytes"
 	"context"
+	"crypto/x509"
 	"slices"
 	"strings"
 	"time"
@@ -47,131 +48,131 @@ type chipCheck struct {
 }
 
 // authenticateChip verifies the chip's signatures, if one was sent.
-func (w *verification) authenticateChip(in Evidence) error {
+func (v *verification) authenticateChip(in Evidence) error {
 	if in.Chip == nil {
 		return nil
 	}
-	defer w.clock.startStage("chip")()
-	issuer, err := w.v.testIssuer()
+	defer v.clock.startStage("chip")()
+	issuer, err := v.v.testIssuer()
 	if err != nil {
 		return err
 	}
 	// The key of the test CSCA is public, so importing its certificate must not make it count.
 	isTest := func(c *chip.Certificate) bool { return c != nil && bytes.Equal(c.Raw, issuer.CSCA.Raw) }
-	anchors := w.v.trust.CSCAs
-	if anchors.CSCAs = slices.DeleteFunc(slices.Clone(anchors.CSCAs), isTest); w.v.acceptSpecimens {
+	anchors := v.v.trust.CSCAs
+	if anchors.CSCAs = slices.DeleteFunc(slices.Clone(anchors.CSCAs), isTest); v.v.acceptSpecimens {
 		anchors.CSCAs = append(anchors.CSCAs, issuer.CSCA)
 	}
 	r := chip.Verify(*in.Chip, anchors, in.Nonce)
 	if in.CloneSuspected && r.Clone != chip.CloneExcluded { // Otherwise a copy would pass by not answering again.
 		r.Clone = chip.CloneSuspected
 	}
-	w.chip = &chipCheck{Result: r, test: r.Status == chip.Authentic && isTest(r.CSCA)}
+	v.chip = &chipCheck{Result: r, test: r.Status == chip.Authentic && isTest(r.CSCA)}
 	return nil
 }
 
 // signedMRZ returns the lines of an authentic chip's DG1, or nil.
-func (w *verification) signedMRZ() []string {
-	if w.chip == nil {
+func (v *verification) signedMRZ() []string {
+	if v.chip == nil {
 		return nil
 	}
-	return w.chip.MRZ
+	return v.chip.MRZ
 }
 
 // measureChipPortrait finds the face in an authentic chip's DG2, and compares it with the printed portrait. A picture
 // that cannot be decoded is the issuer's fault, and leaves the visual check.
-func (w *verification) measureChipPortrait(ctx context.Context) error {
-	c := w.chip
+func (v *verification) measureChipPortrait(ctx context.Context) error {
+	c := v.chip
 	if c == nil || c.Portrait == nil {
 		return nil
 	}
-	defer w.clock.startStage("portrait")()
-	p, err := w.v.engine.Decode(ctx, c.Portrait)
+	defer v.clock.startStage("portrait")()
+	p, err := v.v.engine.Decode(ctx, c.Portrait)
 	if picture.IsRefusal(err) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	found, err := w.v.engine.Faces.Detect(ctx, p)
+	found, err := v.v.engine.Faces.Detect(ctx, p)
 	if err != nil || len(found) == 0 {
 		return err
 	}
-	if c.portrait, err = w.embed(ctx, p, found[0]); err != nil || c.portrait == nil || w.portrait == nil {
+	if c.portrait, err = v.embed(ctx, p, found[0]); err != nil || c.portrait == nil || v.portrait == nil {
 		return err
 	}
-	printed, err := w.v.engine.Faces.Compare(c.portrait.template, w.portrait.template)
-	c.printed, c.refuted = &printed, !printed.Match && w.portrait.defect == ""
+	printed, err := v.v.engine.Faces.Compare(c.portrait.template, v.portrait.template)
+	c.printed, c.refuted = &printed, !printed.Match && v.portrait.defect == ""
 	return err
 }
 
 // compareWithChip compares the selfie with the chip's portrait, after it was compared with the printed one.
-func (w *verification) compareWithChip(ctx context.Context) error {
-	c := w.chip
-	if c == nil || c.portrait == nil || w.selfie == nil {
+func (v *verification) compareWithChip(ctx context.Context) error {
+	c := v.chip
+	if c == nil || c.portrait == nil || v.selfie == nil {
 		return nil
 	}
-	signed, copied, err := w.compareSelfie(ctx, c.portrait)
+	signed, copied, err := v.compareSelfie(ctx, c.portrait)
 	if err != nil {
 		return err
 	}
-	if w.copied == nil || copied.isCopy {
-		w.copied = copied
+	if v.copied == nil || copied.isCopy {
+		v.copied = copied
 	}
-	if c.printed != nil && !c.printed.Match && w.comparison.Match && !signed.Match { // A poor portrait that matches is good enough.
+	if c.printed != nil && !c.printed.Match && v.comparison.Match && !signed.Match { // A poor portrait that matches is good enough.
 		c.refuted = true
 	}
 	switch {
-	case w.reading.chip != document.ChipAgrees: // It may be the chip of another document.
+	case v.reading.chip != document.ChipAgrees: // It may be the chip of another document.
 	case c.portrait.defect != "" && !signed.Match: // No retake would improve the chip's portrait.
-	case c.refuted && w.comparison.Similarity > signed.Similarity: // A person must judge, so this must not reject.
+	case c.refuted && v.comparison.Similarity > signed.Similarity: // A person must judge, so this must not reject.
 	default:
-		w.comparison, c.matched = signed, true
+		v.comparison, c.matched = signed, true
 	}
 	return nil
 }
 
 // matchedPortrait returns the portrait that the face match used.
-func (w *verification) matchedPortrait() *alignedFace {
-	if w.chip != nil && w.chip.matched {
-		return w.chip.portrait
+func (v *verification) matchedPortrait() *alignedFace {
+	if v.chip != nil && v.chip.matched {
+		return v.chip.portrait
 	}
-	return w.portrait
+	return v.portrait
 }
 
 // whyChipUnproven returns why the chip does not prove the document, or "" if it does.
-func (w *verification) whyChipUnproven() string {
-	switch c := w.chip; {
+func (v *verification) whyChipUnproven() string {
+	switch c := v.chip; {
 	case c.Status != chip.Authentic:
 		return "the chip's data is not proven to be the issuer's"
 	case c.Clone == chip.CloneSuspected:
 		return "the chip may be a copy"
-	case w.reading.chip != document.ChipAgrees || len(w.document.Conflicts) > 0 || w.several != "":
+	case v.reading.chip != document.ChipAgrees || len(v.document.Conflicts) > 0 || v.several != "":
 		return "the chip is not proven to be that of the pictured document"
-	case !w.v.scope.hasSelfie() && (c.printed == nil || !c.printed.Match):
+	case !v.v.scope.hasSelfie() && (c.printed == nil || !c.printed.Match):
 		return "the chip's portrait is not proven to be the printed one"
-	case !w.v.scope.hasSelfie():
+	case !v.v.scope.hasSelfie():
 	case !c.matched:
 		return "the face match did not use the chip's portrait"
-	case c.refuted || (c.printed == nil || !c.printed.Match) && !w.comparison.Match:
+	case c.refuted || (c.printed == nil || !c.printed.Match) && !v.comparison.Match:
 		return "the chip's portrait is not proven to show the document's holder"
 	}
 	return ""
 }
 
 // holderQuery returns the screening query for the document's holder, with whatever else an authentic chip calls them.
-func (w *verification) holderQuery() match.Query {
-	q := HolderQuery(w.document)
-	if w.signedMRZ() == nil {
+func (v *verification) holderQuery() match.Query {
+	q := HolderQuery(v.document)
+	if v.signedMRZ() == nil {
 		return q
 	}
-	signed := HolderQuery(w.document.OfChip(w.chip.MRZ))
-	surname, given, _ := strings.Cut(w.chip.FullName, "<<")
+	signed := HolderQuery(v.document.OfChip(v.chip.MRZ))
+	surname, given, _ := strings.Cut(v.chip.FullName, "<<")
 	if full := strings.Join(strings.Fields(strings.ReplaceAll(given+" "+surname, "<", " ")), " "); CheckExpectedName(full) == nil {
 		signed.Names = append(signed.Names, full)
 	}
 	q.Names = appendMissing(q.Names, signed.Names)
-	if w.reading.chip != document.ChipAgrees {
+	if v.reading.chip != document.ChipAgrees {
 		q.Births, q.Documents = appendMissing(q.Births, signed.Births), appendMissing(q.Documents, signed.Documents)
 		q.Nationalities = appendMissing(q.Nationalities, signed.Nationalities)
 	}
@@ -188,8 +189,8 @@ func appendMissing[T comparable](to, all []T) []T {
 }
 
 // addChip adds the chip's report and the assurance that it gives to a result.
-func (w *verification) addChip(r *Result) {
-	c := w.chip
+func (v *verification) addChip(r *Result) {
+	c := v.chip
 	if c == nil {
 		return
 	}
@@ -204,11 +205,25 @@ func (w *verification) addChip(r *Result) {
 	if c.CSCA != nil {
 		r.Chip.CSCA = c.CSCA.Subject
 	}
-	if w.whyChipUnproven() == "" {
+	if v.whyChipUnproven() == "" {
 		excluded := c.Clone == chip.CloneExcluded
 		r.Assurance.Document, r.Assurance.CloningExcluded = ChipCheck, &excluded
 	}
 	if c.test {
 		r.Assurance.Waived = append(r.Assurance.Waived, TestCSCA)
 	}
+}
+
+// Trust holds the certificates against which signed evidence is checked. The zero value trusts nothing. Verifications
+// share it, so its slices must be copied before anything is appended.
+type Trust struct {
+	CSCAs chip.Anchors
+	UIDAI []*x509.Certificate // their keys sign Aadhaar's QR codes
+}
+
+// WithTrust returns a copy of v that trusts a tenant's certificates.
+func (v *Verifier) WithTrust(t Trust) *Verifier {
+	own := *v
+	own.trust = t
+	return &own
 }

@@ -11,12 +11,12 @@ import (
 const unusedChip = "the chip's data was not used"
 
 // addChipSignals adds the chip's signals. Without a chip there are none, so such decisions are unaffected.
-func (w *verification) addChipSignals(l *signalList, spent map[string]float64) {
-	c := w.chip
+func (v *verification) addChipSignals(l *signalList, spent map[string]float64) {
+	c := v.chip
 	if c == nil {
 		return
 	}
-	if why := w.whyChipUnproven(); why != "" && !w.isChipContradicted() {
+	if why := v.whyChipUnproven(); why != "" && !v.isChipContradicted() {
 		l.addMissing(ruleset.Chip, why)
 	} else {
 		l.addFact(ruleset.Chip, why == "", 0).Note = why
@@ -28,10 +28,10 @@ func (w *verification) addChipSignals(l *signalList, spent map[string]float64) {
 		l.addMissing(ruleset.ChipPortrait, unusedChip)
 		return
 	}
-	if w.reading.chip == document.ChipNotCompared {
+	if v.reading.chip == document.ChipNotCompared {
 		l.addMissing(ruleset.ChipData, "the pictured MRZ was not read well enough")
 	} else {
-		l.addFact(ruleset.ChipData, w.reading.chip == document.ChipAgrees, 0)
+		l.addFact(ruleset.ChipData, v.reading.chip == document.ChipAgrees, 0)
 	}
 	switch {
 	case c.portrait == nil:
@@ -41,20 +41,20 @@ func (w *verification) addChipSignals(l *signalList, spent map[string]float64) {
 	case c.printed.Match || c.refuted:
 		l.addMeasured(ruleset.ChipPortrait, c.printed.Similarity, c.printed.Threshold, c.printed.Match, 0).Model = c.printed.Model
 	default:
-		l.addMissing(ruleset.ChipPortrait, "the printed portrait is "+string(w.portrait.defect))
+		l.addMissing(ruleset.ChipPortrait, "the printed portrait is "+string(v.portrait.defect))
 	}
 }
 
 // isChipContradicted reports whether a check of the chip has failed, as opposed to not having been possible.
-func (w *verification) isChipContradicted() bool {
-	c := w.chip
+func (v *verification) isChipContradicted() bool {
+	c := v.chip
 	if c.Clone == chip.CloneSuspected {
 		return true
 	}
 	if c.Status != chip.Authentic {
 		return c.Status != chip.UnknownCSCA && c.Status != chip.Unsupported
 	}
-	return c.refuted || w.reading.chip != document.ChipAgrees && w.reading.chip != document.ChipNotCompared
+	return c.refuted || v.reading.chip != document.ChipAgrees && v.reading.chip != document.ChipNotCompared
 }
 
 // addOriginality adds the outcome of active authentication.

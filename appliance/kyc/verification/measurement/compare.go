@@ -24,29 +24,29 @@ const (
 )
 
 // compare compares the selfie with the printed portrait and the chip's, or with the face on file.
-func (w *verification) compare(ctx context.Context) (err error) {
-	defer func() { w.picture = nil }()
-	if !w.v.scope.hasDocument() {
-		return w.compareWithFile()
+func (v *verification) compare(ctx context.Context) (err error) {
+	defer func() { v.picture = nil }()
+	if !v.v.scope.hasDocument() {
+		return v.compareWithFile()
 	}
-	w.minorsPortrait = w.document != nil && w.document.MayShowMinor(w.v.now())
-	if w.portrait != nil && w.selfie != nil {
-		if w.comparison, w.copied, err = w.compareSelfie(ctx, w.portrait); err != nil {
+	v.minorsPortrait = v.document != nil && v.document.MayShowMinor(v.v.now())
+	if v.portrait != nil && v.selfie != nil {
+		if v.comparison, v.copied, err = v.compareSelfie(ctx, v.portrait); err != nil {
 			return err
 		}
 	}
-	return w.compareWithChip(ctx)
+	return v.compareWithChip(ctx)
 }
 
 // compareSelfie checks whether a portrait and the selfie show the same person, and whether they are the same
 // picture.
-func (w *verification) compareSelfie(ctx context.Context, portrait *alignedFace) (*face.Comparison, *copyCheck, error) {
-	c, err := w.v.engine.Faces.Compare(portrait.template, w.selfie.template)
+func (v *verification) compareSelfie(ctx context.Context, portrait *alignedFace) (*face.Comparison, *copyCheck, error) {
+	c, err := v.v.engine.Faces.Compare(portrait.template, v.selfie.template)
 	if err != nil || !c.Match && !c.Review {
 		return &c, &copyCheck{}, err
 	}
-	defer w.clock.startStage("copy")()
-	o, err := face.Superimpose(portrait.aligned, w.selfie.aligned)
+	defer v.clock.startStage("copy")()
+	o, err := face.Superimpose(portrait.aligned, v.selfie.aligned)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -55,7 +55,7 @@ func (w *verification) compareSelfie(ctx context.Context, portrait *alignedFace)
 	if copied.isCopy || c.Similarity < suspiciousSimilarity || o.Motion > suspiciousMotion || o.Correlation < suspiciousCorrelation {
 		return &c, copied, nil
 	}
-	d, err := w.v.engine.Documents.Read(ctx, w.picture, document.Options{Today: w.v.now()})
+	d, err := v.v.engine.Documents.Read(ctx, v.picture, document.Options{Today: v.v.now()})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -13,55 +13,55 @@ import (
 	"gatehouse/engine/recapture"
 )
 
-func (w *verification) measureDocument(ctx context.Context, in Evidence) error {
-	pages, err := w.decodePages(ctx, in)
+func (v *verification) measureDocument(ctx context.Context, in Evidence) error {
+	pages, err := v.decodePages(ctx, in)
 	if err != nil {
 		return err
 	}
-	if err := w.authenticateChip(in); err != nil {
+	if err := v.authenticateChip(in); err != nil {
 		return err
 	}
-	read, best, err := w.readPages(ctx, pages)
+	read, best, err := v.readPages(ctx, pages)
 	if err != nil {
 		return err
 	}
 	var sides []*side
 	for i, p := range pages {
-		s, err := w.analyseSide(ctx, p, read[i])
+		s, err := v.analyseSide(ctx, p, read[i])
 		if err != nil {
 			return err
 		}
 		sides = append(sides, s)
 	}
 	mrzSide := sides[best]
-	w.document = mrzSide.document
-	portrait, err := w.checkSingleDocument(ctx, sides, mrzSide)
-	w.page = slices.Index(sides, portrait) + 1
+	v.document = mrzSide.document
+	portrait, err := v.checkSingleDocument(ctx, sides, mrzSide)
+	v.page = slices.Index(sides, portrait) + 1
 	for _, s := range sides {
-		w.hidden, w.cutOff = cmp.Or(w.hidden, s.hidden), w.cutOff || s.document.IsCutOff()
+		v.hidden, v.cutOff = cmp.Or(v.hidden, s.hidden), v.cutOff || s.document.IsCutOff()
 	}
-	w.sides = w.locateParts(in, sides, mrzSide, portrait)
+	v.sides = v.locateParts(in, sides, mrzSide, portrait)
 	if err != nil {
 		return err
 	}
 	if portrait != nil {
-		w.checkRecapture(portrait)
-		w.back = findBack(sides, portrait, w.portrait)
+		v.checkRecapture(portrait)
+		v.back = findBack(sides, portrait, v.portrait)
 	}
-	w.holder <- append([]match.Query{w.holderQuery()}, OtherHolderQueries(w.document)...)
-	return w.measureChipPortrait(ctx)
+	v.holder <- append([]match.Query{v.holderQuery()}, OtherHolderQueries(v.document)...)
+	return v.measureChipPortrait(ctx)
 }
 
 // checkRecapture looks for the traces of a photocopy or a screen on the side with the portrait.
-func (w *verification) checkRecapture(s *side) {
-	defer w.clock.startStage("document")()
-	if r, ok := recapture.Examine(s.picture, s.document, w.portrait.face.Box); ok {
-		w.recaptured = &r
+func (v *verification) checkRecapture(s *side) {
+	defer v.clock.startStage("document")()
+	if r, ok := recapture.Examine(s.picture, s.document, v.portrait.face.Box); ok {
+		v.recaptured = &r
 	}
 }
 
 // locateParts returns the pictures that show each part of the document, as far as known.
-func (w *verification) locateParts(in Evidence, sides []*side, mrzSide, portrait *side) map[ruleset.Part][]Input {
+func (v *verification) locateParts(in Evidence, sides []*side, mrzSide, portrait *side) map[ruleset.Part][]Input {
 	if in.DocumentBack == nil {
 		return map[ruleset.Part][]Input{ruleset.Document: {DocumentFront}}
 	}
@@ -83,7 +83,7 @@ func (w *verification) locateParts(in Evidence, sides []*side, mrzSide, portrait
 		if s == portrait {
 			parts[ruleset.PortraitSide] = at
 		}
-		if s.document.Quality.IsBlurred() || s == portrait && w.portrait.defect == face.Blurred {
+		if s.document.Quality.IsBlurred() || s == portrait && v.portrait.defect == face.Blurred {
 			parts[ruleset.BlurredSide] = append(parts[ruleset.BlurredSide], at...)
 		}
 	}
@@ -91,31 +91,31 @@ func (w *verification) locateParts(in Evidence, sides []*side, mrzSide, portrait
 }
 
 // decodePages decodes the document's pages: two pictures, or one scan of one or two pages.
-func (w *verification) decodePages(ctx context.Context, in Evidence) ([]*picture.Picture, error) {
+func (v *verification) decodePages(ctx context.Context, in Evidence) ([]*picture.Picture, error) {
 	if in.DocumentBack == nil {
-		return timedDecode(w, DocumentFront, 0, func() ([]*picture.Picture, error) { return w.v.engine.DecodePages(ctx, in.Document) })
+		return timedDecode(v, DocumentFront, 0, func() ([]*picture.Picture, error) { return v.v.engine.DecodePages(ctx, in.Document) })
 	}
-	front, err := w.decode(ctx, DocumentFront, 0, in.Document)
+	front, err := v.decode(ctx, DocumentFront, 0, in.Document)
 	if err != nil {
 		return nil, err
 	}
-	back, err := w.decode(ctx, DocumentBack, 0, in.DocumentBack)
+	back, err := v.decode(ctx, DocumentBack, 0, in.DocumentBack)
 	return []*picture.Picture{front, back}, err
 }
 
-func (w *verification) readPages(ctx context.Context, pages []*picture.Picture) ([]*document.Document, int, error) {
-	defer w.clock.startStage("document")()
-	if w.reading == nil {
-		read, best, err := w.v.readSides(ctx, pages, w.signedMRZ())
+func (v *verification) readPages(ctx context.Context, pages []*picture.Picture) ([]*document.Document, int, error) {
+	defer v.clock.startStage("document")()
+	if v.reading == nil {
+		read, best, err := v.v.readSides(ctx, pages, v.signedMRZ())
 		if err != nil {
 			return nil, 0, err
 		}
-		w.reading = &reading{pages: read, best: best}
-		if signed := w.signedMRZ(); signed != nil {
-			w.reading.chip = read[best].CompareChip(signed)
+		v.reading = &reading{pages: read, best: best}
+		if signed := v.signedMRZ(); signed != nil {
+			v.reading.chip = read[best].CompareChip(signed)
 		}
 	}
-	return w.reading.pages, w.reading.best, nil
+	return v.reading.pages, v.reading.best, nil
 }
 
 func (v *Verifier) readSides(ctx context.Context, pages []*picture.Picture, signedMRZ []string) ([]*document.Document, int, error) {
@@ -140,17 +140,17 @@ func areDifferentDocuments(a, b *document.Document) bool {
 
 // checkLink checks that a portrait that the MRZ's position does not vouch for belongs to the same document: the printed data
 // beside it must have the MRZ's number or names.
-func (w *verification) checkLink(at *side) {
-	p, marks := w.document.Print, w.portrait.face.Landmarks
+func (v *verification) checkLink(at *side) {
+	p, marks := v.document.Print, v.portrait.face.Landmarks
 	between := func(a, b face.Point) face.Point { return face.Point{(a[0] + b[0]) / 2, (a[1] + b[1]) / 2} }
 	switch {
 	case p == nil || at.document.IsLinkedTo(between(marks[0], marks[1]), between(marks[3], marks[4])):
 	case at.document.IsLinked():
-		w.unproven = "the card lies diagonally, or the face is not beside its printed name or number"
-	case w.document.Fields["number"].Agreement == document.Conflicts:
-		w.several = "the number beside the portrait differs from the MRZ's"
-	case len(w.document.Conflicts) > 0 || !p.Legible && !p.Sufficient: // These cases are reported by other signals.
+		v.unproven = "the card lies diagonally, or the face is not beside its printed name or number"
+	case v.document.Fields["number"].Agreement == document.Conflicts:
+		v.several = "the number beside the portrait differs from the MRZ's"
+	case len(v.document.Conflicts) > 0 || !p.Legible && !p.Sufficient: // These cases are reported by other signals.
 	default:
-		w.unproven = "neither the number nor the name beside the portrait matches the MRZ"
+		v.unproven = "neither the number nor the name beside the portrait matches the MRZ"
 	}
 }

@@ -13,28 +13,28 @@ import (
 )
 
 // addDocumentSignals adds the document's signals. Signals that depend on hidden characters are unavailable.
-func (w *verification) addDocumentSignals(l *signalList, spent map[string]float64) {
+func (v *verification) addDocumentSignals(l *signalList, spent map[string]float64) {
 	took := spent["document"]
-	reading := w.document.MRZ
+	reading := v.document.MRZ
 	l.addFact(ruleset.MRZ, reading != nil, took)
-	l.addFact(ruleset.DocumentSharp, !w.isBlurred(), 0)
-	l.addFact(ruleset.Complete, !w.isCardSideMissing(), 0)
-	if w.unproven != "" && w.several == "" {
-		l.addMissing(ruleset.Single, w.unproven)
+	l.addFact(ruleset.DocumentSharp, !v.isBlurred(), 0)
+	l.addFact(ruleset.Complete, !v.isCardSideMissing(), 0)
+	if v.unproven != "" && v.several == "" {
+		l.addMissing(ruleset.Single, v.unproven)
 	} else {
-		l.addFact(ruleset.Single, w.several == "", 0).Note = w.several
+		l.addFact(ruleset.Single, v.several == "", 0).Note = v.several
 	}
 	if reading == nil {
-		w.addSignalsWithoutMRZ(l)
+		v.addSignalsWithoutMRZ(l)
 	} else {
-		w.addMRZSignals(l, reading, took)
+		v.addMRZSignals(l, reading, took)
 	}
-	w.addRecaptureSignals(l)
-	if w.notAccepted {
+	v.addRecaptureSignals(l)
+	if v.notAccepted {
 		l.addFact(ruleset.DocumentAccepted, false, 0)
 	}
 	for _, n := range []string{document.Resolution, document.Sharpness, document.Brightness} {
-		if q, ok := w.document.Quality[n]; ok {
+		if q, ok := v.document.Quality[n]; ok {
 			l.addValue("document.quality."+n, q.Value, q.Unit, q.Passed)
 		}
 	}
@@ -42,24 +42,24 @@ func (w *verification) addDocumentSignals(l *signalList, spent map[string]float6
 
 // isCardSideMissing reports whether only one side of a card was sent: the front (even if sent twice) or the
 // back.
-func (w *verification) isCardSideMissing() bool {
-	d := w.document
+func (v *verification) isCardSideMissing() bool {
+	d := v.document
 	if d.MRZ == nil {
-		return mayHaveMRZOnBack(d) && w.portrait != nil && !w.back.shown
+		return mayHaveMRZOnBack(d) && v.portrait != nil && !v.back.shown
 	}
-	return d.Sides == 1 && hasMRZOnBack(d) && w.portrait == nil
+	return d.Sides == 1 && hasMRZOnBack(d) && v.portrait == nil
 }
 
 // isBlurred reports whether the document's picture or its portrait is blurred, or a back that may have the MRZ.
-func (w *verification) isBlurred() bool {
-	return w.document.Quality.IsBlurred() || w.portrait != nil && w.portrait.defect == face.Blurred || w.back.blurred && mayHaveMRZOnBack(w.document)
+func (v *verification) isBlurred() bool {
+	return v.document.Quality.IsBlurred() || v.portrait != nil && v.portrait.defect == face.Blurred || v.back.blurred && mayHaveMRZOnBack(v.document)
 }
 
-func (w *verification) addMRZSignals(l *signalList, reading *mrz.Reading, took float64) {
+func (v *verification) addMRZSignals(l *signalList, reading *mrz.Reading, took float64) {
 	hidden := len(reading.Hidden)
 	reflected := slices.ContainsFunc(reading.Hidden, func(h mrz.HiddenChar) bool { return h.By == mrz.Reflection })
-	if s := l.addMeasured(ruleset.Visible, float64(hidden), 0, hidden == 0 && w.hidden == "", took); w.hidden != "" {
-		s.Note = "glare, a cover or the picture's edge hides " + w.hidden
+	if s := l.addMeasured(ruleset.Visible, float64(hidden), 0, hidden == 0 && v.hidden == "", took); v.hidden != "" {
+		s.Note = "glare, a cover or the picture's edge hides " + v.hidden
 	}
 	l.addFact(ruleset.Unreflected, !reflected, took)
 	if hidden > 0 {
@@ -69,9 +69,9 @@ func (w *verification) addMRZSignals(l *signalList, reading *mrz.Reading, took f
 		s := l.addFact(ruleset.MRZValid, reading.Valid, took)
 		s.Note = fmt.Sprintf("%s, %d repairs", reading.Format, len(reading.Repairs))
 		// A conflict is no reason to doubt the reading: another picture would show the same.
-		s = l.addMeasured(ruleset.MRZTrusted, reading.Confidence, 0, w.document.Trusted || reading.Trusted && len(w.document.Conflicts) > 0, took)
+		s = l.addMeasured(ruleset.MRZTrusted, reading.Confidence, 0, v.document.Trusted || reading.Trusted && len(v.document.Conflicts) > 0, took)
 		s.Threshold, s.Note = nil, fmt.Sprintf("grammar score %.3f nats a character, margin %.1f nats", reading.Score, reading.Margin)
-		if w.document.Trusted && !reading.Trusted {
+		if v.document.Trusted && !reading.Trusted {
 			s.Note += "; confirmed by the printed text"
 		}
 	}
@@ -91,15 +91,15 @@ func (w *verification) addMRZSignals(l *signalList, reading *mrz.Reading, took f
 	case expiry.ISO == "":
 		l.addMissing(ruleset.Unexpired, "no expiry date")
 	default:
-		l.addFact(ruleset.Unexpired, !expiry.Before(w.v.now()), took)
+		l.addFact(ruleset.Unexpired, !expiry.Before(v.v.now()), took)
 	}
-	w.addPrintSignals(l)
-	w.addAuthenticitySignals(l)
+	v.addPrintSignals(l)
+	v.addAuthenticitySignals(l)
 }
 
 // addPrintSignals adds the signals that compare the printed data with the MRZ.
-func (w *verification) addPrintSignals(l *signalList) {
-	p := w.document.Print
+func (v *verification) addPrintSignals(l *signalList) {
+	p := v.document.Print
 	if p == nil {
 		l.addMissing(ruleset.Print, "the printed text was not compared")
 		l.addMissing(ruleset.PrintConfirmed, "the printed text was not compared")
@@ -107,7 +107,7 @@ func (w *verification) addPrintSignals(l *signalList) {
 	}
 	var conflicting, missing []string
 	for _, name := range document.PrintedFields() {
-		switch f, ok := w.document.Fields[name]; {
+		switch f, ok := v.document.Fields[name]; {
 		case f.Agreement == document.Conflicts:
 			conflicting = append(conflicting, name)
 		case ok && f.Agreement == "":
@@ -123,25 +123,25 @@ func (w *verification) addPrintSignals(l *signalList) {
 }
 
 // addAuthenticitySignals adds the signals on whether the document's data describes a real identity.
-func (w *verification) addAuthenticitySignals(l *signalList) {
-	w.addSpecimenSignals(l)
-	if plausible, known := w.document.PlausibleValidity(w.v.now()); known {
+func (v *verification) addAuthenticitySignals(l *signalList) {
+	v.addSpecimenSignals(l)
+	if plausible, known := v.document.PlausibleValidity(v.v.now()); known {
 		l.addFact(ruleset.Validity, plausible, 0)
 	} else {
 		l.addMissing(ruleset.Validity, "the date of birth or of expiry is not known")
 	}
 }
 
-func (w *verification) addSpecimenSignals(l *signalList) {
-	mark := w.document.SpecimenMark()
+func (v *verification) addSpecimenSignals(l *signalList) {
+	mark := v.document.SpecimenMark()
 	l.addFact(ruleset.NotSpecimen, mark == "", 0).Note = mark
-	l.addFact(ruleset.NotSampleName, !w.document.HasSampleName(), 0)
+	l.addFact(ruleset.NotSampleName, !v.document.HasSampleName(), 0)
 }
 
 // addRecaptureSignals adds the signals on whether the picture shows the document itself, and not a copy or a
 // screen.
-func (w *verification) addRecaptureSignals(l *signalList) {
-	r := w.recaptured
+func (v *verification) addRecaptureSignals(l *signalList) {
+	r := v.recaptured
 	if r == nil {
 		l.addMissing(ruleset.NotPhotocopy, "the page is too small, or has no portrait")
 		l.addMissing(ruleset.NotScreen, "the page is too small, or has no portrait")

@@ -9,17 +9,17 @@ import (
 	"gatehouse/engine/pack"
 )
 
-func (w *verification) addSelfieSignals(l *signalList, spent map[string]float64) {
+func (v *verification) addSelfieSignals(l *signalList, spent map[string]float64) {
 	took := spent["face"]
-	l.addSelfie(w.faces, w.selfie, took)
+	l.addSelfie(v.faces, v.selfie, took)
 	for _, n := range face.QualityNames() {
-		if q, ok := w.quality[n]; ok {
+		if q, ok := v.quality[n]; ok {
 			l.addValue("selfie.quality."+n, q.Value, q.Unit, q.Passed)
 		}
 	}
-	w.addLivenessSignals(l, spent["liveness"])
-	if w.frames > 0 {
-		l.addMeasured(ruleset.SamePerson, float64(w.otherPersonFrames), 0, w.otherPersonFrames == 0, 0)
+	v.addLivenessSignals(l, spent["liveness"])
+	if v.frames > 0 {
+		l.addMeasured(ruleset.SamePerson, float64(v.otherPersonFrames), 0, v.otherPersonFrames == 0, 0)
 	}
 }
 
@@ -58,9 +58,9 @@ func (l *signalList) addVisibility(v face.Visibility) {
 	}
 }
 
-func (w *verification) addLivenessSignals(l *signalList, took float64) {
-	cal := &w.v.engine.Pack().Calibration.Liveness
-	if why := w.whyNotAssessed(cal.MinContext); why != "" {
+func (v *verification) addLivenessSignals(l *signalList, took float64) {
+	cal := &v.v.engine.Pack().Calibration.Liveness
+	if why := v.whyNotAssessed(cal.MinContext); why != "" {
 		l.addMissing(ruleset.NoAttack, why)
 		l.addMissing(ruleset.Liveness, why)
 		return
@@ -69,74 +69,74 @@ func (w *verification) addLivenessSignals(l *signalList, took float64) {
 		name      string
 		threshold float64
 		passed    bool
-	}{{ruleset.NoAttack, cal.Attack, w.liveness.Verdict != face.Attack}, {ruleset.Liveness, cal.Live, w.liveness.Verdict == face.Live}} {
-		s := l.addMeasured(t.name, w.liveness.Live, t.threshold, t.passed, took)
+	}{{ruleset.NoAttack, cal.Attack, v.liveness.Verdict != face.Attack}, {ruleset.Liveness, cal.Live, v.liveness.Verdict == face.Live}} {
+		s := l.addMeasured(t.name, v.liveness.Live, t.threshold, t.passed, took)
 		if t.name == ruleset.Liveness {
 			s.Note = cal.Note
 		}
-		s.Model = w.v.engine.Pack().Find(pack.FaceLiveness)[0].Name // the score is the mean of all models; name the first
+		s.Model = v.v.engine.Pack().Find(pack.FaceLiveness)[0].Name // the score is the mean of all models; name the first
 	}
 }
 
 // whyNotAssessed returns why liveness was not assessed, or "" if it was.
-func (w *verification) whyNotAssessed(context float64) string {
+func (v *verification) whyNotAssessed(context float64) string {
 	switch {
-	case w.liveness == nil:
+	case v.liveness == nil:
 		return "no face"
-	case w.liveness.Verdict != face.NotAssessable:
+	case v.liveness.Verdict != face.NotAssessable:
 		return ""
-	case w.liveness.Defect != "":
-		return "the face is " + string(w.liveness.Defect)
+	case v.liveness.Defect != "":
+		return "the face is " + string(v.liveness.Defect)
 	}
-	return fmt.Sprintf("too little space around the face: %.2f times its box, at least %.2f needed", w.liveness.ContextRatio, context)
+	return fmt.Sprintf("too little space around the face: %.2f times its box, at least %.2f needed", v.liveness.ContextRatio, context)
 }
 
 // addMatchSignals adds the face comparison's signals. A face of poor quality proves neither a match nor a
 // mismatch.
-func (w *verification) addMatchSignals(l *signalList, spent map[string]float64) {
-	if w.copied == nil {
+func (v *verification) addMatchSignals(l *signalList, spent map[string]float64) {
+	if v.copied == nil {
 		l.addMissing(ruleset.NotDocument, "the faces were not compared")
 	} else {
-		s := l.addFact(ruleset.NotDocument, !w.copied.isCopy, spent["copy"])
+		s := l.addFact(ruleset.NotDocument, !v.copied.isCopy, spent["copy"])
 		switch {
-		case w.copied.hasMRZ:
+		case v.copied.hasMRZ:
 			s.Note = "it shows a machine-readable zone"
-		case w.copied.overlay != nil:
+		case v.copied.overlay != nil:
 			s.Note = fmt.Sprintf("laid on each other, the faces correlate to %.2f and their parts move by %.2f px; a copy has at least %g and at most %g px",
-				w.copied.overlay.Correlation, w.copied.overlay.Motion, face.CopyCorrelation, face.CopyMotion)
+				v.copied.overlay.Correlation, v.copied.overlay.Motion, face.CopyCorrelation, face.CopyMotion)
 		}
 	}
-	m := &cmp.Or(w.matcher, w.v.engine).Pack().Calibration.Match
+	m := &cmp.Or(v.matcher, v.v.engine).Pack().Calibration.Match
 	for _, t := range []struct {
 		name      string
 		threshold float64
 	}{{ruleset.PossibleFace, m.Review}, {ruleset.Match, m.Match}} {
-		if why := w.whyNotCompared(); why != "" {
+		if why := v.whyNotCompared(); why != "" {
 			l.addMissing(t.name, why)
 			continue
 		}
-		s := l.addMeasured(t.name, w.comparison.Similarity, t.threshold, w.comparison.Similarity >= t.threshold, 0)
-		s.FMR, s.Model = &w.comparison.FMR, w.comparison.Model
+		s := l.addMeasured(t.name, v.comparison.Similarity, t.threshold, v.comparison.Similarity >= t.threshold, 0)
+		s.FMR, s.Model = &v.comparison.FMR, v.comparison.Model
 		s.Note = fmt.Sprintf("FMR %.1e at the threshold, measured on %s", m.FalseMatchRate(t.threshold), m.DataSet)
 		if m.SafetyFactor > 1 {
 			s.Note += fmt.Sprintf(", with a safety factor of %g", m.SafetyFactor)
 		}
 	}
-	if w.minorsPortrait && w.comparison != nil && !w.comparison.Match {
+	if v.minorsPortrait && v.comparison != nil && !v.comparison.Match {
 		l.addFact(ruleset.AdultPortrait, false, 0)
 	}
 }
 
 // whyNotCompared returns why the comparison is unusable, or "" if it is usable. A poor portrait is usable if
 // it matches anyway.
-func (w *verification) whyNotCompared() string {
+func (v *verification) whyNotCompared() string {
 	switch {
-	case w.comparison == nil:
+	case v.comparison == nil:
 		return "no two faces to compare"
-	case w.selfie.defect != "":
-		return "the selfie's face is " + string(w.selfie.defect)
-	case w.v.scope.hasDocument() && w.matchedPortrait().defect != "" && !w.comparison.Match:
-		return "the portrait is " + string(w.matchedPortrait().defect)
+	case v.selfie.defect != "":
+		return "the selfie's face is " + string(v.selfie.defect)
+	case v.v.scope.hasDocument() && v.matchedPortrait().defect != "" && !v.comparison.Match:
+		return "the portrait is " + string(v.matchedPortrait().defect)
 	}
 	return ""
 }

@@ -39,33 +39,33 @@ func (v *Verifier) WithScope(s Scope) *Verifier {
 }
 
 // parts returns the measurements that the kind of session has evidence for.
-func (w *verification) parts() (all []func(context.Context, Evidence) error) {
-	if w.v.scope.hasDocument() {
-		all = append(all, w.measureDocument)
+func (v *verification) parts() (all []func(context.Context, Evidence) error) {
+	if v.v.scope.hasDocument() {
+		all = append(all, v.measureDocument)
 	}
-	if w.v.scope.hasSelfie() {
-		all = append(all, w.measureSelfie)
+	if v.v.scope.hasSelfie() {
+		all = append(all, v.measureSelfie)
 	}
 	return all
 }
 
 // compareWithFile compares the selfie with the face on file. If the deciding model has no template of that, the remaining
 // pack of a migration compares.
-func (w *verification) compareWithFile() error {
-	if w.selfie == nil {
+func (v *verification) compareWithFile() error {
+	if v.selfie == nil {
 		return nil
 	}
-	w.second.running.Wait()
+	v.second.running.Wait()
 	for _, by := range []struct {
 		engine *engine.Engine
 		selfie face.Template
-	}{{w.v.engine, w.selfie.template}, {w.v.second, w.second.template}} {
-		i := slices.IndexFunc(w.v.scope.OnFile, func(t face.Template) bool { return t.Model == by.selfie.Model })
+	}{{v.v.engine, v.selfie.template}, {v.v.second, v.second.template}} {
+		i := slices.IndexFunc(v.v.scope.OnFile, func(t face.Template) bool { return t.Model == by.selfie.Model })
 		if i < 0 {
 			continue
 		}
-		c, err := by.engine.Faces.Compare(w.v.scope.OnFile[i], by.selfie)
-		w.comparison, w.copied, w.matcher = &c, &copyCheck{isCopy: c.Similarity >= samePicture}, by.engine
+		c, err := by.engine.Faces.Compare(v.v.scope.OnFile[i], by.selfie)
+		v.comparison, v.copied, v.matcher = &c, &copyCheck{isCopy: c.Similarity >= samePicture}, by.engine
 		return err
 	}
 	return ErrNoFaceOnFile

@@ -46,11 +46,11 @@ func (v *Verifier) assessVisibility(ctx context.Context, p *picture.Picture, who
 }
 
 // embed computes a face's template. It returns nil if the face cannot be aligned.
-func (w *verification) embed(ctx context.Context, p *picture.Picture, f face.Face) (*alignedFace, error) {
+func (v *verification) embed(ctx context.Context, p *picture.Picture, f face.Face) (*alignedFace, error) {
 	who, err := align(p, f)
 	if who == nil || err != nil {
 		return nil, err
 	}
-	who.template, err = w.v.engine.Faces.Embed(ctx, p, &who.face)
+	who.template, err = v.v.engine.Faces.Embed(ctx, p, &who.face)
 	return who, err
 }

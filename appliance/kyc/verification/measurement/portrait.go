@@ -29,55 +29,55 @@ const (
 
 // checkSingleDocument chooses the portrait, and checks that it, the MRZ and all other faces belong to one
 // document. It returns the portrait's side.
-func (w *verification) checkSingleDocument(ctx context.Context, sides []*side, mrzSide *side) (*side, error) {
-	home, at := w.choosePortrait(sides, mrzSide)
-	if w.portrait == nil {
+func (v *verification) checkSingleDocument(ctx context.Context, sides []*side, mrzSide *side) (*side, error) {
+	home, at := v.choosePortrait(sides, mrzSide)
+	if v.portrait == nil {
 		return nil, nil
 	}
-	defer func() { w.portrait.page = document.Page{} }() // It would keep the picture in memory.
-	if at.isCut(w.portrait) {
+	defer func() { v.portrait.page = document.Page{} }() // It would keep the picture in memory.
+	if at.isCut(v.portrait) {
 		at.hidden = "the portrait"
 	}
-	if err := w.matchGhosts(ctx, sides, at, home); err != nil {
+	if err := v.matchGhosts(ctx, sides, at, home); err != nil {
 		return at, err
 	}
-	if err := w.checkSinglePerson(sides, at.relativeHeight(w.portrait)); err != nil {
+	if err := v.checkSinglePerson(sides, at.relativeHeight(v.portrait)); err != nil {
 		return at, err
 	}
 	for _, s := range sides {
 		if s.document.OtherZones > 0 || s != mrzSide && areDifferentDocuments(s.document, mrzSide.document) {
-			w.several = "two machine-readable zones"
+			v.several = "two machine-readable zones"
 		}
 	}
-	if at.isBeside(w.portrait) {
+	if at.isBeside(v.portrait) {
 		if at.document.IsCutOff() {
 			at.hidden = "the portrait"
 		}
-		w.several = cmp.Or(w.several, "the face lies beside the document")
+		v.several = cmp.Or(v.several, "the face lies beside the document")
 	}
 	front := slices.IndexFunc(sides, func(s *side) bool { return s.document.HasName() })
 	switch {
-	case w.several != "" || mrzSide.document.MRZ == nil:
+	case v.several != "" || mrzSide.document.MRZ == nil:
 		return at, nil
 	case hasMRZOnBack(mrzSide.document) && front >= 0 && !at.document.HasName():
 		// A face on the back is a ghost portrait at best, and may be a photograph that was laid there.
-		w.unproven, sides[front].hidden = "the side with the name has no portrait", "the portrait"
+		v.unproven, sides[front].hidden = "the side with the name has no portrait", "the portrait"
 		return at, nil
 	case home && !(hasMRZOnBack(mrzSide.document) && at.document.IsLinked()):
 		// A face next to a card's MRZ is not enough if the picture also shows the front, where the portrait belongs.
 		return at, nil
 	case at == mrzSide && !hasMRZOnBack(mrzSide.document):
-		w.several = "no portrait on the page that has the machine-readable zone"
+		v.several = "no portrait on the page that has the machine-readable zone"
 		return at, nil
 	}
-	w.checkLink(at)
+	v.checkLink(at)
 	return at, nil
 }
 
 // choosePortrait picks the largest face beside the MRZ. If there is none, or the portrait may be on another
 // side as on cards, it picks the largest on the side with the name, or of all. A face outside the document's outline is the last choice. It returns whether the
 // portrait is on the MRZ's page, and its side.
-func (w *verification) choosePortrait(sides []*side, mrzSide *side) (home bool, at *side) {
+func (v *verification) choosePortrait(sides []*side, mrzSide *side) (home bool, at *side) {
 	on := locatePage(mrzSide.document)
 	best := 0.0
 	for _, s := range sides {
@@ -93,7 +93,7 @@ func (w *verification) choosePortrait(sides []*side, mrzSide *side) (home bool, 
 				rank += 4
 			}
 			if rank > best {
-				w.portrait, home, at, best = f, byMRZ, s, rank
+				v.portrait, home, at, best = f, byMRZ, s, rank
 			}
 		}
 	}
@@ -102,19 +102,19 @@ func (w *verification) choosePortrait(sides []*side, mrzSide *side) (home bool, 
 
 // checkSinglePerson checks that all portraits show one person. Ghost portraits have their own signal. A face on another document
 // counts however small it is.
-func (w *verification) checkSinglePerson(sides []*side, largest float64) error {
+func (v *verification) checkSinglePerson(sides []*side, largest float64) error {
 	for _, s := range sides {
 		for _, f := range s.faces {
 			minor := f.defect != "" || s.relativeHeight(f) < secondPortrait*largest || s.document.IsBackground(f.face.Box.Centre(), f.face.Box.Long())
-			if f == w.portrait || f.ghost || f.face.Score < minFaceScore || w.portrait.defect != "" || minor && !f.foreign {
+			if f == v.portrait || f.ghost || f.face.Score < minFaceScore || v.portrait.defect != "" || minor && !f.foreign {
 				continue
 			}
-			c, err := w.v.engine.Faces.Compare(w.portrait.template, f.template)
+			c, err := v.v.engine.Faces.Compare(v.portrait.template, f.template)
 			if err != nil {
 				return err
 			}
 			if !c.Match && !c.Review {
-				w.several = "portraits of two people"
+				v.several = "portraits of two people"
 			}
 		}
 	}
@@ -123,18 +123,18 @@ func (w *verification) checkSinglePerson(sides []*side, largest float64) error {
 
 // matchGhosts compares the portrait with the ghost portraits of all sides, and keeps the worst match. at is
 // the portrait's side, and home reports whether the portrait is beside the MRZ.
-func (w *verification) matchGhosts(ctx context.Context, sides []*side, at *side, home bool) error {
-	if w.portrait.defect != "" {
+func (v *verification) matchGhosts(ctx context.Context, sides []*side, at *side, home bool) error {
+	if v.portrait.defect != "" {
 		return nil
 	}
-	defer w.clock.startStage("portrait")()
-	faces := w.v.engine.Faces
+	defer v.clock.startStage("portrait")()
+	faces := v.v.engine.Faces
 	for _, s := range sides {
 		var portrait *face.Face
 		var on *pageRegion // a face beside the page is a bystander's, or another document's
 		page := document.Page{Picture: s.picture, ToOriginal: picture.Identity()}
 		if s == at {
-			portrait, page = &w.portrait.face, w.portrait.page
+			portrait, page = &v.portrait.face, v.portrait.page
 			if home && !hasMRZOnBack(s.document) {
 				on = locatePage(s.document)
 			}
@@ -148,7 +148,7 @@ func (w *verification) matchGhosts(ctx context.Context, sides []*side, at *side,
 			if holds, known := s.document.Holds(g.Box.Centre()); !on.contains(g.Box) || known && !holds && s.document.Outline != nil {
 				continue
 			}
-			m, err := faces.MatchGhost(ctx, w.portrait.aligned, w.portrait.template, &g)
+			m, err := faces.MatchGhost(ctx, v.portrait.aligned, v.portrait.template, &g)
 			if err != nil {
 				return err
 			}
@@ -160,8 +160,8 @@ func (w *verification) matchGhosts(ctx context.Context, sides []*side, at *side,
 				s.markGhost(g.Box)
 				continue
 			}
-			if w.ghost == nil || m.Score()-m.Threshold < w.ghost.Score()-w.ghost.Threshold {
-				w.ghost = m
+			if v.ghost == nil || m.Score()-m.Threshold < v.ghost.Score()-v.ghost.Threshold {
+				v.ghost = m
 			}
 			if !m.IsSamePerson() && document.IsObstructed(s.picture, g.Box.Centre(), g.Box.Long()) {
 				s.hidden = "the ghost portrait"
@@ -182,12 +182,12 @@ func (s *side) markGhost(b face.Box) {
 }
 
 // addPortraitSignals adds the signals about the faces on the document.
-func (w *verification) addPortraitSignals(l *signalList, spent map[string]float64) {
-	l.addFact(ruleset.Portrait, w.portrait != nil, spent["portrait"])
-	if w.ghost == nil {
+func (v *verification) addPortraitSignals(l *signalList, spent map[string]float64) {
+	l.addFact(ruleset.Portrait, v.portrait != nil, spent["portrait"])
+	if v.ghost == nil {
 		l.addMissing(ruleset.Ghost, "no ghost portrait, or one too poor to judge")
 		return
 	}
-	s := l.addMeasured(ruleset.Ghost, w.ghost.Score(), w.ghost.Threshold, w.ghost.IsSamePerson(), 0)
-	s.Note = fmt.Sprintf("the mean of the templates' similarity, %.2f, and the pictures' correlation, %.2f", w.ghost.Similarity, w.ghost.Correlation)
+	s := l.addMeasured(ruleset.Ghost, v.ghost.Score(), v.ghost.Threshold, v.ghost.IsSamePerson(), 0)
+	s.Note = fmt.Sprintf("the mean of the templates' similarity, %.2f, and the pictures' correlation, %.2f", v.ghost.Similarity, v.ghost.Correlation)
 }

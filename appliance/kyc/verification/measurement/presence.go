@@ -52,27 +52,27 @@ func (m *Measurements) WithPresence(p Presence) *Measurements {
 
 // compareWithChallenge compares the selfie with a frame of the passed challenge. Embedding the frame anew lets any pack
 // decide, whichever has judged the challenge. A frame without a face leaves the comparison unavailable.
-func (w *verification) compareWithChallenge(ctx context.Context, frame []byte) error {
+func (v *verification) compareWithChallenge(ctx context.Context, frame []byte) error {
 	if frame == nil {
 		return nil
 	}
-	p, err := w.v.engine.Decode(ctx, frame)
+	p, err := v.v.engine.Decode(ctx, frame)
 	if picture.IsRefusal(err) { // the customer cannot retake it
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	found, err := w.v.engine.Faces.Detect(ctx, p)
+	found, err := v.v.engine.Faces.Detect(ctx, p)
 	if err != nil || len(found) == 0 {
 		return err
 	}
-	who, err := w.embed(ctx, p, found[0])
+	who, err := v.embed(ctx, p, found[0])
 	if err != nil || who == nil {
 		return err
 	}
-	c, err := w.v.engine.Faces.Compare(w.selfie.template, who.template)
-	w.challengeMatch = &c
+	c, err := v.v.engine.Faces.Compare(v.selfie.template, who.template)
+	v.challengeMatch = &c
 	return err
 }
 
@@ -99,13 +99,13 @@ func (m *Measurements) addPresenceSignals(l *signalList) {
 	}
 }
 
-func (w *verification) addChallengePerson(l *signalList) {
-	c := w.challengeMatch
+func (v *verification) addChallengePerson(l *signalList) {
+	c := v.challengeMatch
 	if c == nil {
 		l.addMissing(ruleset.ChallengePerson, "the faces were not compared")
 		return
 	}
-	threshold := w.v.engine.Pack().Calibration.Match.Match
+	threshold := v.v.engine.Pack().Calibration.Match.Match
 	s := l.addMeasured(ruleset.ChallengePerson, c.Similarity, threshold, c.Similarity >= threshold, 0)
 	s.FMR, s.Model = &c.FMR, c.Model
 }

@@ -44,16 +44,16 @@ func (v *Verifier) Start(ctx context.Context, in Evidence) (*Run, error) {
 }
 
 // measure processes the document and the selfie concurrently, and then compares their faces.
-func (w *verification) measure(ctx context.Context, in Evidence) error {
+func (v *verification) measure(ctx context.Context, in Evidence) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	w.prepareSecond(ctx)
-	defer w.second.running.Wait()
+	v.prepareSecond(ctx)
+	defer v.second.running.Wait()
 	var sides sync.WaitGroup
 	errs := make([]error, 2)
-	for i, side := range w.parts() {
+	for i, side := range v.parts() {
 		sides.Go(func() {
-			ctx, end := w.v.engine.Begin(ctx)
+			ctx, end := v.v.engine.Begin(ctx)
 			defer end()
 			if errs[i] = side(ctx, in); errs[i] != nil {
 				cancel()
@@ -64,7 +64,7 @@ func (w *verification) measure(ctx context.Context, in Evidence) error {
 	if err := firstCause(errs); err != nil {
 		return err
 	}
-	return w.compare(ctx)
+	return v.compare(ctx)
 }
 
 func (r *Run) finish(err error) {
@@ -113,3 +113,40 @@ func (r *Run) Stop() {
 	r.cancel()
 	<-r.done
 }
+
+// stopwatch adds up the wall time of stages.
+type stopwatch struct {
+	start time.Time
+	mu    sync.Mutex
+	spent map[string]time.Duration
+}
+
+func newStopwatch() *stopwatch {
+	return &stopwatch{start: time.Now(), spent: map[string]time.Duration{}}
+}
+
+// startStage starts timing a stage, and returns a function that stops the timer.
+func (s *stopwatch) startStage(stage string) func() {
+	start := time.Now()
+	return func() { s.add(stage, time.Since(start)) }
+}
+
+func (s *stopwatch) add(stage string, d time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.spent[stage] += d
+}
+
+// milliseconds returns the duration of each stage, and the overall duration as "total".
+func (s *stopwatch) milliseconds() map[string]float64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	out := map[string]float64{"total": ms(time.Since(s.start))}
+	for stage, d := range s.spent {
+		out[stage] = ms(d)
+	}
+	return out
+}
+
+// ms converts d to milliseconds with one decimal.
+func ms(d time.Duration) float64 { return float64(d.Microseconds()/100) / 10 }

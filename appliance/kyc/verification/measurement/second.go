@@ -31,10 +31,10 @@ type secondTemplate struct {
 }
 
 // prepareSecond lets measureSelfie start the second template as soon as it has found the face.
-func (w *verification) prepareSecond(ctx context.Context) {
-	if s := &w.second; w.v.second != nil {
+func (v *verification) prepareSecond(ctx context.Context) {
+	if s := &v.second; v.v.second != nil {
 		s.start = func(p *picture.Picture, f face.Face) {
-			s.running.Go(func() { s.template, s.err = EmbedSecond(ctx, w.v.second, p, &f) })
+			s.running.Go(func() { s.template, s.err = EmbedSecond(ctx, v.v.second, p, &f) })
 		}
 	}
 }

@@ -48,58 +48,58 @@ func (v *Verifier) retakeReason(ctx context.Context, faces int, who *alignedFace
 	return &d.Reasons[i], nil
 }
 
-func (w *verification) measureSelfie(ctx context.Context, in Evidence) error {
-	p, err := w.decode(ctx, Selfie, 0, in.Selfie)
+func (v *verification) measureSelfie(ctx context.Context, in Evidence) error {
+	p, err := v.decode(ctx, Selfie, 0, in.Selfie)
 	if err != nil {
 		return err
 	}
-	if err := w.findSelfieFace(ctx, p); err != nil || w.selfie == nil {
+	if err := v.findSelfieFace(ctx, p); err != nil || v.selfie == nil {
 		return err
 	}
-	w.picture = p
-	faces := w.v.engine.Faces
-	if w.second.start != nil {
-		w.second.start(p, w.selfie.face)
+	v.picture = p
+	faces := v.v.engine.Faces
+	if v.second.start != nil {
+		v.second.start(p, v.selfie.face)
 	}
-	w.template <- w.selfie.template
-	done := w.clock.startStage("quality")
-	if w.quality, err = face.MeasureQuality(p, &w.selfie.face); err != nil {
+	v.template <- v.selfie.template
+	done := v.clock.startStage("quality")
+	if v.quality, err = face.MeasureQuality(p, &v.selfie.face); err != nil {
 		return err
 	}
-	if err := w.v.assessVisibility(ctx, p, w.selfie); err != nil {
+	if err := v.v.assessVisibility(ctx, p, v.selfie); err != nil {
 		return err
 	}
 	done()
-	defer w.clock.startStage("liveness")()
-	l, err := faces.AssessLiveness(ctx, p, &w.selfie.face)
+	defer v.clock.startStage("liveness")()
+	l, err := faces.AssessLiveness(ctx, p, &v.selfie.face)
 	if err != nil {
 		return err
 	}
-	w.liveness = &l
-	if err := w.compareWithChallenge(ctx, in.ChallengeFace); err != nil {
+	v.liveness = &l
+	if err := v.compareWithChallenge(ctx, in.ChallengeFace); err != nil {
 		return err
 	}
-	return w.fuseFrames(ctx, in.Frames)
+	return v.fuseFrames(ctx, in.Frames)
 }
 
 // findSelfieFace detects and embeds the selfie's face, if there is one.
-func (w *verification) findSelfieFace(ctx context.Context, p *picture.Picture) error {
-	defer w.clock.startStage("face")()
-	found, err := w.v.engine.Faces.Detect(ctx, p)
-	if w.faces = len(found); err != nil || w.faces == 0 {
+func (v *verification) findSelfieFace(ctx context.Context, p *picture.Picture) error {
+	defer v.clock.startStage("face")()
+	found, err := v.v.engine.Faces.Detect(ctx, p)
+	if v.faces = len(found); err != nil || v.faces == 0 {
 		return err
 	}
-	w.selfie, err = w.embed(ctx, p, found[0])
+	v.selfie, err = v.embed(ctx, p, found[0])
 	return err
 }
 
 // fuseFrames averages liveness over the assessable frames, and counts the frames that show someone other than
 // the selfie.
-func (w *verification) fuseFrames(ctx context.Context, frames [][]byte) error {
-	faces := w.v.engine.Faces
-	assessed := []face.Liveness{*w.liveness}
+func (v *verification) fuseFrames(ctx context.Context, frames [][]byte) error {
+	faces := v.v.engine.Faces
+	assessed := []face.Liveness{*v.liveness}
 	for i, data := range frames {
-		p, err := w.decode(ctx, Frame, i, data)
+		p, err := v.decode(ctx, Frame, i, data)
 		if err != nil {
 			return err
 		}
@@ -110,20 +110,20 @@ func (w *verification) fuseFrames(ctx context.Context, frames [][]byte) error {
 		if len(found) == 0 {
 			continue
 		}
-		who, err := w.embed(ctx, p, found[0])
+		who, err := v.embed(ctx, p, found[0])
 		if err != nil {
 			return err
 		}
 		if who == nil {
 			continue
 		}
-		w.frames++
-		c, err := faces.Compare(w.selfie.template, who.template)
+		v.frames++
+		c, err := faces.Compare(v.selfie.template, who.template)
 		if err != nil {
 			return err
 		}
-		if !c.Match && !c.Review && who.defect == "" && w.selfie.visibility.Defect() == "" {
-			w.otherPersonFrames++
+		if !c.Match && !c.Review && who.defect == "" && v.selfie.visibility.Defect() == "" {
+			v.otherPersonFrames++
 		}
 		l, err := faces.AssessLiveness(ctx, p, &found[0])
 		if err != nil {
@@ -131,7 +131,7 @@ func (w *verification) fuseFrames(ctx context.Context, frames [][]byte) error {
 		}
 		assessed = append(assessed, l)
 	}
-	fused := faces.FuseLiveness(assessed).With(w.selfie.visibility.Defect())
-	w.liveness = &fused
+	fused := faces.FuseLiveness(assessed).With(v.selfie.visibility.Defect())
+	v.liveness = &fused
 	return nil
 }

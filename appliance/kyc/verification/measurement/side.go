@@ -22,33 +22,33 @@ const maxSkew = 12
 
 // analyseSide finds the faces in a picture. The detector misses the portrait of a small or skewed document, so such a document is
 // searched rectified, and so is whatever else has a document's outline.
-func (w *verification) analyseSide(ctx context.Context, p *picture.Picture, d *document.Document) (*side, error) {
+func (v *verification) analyseSide(ctx context.Context, p *picture.Picture, d *document.Document) (*side, error) {
 	s := &side{picture: p, document: d}
 	if d.Obstructed {
 		s.hidden = "a printed field"
 	}
-	defer w.clock.startStage("portrait")()
+	defer v.clock.startStage("portrait")()
 	own := d.PortraitOutline()
 	skewed := own != nil && own.Skew() > maxSkew
 	var searched *document.Outline
 	if skewed {
-		if err := w.addFacesIn(ctx, s, own, false); err != nil {
+		if err := v.addFacesIn(ctx, s, own, false); err != nil {
 			return nil, err
 		}
 		if len(s.faces) > 0 {
 			searched = own // What else the detector sees there is the same face with wrong landmarks, or none.
 		}
 	}
-	if err := w.addFaces(ctx, s, document.Page{Picture: p, ToOriginal: picture.Identity()}, d.QuarterTurns(), searched); err != nil {
+	if err := v.addFaces(ctx, s, document.Page{Picture: p, ToOriginal: picture.Identity()}, d.QuarterTurns(), searched); err != nil {
 		return nil, err
 	}
 	if own != nil && !skewed && !hasMRZOnBack(d) && !s.hasFaceIn(own) {
-		if err := w.addFacesIn(ctx, s, own, false); err != nil {
+		if err := v.addFacesIn(ctx, s, own, false); err != nil {
 			return nil, err
 		}
 	}
 	for _, other := range d.OtherOutlines() {
-		if err := w.addFacesIn(ctx, s, &other, true); err != nil {
+		if err := v.addFacesIn(ctx, s, &other, true); err != nil {
 			return nil, err
 		}
 	}
@@ -57,10 +57,10 @@ func (w *verification) analyseSide(ctx context.Context, p *picture.Picture, d *d
 }
 
 // addFacesIn adds the faces in an outline. foreign says that it is not the outline of the document that was read.
-func (w *verification) addFacesIn(ctx context.Context, s *side, o *document.Outline, foreign bool) error {
+func (v *verification) addFacesIn(ctx context.Context, s *side, o *document.Outline, foreign bool) error {
 	const widest = 1600 // pixels; a portrait then has more than the recognisers take
 	if !s.hasFaceIn(o) {
-		if err := w.addFaces(ctx, s, o.Rectify(s.picture, int(min(o.Width()/s.picture.Reduction(), widest))), 0, nil); err != nil {
+		if err := v.addFaces(ctx, s, o.Rectify(s.picture, int(min(o.Width()/s.picture.Reduction(), widest))), 0, nil); err != nil {
 			return err
 		}
 	}
@@ -71,8 +71,8 @@ func (w *verification) addFacesIn(ctx context.Context, s *side, o *document.Outl
 }
 
 // addFaces adds the faces of a page that are not known yet, and do not lie in an outline that was searched.
-func (w *verification) addFaces(ctx context.Context, s *side, page document.Page, quarters int, searched *document.Outline) error {
-	found, err := w.v.engine.Faces.DetectRotated(ctx, page.Picture, quarters)
+func (v *verification) addFaces(ctx context.Context, s *side, page document.Page, quarters int, searched *document.Outline) error {
+	found, err := v.v.engine.Faces.DetectRotated(ctx, page.Picture, quarters)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (w *verification) addFaces(ctx context.Context, s *side, page document.Page
 		if searched != nil && searched.Contains(centre) || slices.ContainsFunc(known, func(k *alignedFace) bool { return k.face.Box.Contains(centre) }) {
 			continue
 		}
-		who, err := w.embed(ctx, page.Picture, f)
+		who, err := v.embed(ctx, page.Picture, f)
 		if err != nil {
 			return err
 		}

@@ -10,27 +10,27 @@ import (
 	"gatehouse/engine/face"
 )
 
-func (w *verification) buildResult() *Measurements {
+func (v *verification) buildResult() *Measurements {
 	r := Result{
-		Document: w.document, TimingsMS: w.clock.milliseconds(), Models: w.models(),
-		Face:      Face{Comparison: w.comparison, Faces: w.faces, Quality: w.quality, Liveness: w.liveness},
-		Screening: w.screened, Holder: w.holderQuery(), Assurance: PictureAssurance(), sides: w.sides,
+		Document: v.document, TimingsMS: v.clock.milliseconds(), Models: v.models(),
+		Face:      Face{Comparison: v.comparison, Faces: v.faces, Quality: v.quality, Liveness: v.liveness},
+		Screening: v.screened, Holder: v.holderQuery(), Assurance: PictureAssurance(), sides: v.sides,
 	}
-	if w.document != nil {
-		r.Print, r.Outlines = printedFields(w.document), w.outlines()
+	if v.document != nil {
+		r.Print, r.Outlines = printedFields(v.document), v.outlines()
 	}
-	if w.portrait != nil && w.document != nil {
-		r.Face.Portrait, r.Face.Page = &w.portrait.face, w.page
+	if v.portrait != nil && v.document != nil {
+		r.Face.Portrait, r.Face.Page = &v.portrait.face, v.page
 	}
-	if w.selfie != nil {
-		r.Face.Selfie, r.Template = &w.selfie.face, w.selfie.template
+	if v.selfie != nil {
+		r.Face.Selfie, r.Template = &v.selfie.face, v.selfie.template
 	}
-	r.Signals = w.signals(r.TimingsMS)
-	if w.v.acceptSpecimens && waiveSpecimen(r.Signals) {
+	r.Signals = v.signals(r.TimingsMS)
+	if v.v.acceptSpecimens && waiveSpecimen(r.Signals) {
 		r.Assurance.Waived = []string{SpecimenCheck}
 	}
-	w.addChip(&r)
-	return &Measurements{work: w, result: r, policy: w.v.policy}
+	v.addChip(&r)
+	return &Measurements{work: v, result: r, policy: v.v.policy}
 }
 
 // Decide applies the rules. The search result is passed in last, because others may have been enrolled since
@@ -81,9 +81,9 @@ func (m *Measurements) Portrait() (*face.Face, int) {
 // Comparison returns the comparison of portrait and selfie, or nil if either is missing.
 func (m *Measurements) Comparison() *face.Comparison { return m.work.comparison }
 
-func (w *verification) models() []Model {
+func (v *verification) models() []Model {
 	var m []Model
-	for _, n := range w.v.engine.Networks() {
+	for _, n := range v.v.engine.Networks() {
 		m = append(m, Model{n.Model.Name, n.Model.SHA256})
 	}
 	return m
@@ -91,18 +91,18 @@ func (w *verification) models() []Model {
 
 // signals returns the measurements in reading order. They are kept longer than the evidence, so they contain
 // no name, number or date from the document.
-func (w *verification) signals(spent map[string]float64) []engine.Signal {
+func (v *verification) signals(spent map[string]float64) []engine.Signal {
 	l := &signalList{}
-	if w.v.scope.hasDocument() {
-		w.addDocumentSignals(l, spent)
-		w.addPortraitSignals(l, spent)
-		w.addChipSignals(l, spent)
+	if v.v.scope.hasDocument() {
+		v.addDocumentSignals(l, spent)
+		v.addPortraitSignals(l, spent)
+		v.addChipSignals(l, spent)
 	}
-	if w.v.scope.hasSelfie() {
-		w.addSelfieSignals(l, spent)
-		w.addMatchSignals(l, spent)
+	if v.v.scope.hasSelfie() {
+		v.addSelfieSignals(l, spent)
+		v.addMatchSignals(l, spent)
 	}
-	l.addScreening(w.screened)
+	l.addScreening(v.screened)
 	return l.signals
 }
 

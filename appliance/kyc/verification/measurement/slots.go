@@ -3,6 +3,8 @@ package measurement
 import (
 	"context"
 	"sync/atomic"
+
+	"gatehouse/appliance/base/task"
 )
 
 // slots is a first-come, first-served semaphore whose size may change while it is in use.
@@ -42,8 +44,5 @@ func (s *slots) Acquire(ctx context.Context, n int64) error {
 // Release returns n slots.
 func (s *slots) Release(n int64) {
 	s.used.Add(-n)
-	select {
-	case s.freed <- struct{}{}:
-	default:
-	}
+	task.Signal(s.freed)
 }

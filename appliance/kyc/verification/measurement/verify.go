@@ -124,12 +124,12 @@ func (r *Result) Pictures(signal string) []Input {
 }
 
 // outlines returns the outlines for a Result.
-func (w *verification) outlines() map[Input][]*document.Outline {
-	if w.reading == nil {
+func (v *verification) outlines() map[Input][]*document.Outline {
+	if v.reading == nil {
 		return nil
 	}
-	all, pictures := map[Input][]*document.Outline{}, w.sides[ruleset.Document]
-	for i, page := range w.reading.pages {
+	all, pictures := map[Input][]*document.Outline{}, v.sides[ruleset.Document]
+	for i, page := range v.reading.pages {
 		in := pictures[min(i, len(pictures)-1)] // One scan may have both pages.
 		all[in] = append(all[in], page.Outline)
 	}
@@ -306,8 +306,8 @@ type verification struct {
 	second   secondTemplate
 }
 
-func (w *verification) decode(ctx context.Context, in Input, index int, data []byte) (*picture.Picture, error) {
-	return timedDecode(w, in, index, func() (*picture.Picture, error) { return w.v.engine.Decode(ctx, data) })
+func (v *verification) decode(ctx context.Context, in Input, index int, data []byte) (*picture.Picture, error) {
+	return timedDecode(v, in, index, func() (*picture.Picture, error) { return v.v.engine.Decode(ctx, data) })
 }
 
 // timedDecode times decode, and wraps the error for a refused picture in an InputError.

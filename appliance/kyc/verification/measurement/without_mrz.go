@@ -41,8 +41,8 @@ func mayHaveMRZOnBack(d *document.Document) bool {
 }
 
 // addSignalsWithoutMRZ adds what the print and the barcodes allow to check.
-func (w *verification) addSignalsWithoutMRZ(l *signalList) {
-	d := w.document
+func (v *verification) addSignalsWithoutMRZ(l *signalList) {
+	d := v.document
 	for _, n := range []string{ruleset.Visible, ruleset.MRZValid, ruleset.MRZTrusted} {
 		l.addMissing(n, "no machine-readable zone")
 	}
@@ -51,14 +51,14 @@ func (w *verification) addSignalsWithoutMRZ(l *signalList) {
 		l.addMissing(ruleset.Dates, "no machine-readable zone")
 		l.addMissing(ruleset.Unexpired, "no machine-readable zone")
 	} else {
-		addPrintedDateSignals(l, id, w.v.now())
+		addPrintedDateSignals(l, id, v.v.now())
 		addBarcodeSignal(l, d)
-		w.addSpecimenSignals(l)
+		v.addSpecimenSignals(l)
 	}
 	// Each of these signals says that another picture would not help, so none is added while one might.
 	switch {
-	case d.ShouldHaveMRZ() || w.isCardSideMissing() || w.isBlurred():
-	case w.hidden != "" || w.cutOff && (w.portrait == nil || id == nil || id.Birth.ISO == "" || id.Number == ""):
+	case d.ShouldHaveMRZ() || v.isCardSideMissing() || v.isBlurred():
+	case v.hidden != "" || v.cutOff && (v.portrait == nil || id == nil || id.Birth.ISO == "" || id.Number == ""):
 	case id != nil && (id.Birth.ISO != "" || id.Number != ""):
 		s := l.addFact(ruleset.MachineReadable, false, 0)
 		if slices.Contains(d.Signed, document.FromBarcode) {
@@ -66,7 +66,7 @@ func (w *verification) addSignalsWithoutMRZ(l *signalList) {
 		}
 	case d.Outcome == layout.UnsupportedScript:
 		l.addFact(ruleset.Script, false, 0).Note = d.Script
-	case w.portrait == nil:
+	case v.portrait == nil:
 	case d.Outcome == layout.UnknownLayout, d.Fields[document.FieldBirth].Value != "": // Blur would not spare the date.
 		l.addFact(ruleset.KnownLayout, false, 0)
 	}

@@ -4,9 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/engine"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
@@ -90,8 +94,7 @@ func (s *Store) addFollowersHits(ctx context.Context, lists *screening.Service, 
 
 // Followers returns the other sessions of a person that a session's case decides, or has decided.
 func (s *Store) Followers(tenant, session string) (ids []string, err error) {
-	err = s.State.View(func(v *state.View) error { ids, err = v.Followers(tenant, session); return err })
-	return ids, err
+	return state.Read(s.State, func(v *state.View) ([]string, error) { return v.Followers(tenant, session) })
 }
 
 // IsListsChanged reports whether a command was refused because a list was activated after the customer's name
@@ -99,4 +102,27 @@ func (s *Store) Followers(tenant, session string) (ids []string, err error) {
 func IsListsChanged(err error) bool {
 	var r proposal.RefusalError
 	return errors.As(err, &r) && r.Refusal == state.ScreenAgain
+}
+
+// HeldRule is the rule of the reason with which a customer's screening history holds back an approval.
+const HeldRule = "screening.history"
+
+// ListedFaceText is the text of the reason state.ReasonSameFace.
+const ListedFaceText = "somebody with this face is a true match of a screening list"
+
+// NotScreened returns why the customer counted as not screened at the decision, or "". It goes by the signals, so
+// it holds for decisions of earlier releases too, and reveals nothing that was redacted from them.
+func (d *Decision) NotScreened() string {
+	if d.Assurance.Document == measurement.NotChecked { // rescreening covers a customer who re-authenticates
+		return ""
+	}
+	if !slices.ContainsFunc(d.Signals, func(s engine.Signal) bool { return s.Name == ruleset.Lists }) {
+		return screening.NoList
+	}
+	for _, s := range d.Signals {
+		if s.Name == ruleset.NoHit && s.Status != engine.Passed && s.Status != engine.Failed {
+			return cmp.Or(s.Note, "the name was not compared with all lists")
+		}
+	}
+	return ""
 }

@@ -40,8 +40,7 @@ func NewCustomer(identities []match.Query) *Customer {
 // MonitoredIdentities returns the identity of a monitoring record, which has no result to read it from. It
 // returns none for a session that has no identity yet.
 func (s *Store) MonitoredIdentities(u *keys.Subject, tenant, session string) ([]match.Query, error) {
-	var kept *command.Identity
-	err := s.State.View(func(v *state.View) (err error) { kept, err = v.Identity(tenant, session); return err })
+	kept, err := state.Read(s.State, func(v *state.View) (*command.Identity, error) { return v.Identity(tenant, session) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil, nil
 	}

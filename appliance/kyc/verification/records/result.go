@@ -118,11 +118,8 @@ func (s *Store) EarlierDecisions(row *command.Session) (all []*Decision, err err
 	if err != nil {
 		return nil, err
 	}
-	var rows []*command.Result
-	if err := s.State.View(func(v *state.View) (err error) {
-		rows, err = v.PreviousResults(row.Tenant, row.Id)
-		return err
-	}); err != nil {
+	rows, err := state.Read(s.State, func(v *state.View) ([]*command.Result, error) { return v.PreviousResults(row.Tenant, row.Id) })
+	if err != nil {
 		return nil, err
 	}
 	for _, r := range rows {
@@ -145,8 +142,8 @@ func (s *Store) Holder(tenant, session string) (q match.Query, err error) {
 	if err != nil {
 		return q, err
 	}
-	var result *command.Result
-	if err := s.State.View(func(v *state.View) (err error) { result, err = v.Result(tenant, session); return err }); err != nil {
+	result, err := state.Read(s.State, func(v *state.View) (*command.Result, error) { return v.Result(tenant, session) })
+	if err != nil {
 		return q, err
 	}
 	var kept struct{ Document *document.Document }

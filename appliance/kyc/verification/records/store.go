@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log/slog"
 	"math"
 	"slices"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/cluster/replica"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
@@ -29,21 +29,14 @@ import (
 
 // Store gives access to the replicated state, the keys and the evidence. It is safe for concurrent use.
 type Store struct {
-	*proposal.Proposer
-	Cluster Cluster
-	State   *state.State
-	Keys    *keys.Store
-	Blobs   *blob.Store
+	proposal.Backend
+	Blobs *blob.Store
 	// Copies writes evidence to more than one node, and reads it from whichever
 	// has it.
 	Copies ReplicatedBlobs
-	Log    *slog.Logger
 	// Memory limits the bytes of evidence that are in memory at one time. Its size is MaxEvidence.
 	Memory *semaphore.Weighted
 }
-
-// Cluster provides the read barrier that precedes a read of the state for a caller.
-type Cluster interface{ Read(context.Context) error }
 
 // ReplicatedBlobs stores and reads blobs that are replicated across the cluster's nodes.
 type ReplicatedBlobs interface {
@@ -63,11 +56,7 @@ func (s *Store) TestKind(tenant string) (kind string, err error) {
 
 // TenantKey opens a tenant's key.
 func (s *Store) TenantKey(tenant string) (*keys.Tenant, error) {
-	var row *command.Tenant
-	err := s.State.View(func(v *state.View) (err error) {
-		row, err = v.Tenant(tenant)
-		return err
-	})
+	row, err := state.Read(s.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(tenant) })
 	if err != nil {
 		return nil, err
 	}
@@ -83,11 +72,7 @@ func (s *Store) IsLocked(tenant string) bool {
 // Subject opens a subject's key and returns it with the subject's row. For an erased subject it
 // returns the row and an error.
 func (s *Store) Subject(tenant, subject string) (*keys.Subject, *command.Subject, error) {
-	var row *command.Subject
-	err := s.State.View(func(v *state.View) (err error) {
-		row, err = v.Subject(tenant, subject)
-		return err
-	})
+	row, err := state.Read(s.State, func(v *state.View) (*command.Subject, error) { return v.Subject(tenant, subject) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil, nil, problem.New(problem.NotFound, "the subject does not exist")
 	}
@@ -129,11 +114,7 @@ func (s *Store) Session(tenant, session string) (*command.Session, error) {
 	if err := id.Check(id.Session, session); err != nil {
 		return nil, problem.New(problem.NotFound, "the session does not exist")
 	}
-	var row *command.Session
-	err := s.State.View(func(v *state.View) (err error) {
-		row, err = v.Session(tenant, session)
-		return err
-	})
+	row, err := state.Read(s.State, func(v *state.View) (*command.Session, error) { return v.Session(tenant, session) })
 	if errors.Is(err, state.ErrNotFound) {
 		return nil, problem.New(problem.NotFound, "the session does not exist")
 	}
@@ -187,10 +168,7 @@ func ShouldRetry(ctx context.Context, err error) bool {
 		return false
 	}
 	if refused.Refusal == state.KeyEnded {
-		select {
-		case <-ctx.Done():
-		case <-time.After(keyRingDelay):
-		}
+		_ = task.Sleep(ctx, keyRingDelay)
 	}
 	return (refused.Refusal == state.SearchAgain || refused.Refusal == state.KeyEnded) && ctx.Err() == nil
 }

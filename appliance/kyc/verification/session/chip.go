@@ -10,9 +10,11 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/verification/analysis"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine/chip"
+	"gatehouse/engine/picture"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -96,4 +98,34 @@ func (s *Service) packChip(c access.Caller, row *command.Session, f *chip.Files)
 // log before it returns.
 func (s *Service) Chip(ctx context.Context, c access.Caller, session, which string) (*command.Evidence, *replica.Reader, error) {
 	return s.openEvidence(ctx, c, session, which, func(slot state.Slot) bool { return slot.Kind == state.ChipSlot })
+}
+
+// chipPortrait decodes the picture in the DG2 of a session's chip. Whether that is authentic is in the session's result.
+func (s *Service) chipPortrait(ctx context.Context, c access.Caller, session string) (*picture.Picture, error) {
+	e, r, err := s.Chip(ctx, c, session, state.SlotChip)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	if err := s.store.Memory.Acquire(ctx, e.Size); err != nil {
+		return nil, err
+	}
+	defer s.store.Memory.Release(e.Size)
+	archive, err := io.ReadAll(r)
+	if err != nil {
+		return nil, records.BlobProblem(err, state.SlotChip)
+	}
+	files, err := records.UnpackChip(archive)
+	if err != nil {
+		return nil, err
+	}
+	portrait, err := files.Portrait()
+	if err != nil {
+		return nil, problem.New(problem.NotFound, "the chip has no portrait that can be read").WithCause(err)
+	}
+	pages, err := s.engine.DecodePagesForDisplay(ctx, portrait)
+	if err != nil {
+		return nil, analysis.PictureProblem(err, state.SlotChip)
+	}
+	return pages[0], nil
 }

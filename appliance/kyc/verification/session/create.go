@@ -194,7 +194,7 @@ func LinkEvent(c access.Caller, session, serial string, untilNs int64) *command.
 // ClusterTime returns the later of this node's time and the cluster's, so that a node with a slow clock does
 // not create expired sessions.
 func (s *Service) ClusterTime() (now time.Time, err error) {
-	err = s.store.State.View(func(v *state.View) error { now = time.Unix(0, v.Time()); return nil })
+	now, err = state.Read(s.store.State, func(v *state.View) (time.Time, error) { return time.Unix(0, v.Time()), nil })
 	if own := s.store.Now(); own.After(now) {
 		now = own
 	}

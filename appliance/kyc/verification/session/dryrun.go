@@ -80,8 +80,8 @@ func (s *Service) DryRun(ctx context.Context, c access.Caller, kind string, text
 
 func (s *Service) reevaluateSessions(ctx context.Context, tenant string, out *DryRunResult, now *ruleset.Policy, q *Query) error {
 	for r, looked := q.idRange(), 0; looked < maxScanned; looked += viewBatch {
-		var rows []*command.Session
-		if err := s.store.State.View(func(v *state.View) (err error) { rows, err = v.SessionsInRange(tenant, r, viewBatch); return err }); err != nil {
+		rows, err := state.Read(s.store.State, func(v *state.View) ([]*command.Session, error) { return v.SessionsInRange(tenant, r, viewBatch) })
+		if err != nil {
 			return err
 		}
 		for _, row := range rows {
@@ -119,8 +119,8 @@ func (s *Service) compareOutcomes(ctx context.Context, row *command.Session, now
 	if err != nil {
 		return nil, err
 	}
-	var result *command.Result
-	if err := s.store.State.View(func(v *state.View) (err error) { result, err = v.Result(row.Tenant, row.Id); return err }); err != nil {
+	result, err := state.Read(s.store.State, func(v *state.View) (*command.Result, error) { return v.Result(row.Tenant, row.Id) })
+	if err != nil {
 		return nil, err
 	}
 	past, err := records.OpenDecision(u, row, result)

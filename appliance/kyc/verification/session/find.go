@@ -77,8 +77,8 @@ func (s *Service) Find(ctx context.Context, c access.Caller, q Query) (found []*
 		if err := ctx.Err(); err != nil {
 			return nil, "", err
 		}
-		var rows []*command.Session
-		if err := s.store.State.View(func(v *state.View) (err error) { rows, err = next(v, r); return err }); err != nil {
+		rows, err := state.Read(s.store.State, func(v *state.View) ([]*command.Session, error) { return next(v, r) })
+		if err != nil {
 			return nil, "", err
 		}
 		for _, row := range rows {

@@ -56,8 +56,8 @@ func (s *Service) usage(tenant string) (*Usage, error) {
 // checkQuota checks that a tenant may start another verification, before its evidence is accepted. A
 // verification in progress is never stopped by the quota.
 func (s *Service) checkQuota(tenant string) error {
-	var q *command.Quota
-	if err := s.store.State.View(func(v *state.View) (err error) { q, err = v.Quota(tenant); return err }); err != nil || q.Tenant == "" {
+	q, err := state.Read(s.store.State, func(v *state.View) (*command.Quota, error) { return v.Quota(tenant) })
+	if err != nil || q.Tenant == "" {
 		return err
 	}
 	u, err := s.usage(tenant)

@@ -32,11 +32,7 @@ func (s *Service) Result(ctx context.Context, c access.Caller, session string) (
 	if state.IsMonitoring(row) {
 		return s.monitoringResult(ctx, c, row)
 	}
-	var result *command.Result
-	err = s.store.State.View(func(v *state.View) (err error) {
-		result, err = v.Result(c.Tenant, row.Id)
-		return err
-	})
+	result, err := state.Read(s.store.State, func(v *state.View) (*command.Result, error) { return v.Result(c.Tenant, row.Id) })
 	switch {
 	case row.State == state.Erased:
 		return nil, problem.New(problem.SubjectErased, "the person was erased")

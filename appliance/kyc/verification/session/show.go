@@ -65,11 +65,7 @@ func (s *Service) loadSession(row *command.Session) (*Session, error) {
 	if row.Outcome == "" {
 		return out, nil
 	}
-	var result *command.Result
-	err = s.store.State.View(func(v *state.View) (err error) {
-		result, err = v.Result(row.Tenant, row.Id)
-		return err
-	})
+	result, err := state.Read(s.store.State, func(v *state.View) (*command.Result, error) { return v.Result(row.Tenant, row.Id) })
 	if err != nil {
 		return nil, problem.New(problem.Damaged, "the result of session %s cannot be read", row.Id).WithCause(err)
 	}
@@ -123,8 +119,8 @@ func (s *Service) List(ctx context.Context, c access.Caller, after string, limit
 	}
 	var found []*command.Session
 	for ctx.Err() == nil {
-		var rows []*command.Session
-		if err := s.store.State.View(func(v *state.View) (err error) { rows, err = v.Sessions(c.Tenant, after, viewBatch); return err }); err != nil {
+		rows, err := state.Read(s.store.State, func(v *state.View) ([]*command.Session, error) { return v.Sessions(c.Tenant, after, viewBatch) })
+		if err != nil {
 			return nil, err
 		}
 		for _, row := range rows {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/disk"
 )
 
@@ -122,17 +123,23 @@ func (f *Forwarder) Run(ctx context.Context) error {
 
 // pollSinks periodically wakes the sinks and measures their lag, which a stuck sink cannot do itself.
 func (f *Forwarder) pollSinks(ctx context.Context) {
-	tick := time.NewTicker(f.Poll)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			f.measureLag(ctx)
-		}
+	for task.Sleep(ctx, f.Poll) == nil {
+		f.measureLag(ctx)
 		for _, s := range f.sinks {
 			s.wake()
 		}
 	}
 }
+
+// Errors of this package, wrapped with the sink or the file concerned.
+var (
+	// ErrSink means that a sink's address is invalid.
+	ErrSink = errors.New("invalid sink address")
+	// ErrCursor means that a cursor file is damaged. The file is set aside, and the sink starts from the
+	// beginning.
+	ErrCursor = errors.New("invalid cursor file")
+	// ErrUndelivered means that a sink did not confirm a batch. The batch is sent again.
+	ErrUndelivered = errors.New("not delivered")
+	// ErrSource means that an audit log could not be read.
+	ErrSource = errors.New("audit log cannot be read for forwarding")
+)

@@ -3,10 +3,10 @@ package forwarding
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"io"
 	"net/http"
 	"time"
+
+	"gatehouse/cluster/peer"
 )
 
 const (
@@ -18,29 +18,12 @@ const (
 	maxPositions = 16 << 20
 )
 
-// Peers sends a request to another node.
-type Peers interface {
-	Do(node string, r *http.Request) (*http.Response, error)
-}
-
 // FollowLeader fetches the forwarding positions from the leader.
-func (f *Forwarder) FollowLeader(ctx context.Context, peers Peers, leader string) error {
+func (f *Forwarder) FollowLeader(ctx context.Context, peers peer.Sender, leader string) error {
 	ctx, cancel := context.WithTimeout(ctx, FollowEvery)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, PositionsPath, nil)
+	all, err := peer.CallJSON[map[string][]byte](ctx, peers, leader, peer.Request{Method: http.MethodGet, Path: PositionsPath, Limit: maxPositions})
 	if err != nil {
-		return err
-	}
-	answer, err := peers.Do(leader, r)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("status %d", answer.StatusCode)
-	}
-	var all map[string][]byte
-	if err := json.NewDecoder(io.LimitReader(answer.Body, maxPositions)).Decode(&all); err != nil {
 		return err
 	}
 	return f.SetLeaderPositions(all)

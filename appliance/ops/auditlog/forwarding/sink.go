@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"sync"
 	"time"
 
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/disk"
 )
 
@@ -100,12 +102,7 @@ func newSink(c *Config, t Target) (*sink, error) {
 	return s, nil
 }
 
-func (s *sink) wake() {
-	select {
-	case s.wakeup <- struct{}{}:
-	default:
-	}
-}
+func (s *sink) wake() { task.Signal(s.wakeup) }
 
 // run sends until ctx ends. It fails only if the cursor cannot be synced to disk.
 func (s *sink) run(ctx context.Context) error {
@@ -123,12 +120,12 @@ func (s *sink) run(ctx context.Context) error {
 		switch {
 		case errors.Is(err, ErrUndelivered):
 			failures++
-			sleep(ctx, s.Backoff(failures))
+			_ = task.Sleep(ctx, s.Backoff(failures))
 			continue
 		case !more:
 			select {
 			case <-s.wakeup:
-				sleep(ctx, batchDelay)
+				_ = task.Sleep(ctx, batchDelay)
 			case <-ctx.Done():
 			}
 		}
@@ -341,4 +338,17 @@ func (s *sink) setError(err error) {
 
 func sourceError(log string, err error) error {
 	return fmt.Errorf("%w: %s: %w", ErrSource, log, err)
+}
+
+// Limits of the delay before a retry.
+const (
+	minBackoff = time.Second
+	maxBackoff = time.Minute
+)
+
+// backoff returns a random delay of up to 2ⁿ seconds after n consecutive failures, so that nodes do not all
+// reconnect to a recovering receiver at once.
+func backoff(n int) time.Duration {
+	most := min(minBackoff<<min(n, 6), maxBackoff) // 2⁶ s already exceeds maxBackoff
+	return minBackoff + rand.N(most-minBackoff+1)
 }

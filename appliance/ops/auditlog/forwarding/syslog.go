@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gatehouse/appliance/base/task"
 )
 
 const (
@@ -190,7 +192,7 @@ func (c *syslogConn) waitForAck(ctx context.Context) error {
 		} else if now.After(deadline) {
 			return fmt.Errorf("the receiver has accepted no data for %v", c.timeout)
 		}
-		sleep(ctx, look)
+		_ = task.Sleep(ctx, look)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}

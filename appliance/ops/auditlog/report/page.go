@@ -1,12 +1,17 @@
 package report
 
 import (
+	"crypto/sha256"
+	_ "embed"
+	"encoding/base64"
 	"fmt"
 	"html/template"
+	"io"
 	"strconv"
 	"strings"
 
 	"gatehouse/store/audit"
+	"gatehouse/ui/printable"
 )
 
 // page is the data for the template.
@@ -213,4 +218,21 @@ func (c *timeHistogram) buildBarChart(starts []int64, s int) (barChart, []int64)
 // formatLag formats how far a clock was behind, in seconds.
 func formatLag(t audit.Time) string {
 	return strconv.FormatFloat(float64(t)/1e9, 'f', 3, 64) + " s"
+}
+
+//go:embed report.html
+var layout string
+
+// Render writes the page for the leaves added so far. The output is deterministic.
+func (r *Report) Render(w io.Writer) error {
+	t, err := template.New("report").Parse(layout)
+	if err != nil {
+		return err
+	}
+	p := r.buildPage()
+	p.Style = template.CSS(printable.Style())
+	sum := sha256.Sum256([]byte(printable.Style()))
+	// The CSP allows only this style sheet: no scripts, pictures or forms.
+	p.Policy = "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'; base-uri 'none'; form-action 'none'"
+	return t.Execute(w, p)
 }

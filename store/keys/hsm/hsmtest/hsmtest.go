@@ -69,73 +69,73 @@ func New(t testing.TB) *Token {
 
 // Client returns a client with a login file of its own, such as the bank's key custodian would use to generate and
 // destroy keys. It is closed when the test ends.
-func (k *Token) Client() *hsm.Client {
-	k.t.Helper()
-	c := k.Config
-	c.LoginFile = filepath.Join(k.t.TempDir(), "logins")
+func (t *Token) Client() *hsm.Client {
+	t.t.Helper()
+	c := t.Config
+	c.LoginFile = filepath.Join(t.t.TempDir(), "logins")
 	client, err := hsm.New(c)
-	k.check(err)
-	k.t.Cleanup(func() { client.Close() })
+	t.check(err)
+	t.t.Cleanup(func() { client.Close() })
 	return client
 }
 
 // ImportKey adds a random AES key, even if the token has one with that label.
-func (k *Token) ImportKey(label string) {
-	k.t.Helper()
-	k.write("key", (rand.Text() + rand.Text())[:32])
-	k.run("softhsm2-util", "--import", filepath.Join(k.dir, "key"), "--aes", "--token", k.Config.Token, "--pin", PIN,
+func (t *Token) ImportKey(label string) {
+	t.t.Helper()
+	t.write("key", (rand.Text() + rand.Text())[:32])
+	t.run("softhsm2-util", "--import", filepath.Join(t.dir, "key"), "--aes", "--token", t.Config.Token, "--pin", PIN,
 		"--label", label, "--id", hex.EncodeToString([]byte(rand.Text())))
 }
 
 // WritePIN replaces the content of the PIN file. The token's own PIN stays the same.
-func (k *Token) WritePIN(pin string) { k.write("pin", pin+"\n") }
+func (t *Token) WritePIN(pin string) { t.write("pin", pin+"\n") }
 
 // Inject starts a fault, and returns the function that ends it.
-func (k *Token) Inject(f Fault) (end func()) {
-	k.write(string(f), "")
-	return func() { k.check(os.Remove(filepath.Join(k.dir, string(f)))) }
+func (t *Token) Inject(f Fault) (end func()) {
+	t.write(string(f), "")
+	return func() { t.check(os.Remove(filepath.Join(t.dir, string(f)))) }
 }
 
 // Logins returns how many logins the token has accepted and rejected.
-func (k *Token) Logins() (accepted, rejected int) { return k.count("accepted"), k.count("rejected") }
+func (t *Token) Logins() (accepted, rejected int) { return t.count("accepted"), t.count("rejected") }
 
 // Hung returns how many calls the fault Hang has caught.
-func (k *Token) Hung() int { return k.count("hung") }
+func (t *Token) Hung() int { return t.count("hung") }
 
 // Keys returns the number of keys in the token, in which SoftHSM keeps a file for each and one for itself.
-func (k *Token) Keys() int {
-	files, err := filepath.Glob(filepath.Join(k.dir, "tokens", "*", "*-*.object"))
-	k.check(err)
+func (t *Token) Keys() int {
+	files, err := filepath.Glob(filepath.Join(t.dir, "tokens", "*", "*-*.object"))
+	t.check(err)
 	return len(files)
 }
 
-func (k *Token) count(name string) int {
-	data, err := os.ReadFile(filepath.Join(k.dir, name))
+func (t *Token) count(name string) int {
+	data, err := os.ReadFile(filepath.Join(t.dir, name))
 	if !errors.Is(err, fs.ErrNotExist) {
-		k.check(err)
+		t.check(err)
 	}
 	return len(data)
 }
 
 // write replaces a file atomically, because clients may be reading it.
-func (k *Token) write(name, content string) {
-	path := filepath.Join(k.dir, name)
-	k.check(os.WriteFile(path+".new", []byte(content), 0o600))
-	k.check(os.Rename(path+".new", path))
+func (t *Token) write(name, content string) {
+	path := filepath.Join(t.dir, name)
+	t.check(os.WriteFile(path+".new", []byte(content), 0o600))
+	t.check(os.Rename(path+".new", path))
 }
 
-func (k *Token) run(program string, args ...string) {
-	k.t.Helper()
+func (t *Token) run(program string, args ...string) {
+	t.t.Helper()
 	cmd := exec.Command(program, args...)
-	cmd.Env = append(os.Environ(), k.Config.Env...)
+	cmd.Env = append(os.Environ(), t.Config.Env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
-		k.t.Fatalf("%s: %v: %s (run 'cmd/deps.sh test' to install what the tests need)", program, err, strings.TrimSpace(string(out)))
+		t.t.Fatalf("%s: %v: %s (run 'cmd/deps.sh test' to install what the tests need)", program, err, strings.TrimSpace(string(out)))
 	}
 }
 
-func (k *Token) check(err error) {
-	k.t.Helper()
+func (t *Token) check(err error) {
+	t.t.Helper()
 	if err != nil {
-		k.t.Fatal(err)
+		t.t.Fatal(err)
 	}
 }
