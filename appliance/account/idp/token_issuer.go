@@ -87,8 +87,7 @@ func checkSettings(n *command.TokenIssuer) error {
 func (s *Tokens) checkState(c access.Caller, n *command.TokenIssuer) error {
 	return s.State.View(func(v *state.View) error {
 		if v.Version() < uint64(command.MinVersion(command.Type_SET_TOKEN_ISSUER)) {
-			return problem.New(problem.ClusterState, "access tokens cannot be accepted before the cluster's upgrade is finalised").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
+			return problem.NotFinalised("access tokens cannot be accepted", "")
 		}
 		p, err := v.Provider(c.Tenant)
 		if p.GetIssuer() == n.Issuer && p.GetClient() == n.Audience {

@@ -139,8 +139,7 @@ func (s *Service) checkClusterKeeps(p *command.Provider) error {
 	const since = 5 // the command version of Provider.scopes and Provider.form_post
 	return s.State.View(func(v *state.View) error {
 		if v.Version() < since && (len(p.Scopes) > 0 || p.FormPost) {
-			return problem.New(problem.ClusterState, "scopes and form_post cannot be set before the cluster's upgrade is finalised").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
+			return problem.NotFinalised("scopes and form_post cannot be set", "")
 		}
 		return nil
 	})

@@ -62,8 +62,7 @@ func RequireLimits(v *state.View, what string) error {
 	if v.SupportsCredentialLimits() {
 		return nil
 	}
-	return problem.New(problem.ClusterState, "%s cannot be set before the cluster's upgrade is finalised", what).
-		WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
+	return problem.NotFinalised(what+" cannot be set", "")
 }
 
 // SetBranch applies a credential's branch to its caller. A limited caller keeps only the role operator, whatever an

@@ -30,8 +30,7 @@ func (s *Service) checkJourney(tenant string, j session.Journey) error {
 		if v.SupportsJourneys() {
 			return nil
 		}
-		return problem.New(problem.ClusterState, "a link cannot have a return address or a language before the cluster's upgrade is finalised").
-			WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave them out")
+		return problem.NotFinalised("a link cannot have a return address or a language", "leave them out")
 	})
 }
 

@@ -52,8 +52,7 @@ func (s *Service) newLink(life time.Duration) (*command.Ticket, error) {
 		if v.SupportsTickets() {
 			return nil
 		}
-		return problem.New(problem.ClusterState, "capture links cannot be issued before the cluster's upgrade is finalised").WithField("capture").
-			WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or upload the pictures")
+		return problem.NotFinalised("capture links cannot be issued", "upload the pictures").WithField("capture")
 	}); err != nil {
 		return nil, err
 	}

@@ -152,8 +152,7 @@ func (m *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 	}
 	return m.State.View(func(v *state.View) error {
 		if recent.Since > v.Version() {
-			return problem.New(problem.ClusterState, "rules cannot use %s before the cluster's upgrade is finalised", recent.Name).
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or write a set with 'extends: default' that does not name it")
+			return problem.NotFinalised("rules cannot use "+recent.Name, "write a set with 'extends: default' that does not name it")
 		}
 		if has("connectors") && !v.SupportsConnectors() {
 			return connector.CheckVersion(v)
@@ -174,8 +173,7 @@ func (m *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 			{"the pictures of a connector", 6, s != nil && slices.ContainsFunc(s.Connectors, connector.Definition.ReceivesPictures)},
 		} {
 			if n.since > v.Version() && (n.used || has(n.name)) {
-				return problem.New(problem.ClusterState, "%s cannot be set before the cluster's upgrade is finalised", n.name).
-					WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave " + n.name + " out")
+				return problem.NotFinalised(n.name+" cannot be set", "leave "+n.name+" out")
 			}
 		}
 		return nil

@@ -23,8 +23,7 @@ func (a *Archiver) requireFinalised(what string) error {
 		if v.SupportsSecondBackup() {
 			return nil
 		}
-		return problem.New(problem.ClusterState, "%s is not possible before the cluster's upgrade is finalised", what).
-			WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
+		return problem.NotFinalised(what+" is not possible", "")
 	})
 }
 

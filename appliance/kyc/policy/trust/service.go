@@ -135,8 +135,7 @@ func (s *Service) changeableTenant(ctx context.Context, c access.Caller) (t *com
 	}
 	err = s.store.State.View(func(v *state.View) error {
 		if v.Version() < uint64(command.MinVersion(command.Type_PROPOSE_TRUST)) {
-			return problem.New(problem.ClusterState, "the trust store cannot be changed before the cluster's upgrade is finalised").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
+			return problem.NotFinalised("the trust store cannot be changed", "")
 		}
 		t, err = v.Tenant(c.Tenant)
 		return err

@@ -107,8 +107,7 @@ func (r *Run) Start(ctx context.Context, o Options) (err error) {
 		if v.Version() >= uint64(command.MinVersion(command.Type_MONITOR_CUSTOMERS)) {
 			return nil
 		}
-		return problem.New(problem.ClusterState, "a file cannot be screened before the cluster's upgrade is finalised").
-			WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
+		return problem.NotFinalised("a file cannot be screened", "")
 	}); err != nil {
 		return err
 	}

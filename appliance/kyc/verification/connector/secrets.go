@@ -104,8 +104,7 @@ func CheckVersion(v *state.View) error {
 	if v.SupportsConnectors() {
 		return nil
 	}
-	return problem.New(problem.ClusterState, "connectors cannot be used before the cluster's upgrade is finalised").
-		WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
+	return problem.NotFinalised("connectors cannot be used", "")
 }
 
 func (s *Service) loadTenant(tenant string) (*command.Tenant, error) {

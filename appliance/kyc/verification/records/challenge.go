@@ -16,8 +16,7 @@ func (s *Store) CheckPresenceSupported(what string) error {
 		if v.SupportsPresence() {
 			return nil
 		}
-		return problem.New(problem.ClusterState, "%s is not possible before the cluster's upgrade is finalised", what).
-			WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
+		return problem.NotFinalised(what+" is not possible", "")
 	})
 }
 

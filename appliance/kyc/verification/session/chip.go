@@ -50,8 +50,7 @@ func (s *Service) CheckChip(c access.Caller, f *chip.Files) error {
 		if v.SupportsSlot(state.LookupSlot(state.SlotChip)) {
 			return nil
 		}
-		return problem.New(problem.ClusterState, "chip data is not accepted before the cluster's upgrade is finalised").WithField(state.SlotChip).
-			WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or verify without the chip")
+		return problem.NotFinalised("chip data is not accepted", "verify without the chip").WithField(state.SlotChip)
 	}); err != nil {
 		return err
 	}

@@ -70,9 +70,7 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 	expects := r.Expected != measurement.ExpectedIdentity{}
 	if err := s.store.State.View(func(v *state.View) error {
 		if expects && !v.SupportsExpectedIdentity() { // a node of an earlier release would approve without comparing
-			return problem.New(problem.ClusterState,
-				"a session cannot name an expected identity before the cluster's upgrade is finalised").WithField("expected").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave expected out")
+			return problem.NotFinalised("a session cannot name an expected identity", "leave expected out").WithField("expected")
 		}
 		if len(r.Metadata) > 0 && !v.SupportsApplicants() {
 			return fmt.Errorf("%w: sessions cannot have metadata yet", cluster.ErrVersion)

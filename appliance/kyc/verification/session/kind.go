@@ -20,8 +20,7 @@ func (s *Service) requireKinds(what, instead string) error {
 		if v.SupportsKinds() {
 			return nil
 		}
-		return problem.New(problem.ClusterState, "%s before the cluster's upgrade is finalised", what).
-			WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or " + instead)
+		return problem.NotFinalised(what, instead)
 	})
 }
 

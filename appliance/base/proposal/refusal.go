@@ -1,0 +1,261 @@
+package proposal
+
+import (
+	"fmt"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/store/state"
+)
+
+// Refusal converts a refusal by the state to a problem. It returns nil for an empty refusal.
+func Refusal(r state.Refusal) error {
+	switch r {
+	case "":
+		return nil
+	case state.NoSession:
+		return problem.New(problem.NotFound, "the session does not exist")
+	case state.LoginsBlocked:
+		return problem.New(problem.ClusterState, "another login could lock the HSM token").WithAdvice("see 'gatehouse seal status'")
+	case state.BackupNeeded:
+		return problem.New(problem.ClusterState, "the last backup cannot be disabled: it has the only other copy of the pictures in the storage tier").
+			WithAdvice("run 'gatehouse tier disable', and wait until 'gatehouse tier status' shows that they are back")
+	case state.NoSubject:
+		return problem.New(problem.NotFound, "the subject does not exist")
+	case state.NoBlocked:
+		return problem.New(problem.NotFound, "the blocklist entry does not exist")
+	case state.NoTenant:
+		return problem.New(problem.NotFound, "the tenant does not exist")
+	case state.TenantKeyChanged:
+		return problem.New(problem.ClusterState, "the tenant's key has changed in the meantime").WithAdvice("repeat the request")
+	case state.HSMKeyInUse:
+		return problem.New(problem.Exists, "this key in the HSM protects another tenant").WithAdvice("give each tenant a key of its own")
+	case state.NoClient:
+		return problem.New(problem.NotFound, "the client does not exist")
+	case state.SessionClosed:
+		return problem.New(problem.SessionClosed, "the session's current state does not allow this")
+	case state.SessionExpired:
+		return problem.New(problem.SessionExpired, "the session was not submitted in time, or was cancelled")
+	case state.TicketInvalid:
+		return problem.New(problem.TicketInvalid, "the link is no longer valid on this device")
+	case state.NoConsent:
+		return problem.New(problem.EvidenceMissing, "the customer has not consented yet").WithField("consent").
+			WithAdvice("let the customer consent on the capture page, or record the consent: POST /v1/sessions/{session}/consent")
+	case state.TriesUsedUp:
+		return problem.New(problem.TriesUsedUp, "the slot has no attempts left")
+	case state.EvidenceMissing:
+		return problem.New(problem.EvidenceMissing, "the session lacks a usable picture")
+	case state.NoFaceOnFile:
+		return problem.New(problem.NoFaceOnFile, "the customer cannot be re-authenticated at present").
+			WithAdvice("refer the customer to staff, who can see whether a new verification is needed")
+	case state.TooManyAttempts:
+		return problem.New(problem.TooManyAttempts, "too many re-authentications of this customer in a row were not approved")
+	case state.SubjectErased:
+		return problem.New(problem.SubjectErased, "the person was erased")
+	case state.KeyReused:
+		return problem.New(problem.KeyReused, "this Idempotency-Key was already used for a different request").WithField("Idempotency-Key")
+	case state.Exists:
+		return problem.New(problem.Exists, "the object already exists")
+	case state.Cosigned:
+		return problem.New(problem.Exists, "the checkpoint has reached the maximum number of cosignatures")
+	case state.NoMember:
+		return problem.New(problem.NotFound, "the cluster has no such member")
+	case state.NoInvitation:
+		return problem.New(problem.ClusterState,
+			"the invitation was already used, has expired, or belongs to another cluster: create a new one with 'gatehouse cluster invite'")
+	case state.NoConnector:
+		return problem.New(problem.NotFound, "no connector with this name has a secret")
+	case state.ConnectorInUse:
+		return problem.New(problem.Busy, "this is the only secret of an active connector").
+			WithAdvice("add another secret first, or remove the connector from the settings")
+	case state.TooManyConnectors:
+		return problem.New(problem.Exists, "at most %d connectors can have a secret: drop the secret of an unused one first", state.MaxConnectorNames)
+	case state.NoWebhook:
+		return problem.New(problem.NotFound, "the webhook does not exist")
+	case state.TooManyWebhooks:
+		return problem.New(problem.Exists, "a tenant can have at most %d webhooks: remove one first", state.MaxWebhooks)
+	case state.TwoSecrets:
+		return problem.New(problem.Busy, "two secrets are already in use").WithAdvice("drop the earlier one first")
+	case state.NoNotice:
+		return problem.New(problem.NotFound, "the webhook has no undelivered event with this id")
+	case state.NoCase:
+		return problem.New(problem.NotFound, "the case does not exist")
+	case state.NoCaseFree:
+		return problem.New(problem.NoCase, "no case is waiting that you may take")
+	case state.CaseClosed:
+		return problem.New(problem.CaseClosed, "the case's current state does not allow this")
+	case state.CaseClaimed:
+		return problem.New(problem.CaseClaimed, "another person is working on the case")
+	case state.NotClaimed:
+		return problem.New(problem.NotClaimed, "you have not claimed the case, or your claim expired after %d minutes", int(state.ClaimLease.Minutes()))
+	case state.OtherQueue:
+		return problem.New(problem.Forbidden, "the case is in the compliance queue")
+	case state.SamePerson:
+		return problem.New(problem.SecondPerson, "you have already voted on this case")
+	case state.OpenAlert:
+		return problem.New(problem.CaseClosed, "the customer has a screening alert that is not judged yet").
+			WithAdvice("compliance must judge each alert as a false positive or a true match, also in the customer's other cases")
+	case state.Sanctioned:
+		return problem.New(problem.CaseClosed, "the customer is a true match of a sanctions entry, and cannot be approved").
+			WithAdvice("reject the case; if the judgement is wrong, two people must reverse it. A true match from before the upgrade counts as " +
+				"sanctions until it is judged again")
+	case state.NeedsDiligence:
+		return problem.New(problem.CaseClosed, "the customer is a true match, and can be approved only with enhanced due diligence").
+			WithAdvice("record the enhanced due diligence with the approval; a second approver must then agree")
+	case state.MatchNotAccepted:
+		return problem.New(problem.BadValue, "the customer is a true match, so the reason of an approval must be match_accepted").WithField("reason").
+			WithAdvice("choose \"True match, accepted with enhanced due diligence\"; if the judgement is wrong, two people must reverse it")
+	case state.NotScreened:
+		return problem.New(problem.NotScreened, "a screening list is active, and the case has no name to compare with it")
+	case state.Faulted:
+		return problem.New(problem.Internal,
+			"the request ran into a defect of this release and was refused; nothing was changed").WithAdvice(
+			"tell your administrator: the alarm command_fault has the details").WithCause(RefusalError{r})
+	case state.OnHold:
+		return problem.New(problem.OnHold, "the person, or one of their sessions, is under a legal hold and must not be deleted")
+	case state.NoHold:
+		return problem.New(problem.NotFound, "there is no hold on this person or session")
+	case state.TooManyHolds:
+		return problem.New(problem.Exists, "%d sessions of the person are on hold", state.MaxHolds).WithAdvice("put the person on hold")
+	case state.NoProposal:
+		return problem.New(problem.NoProposal, "these retention periods were never proposed, or the proposal was withdrawn or has lapsed")
+	case state.ProposalPending:
+		return problem.New(problem.ProposalPending, "other retention periods have already been proposed, or this proposal was already approved")
+	case state.TooManyClaims:
+		return problem.New(problem.CaseClaimed, "you have already claimed %d cases", state.MaxClaims).WithAdvice("decide or release one of them first")
+	case state.TooManySteps:
+		return problem.New(problem.CaseClosed,
+			"the case has had too many reopenings or retake requests").WithAdvice("begin a new session for the person")
+	case state.NoUser:
+		return problem.New(problem.NotFound, "the user does not exist")
+	case state.ImportUnfinished:
+		return problem.New(problem.ClusterState, "a tenant is being imported").WithAdvice("finish or abandon what 'gatehouse tenant imports' lists")
+	case state.NameTaken:
+		return problem.New(problem.Exists, "another user has this name")
+	case state.UserChanged:
+		return problem.New(problem.Busy, "somebody else changed the user in the meantime")
+	case state.ProviderChanged:
+		return problem.New(problem.ProviderFailed, "the settings of the identity provider were changed in the meantime").WithAdvice("sign in again")
+	case state.NoLogin:
+		return problem.New(problem.SignedOut, "nobody is signed in")
+	case state.NoPolicy:
+		return problem.New(problem.NotFound, "there is no such version")
+	case state.PolicyChanged:
+		return problem.New(problem.Busy, "somebody else has changed the active version in the meantime").WithAdvice("look at the active version, and try again")
+	case state.NoChange:
+		return problem.New(problem.NotFound, "no such change is awaiting approval by a second person; it may have lapsed")
+	case state.OwnChange:
+		return problem.New(problem.SecondPerson,
+			"you cannot approve this change: the approver must not be its author, and needs a credential created before it was proposed").
+			WithAdvice("ask a colleague to approve it")
+	case state.ApproverTooNew:
+		return problem.New(problem.SecondPerson, "you cannot be the second person: your credential was created after the proposal or the first vote").
+			WithAdvice("ask a colleague with an older credential, or have it proposed again; in a case, a request for new pictures restarts the vote")
+	case state.ApproverRelated:
+		return problem.New(problem.SecondPerson,
+			"you cannot be the second person: your credential recently created or reset the first person's, or the other way round, directly or "+
+				"through others").
+			WithAdvice("ask another colleague, or wait until the cooling-off period has passed (24 hours, or four_eyes.cooling_off_hours in the settings)")
+	case state.SameCreator:
+		return problem.New(problem.SecondPerson,
+			"you cannot be the second person: the same person recently created or reset both your credential and the first person's, and the "+
+				"settings refuse that (four_eyes.refuse_same_creator)").
+			WithAdvice("ask a colleague with an older credential, or wait until the cooling-off period has passed (24 hours, or four_eyes.cooling_off_hours)")
+	case state.OverQuota:
+		p := problem.New(problem.OverQuota, "your organisation has submitted as many verifications in the last minute as it may")
+		p.After = QuotaPause
+		return p
+	case state.TenantSuspended:
+		return problem.New(problem.TenantSuspended, "your organisation is suspended and takes no new work")
+	case state.NotSuspended:
+		return problem.New(problem.TenantInUse, "only a suspended tenant can be deleted").WithAdvice("suspend it first with 'gatehouse tenant suspend'")
+	case state.PlatformTenant:
+		return problem.New(problem.TenantInUse, "the tenant holds the platform administrators, so it can be neither suspended nor deleted").
+			WithAdvice("check the tenant's id with 'gatehouse tenant list'")
+	case state.UnderRetention:
+		return problem.New(problem.TenantInUse, "the tenant has people whose retention period has not ended").WithCause(RefusalError{r}).
+			WithAdvice("leave it suspended until retention has deleted them")
+	case state.ExportOpen:
+		return problem.New(problem.TenantInUse, "the tenant cannot be deleted while an export of it is open").WithCause(RefusalError{r}).
+			WithAdvice("download the export or withdraw it; 'gatehouse tenant list' shows it")
+	case state.OverReserved:
+		return problem.New(problem.ClusterState, "at most %d %% of the workers can be reserved, for all tenants together",
+			state.MaxReserved).WithAdvice("reserve less, or reduce another tenant's share")
+	case state.NoList:
+		return problem.New(problem.NotFound, "the screening list does not exist")
+	case state.ListChanged:
+		return problem.New(problem.Busy, "somebody else has changed the list in the meantime").WithAdvice("look at the list, and do it again")
+	case state.NoRescreening:
+		return problem.New(problem.Busy, "no full rescreening is due").
+			WithAdvice("after an upgrade, one is due once the upgrade is finalised; otherwise all customers were screened with the current matcher")
+	case state.RescreeningChanged:
+		return problem.New(problem.Busy, "the full rescreening was started or paused in the meantime").WithAdvice("look at it again")
+	case state.ListInForce:
+		return problem.New(problem.Busy, "a version of the list is in force").WithAdvice("undo its activation first")
+	case state.SecondPerson:
+		return problem.New(problem.SecondPerson, "this change to a screening list needs four eyes").WithCause(RefusalError{r}).
+			WithAdvice("ask another person to send the same request")
+	case state.TooManyLists:
+		return problem.New(problem.Exists, "a tenant can have at most %d screening lists: remove one first", state.MaxLists)
+	case state.OtherPackInUse:
+		return problem.New(problem.ClusterState, "two model packs are already in use").
+			WithAdvice("finish or abandon the migration with 'gatehouse models retire NAME' first")
+	case state.PackActive:
+		return problem.New(problem.Exists, "this model pack is already the active one")
+	case state.PackConflict:
+		return problem.New(problem.Exists, "the model pack differs from the active one, but has the same name or the same embedding id").
+			WithAdvice("build it again with an id of its own")
+	case state.OldTemplatesLeft:
+		return problem.New(problem.ClusterState, "the templates of the retired model pack are still being deleted").
+			WithAdvice("try again when 'gatehouse models status' shows that this has finished")
+	case state.ModelsChanged:
+		return problem.New(problem.ClusterState, "the model packs or the stage have changed in the meantime").WithCause(RefusalError{r}).
+			WithAdvice("look at 'gatehouse models status', and decide again")
+	case state.WrongStage:
+		return problem.New(problem.ClusterState, "the stage of the model migration does not allow this step").
+			WithAdvice("'gatehouse models status' shows the next step")
+	case state.Recomputing:
+		return problem.New(problem.ClusterState, "stored faces are still waiting for their new template").
+			WithAdvice("try again when 'gatehouse models status' shows that the recomputation has finished")
+	case state.BlocklistNeedsPack:
+		return problem.New(problem.ClusterState, "blocklist entries without a picture can only be found with the pack that would be retired").
+			WithAdvice("'gatehouse models status' names the tenants; there, 'gatehouse blocklist list' marks the entries: " +
+				"add each person again from a picture, and remove the old entry")
+	case state.FacesNeedPack:
+		return problem.New(problem.ClusterState, "the confirmed number of faces that would stop being searchable is not the current one").
+			WithAdvice("look at 'gatehouse models status', and confirm the number that it shows")
+	case state.TooManyMembers:
+		return problem.New(problem.ClusterState, "a cluster can have at most %d members and open invitations, and %d inference nodes besides",
+			state.MaxMembers, state.MaxInferenceNodes)
+	case state.LastMember:
+		return problem.New(problem.LastOne, "cannot remove the last member of the cluster that can vote")
+	case state.KeyEnded:
+		return problem.New(problem.Busy, "the keys for new subjects were rotated in the meantime").WithCause(RefusalError{r})
+	case state.OtherRenewal:
+		return problem.New(problem.Busy, "another key rotation is in progress").WithCause(RefusalError{r})
+	case state.RingChanged:
+		return problem.New(problem.Busy, "somebody else changed the key-ring in the meantime")
+	case state.AuthorityChanged:
+		return problem.New(problem.Busy, "the rotation of the cluster's CA has advanced to another step in the meantime")
+	case state.VersionUnsupported:
+		return problem.New(problem.ClusterState,
+			"the cluster's active version does not allow this, or a member does not support it: 'gatehouse cluster status' shows the versions")
+	case state.LastAdministrator:
+		return problem.New(problem.LastOne, "cannot remove the last platform_admin")
+	case state.LastTenantAdmin:
+		return problem.New(problem.LastOne, "cannot remove the tenant's last tenant_admin: nobody could manage its credentials any more").
+			WithAdvice("first create another: 'gatehouse client create --role tenant_admin', or invite a user and let them set up their sign-in")
+	case state.ProposalLapsed:
+		return problem.New(problem.NotFound, "the proposal has lapsed: it is older than %.0f hours, or its proposer has left", state.ProposalTTL.Hours()).
+			WithAdvice("propose the change again")
+	case state.SetUpAlready:
+		return problem.New(problem.SetUpAlready, "the setup code was already used")
+	case state.WrongSetupCode:
+		return problem.New(problem.WrongCode, "the code does not match the one printed by the node")
+	}
+	return problem.New(problem.Internal, "the request was refused").WithCause(RefusalError{r})
+}
+
+// RefusalError is the cause of a problem that the caller cannot correct.
+type RefusalError struct{ Refusal state.Refusal }
+
+func (r RefusalError) Error() string { return fmt.Sprintf("refused: %s", r.Refusal) }
