@@ -44,6 +44,8 @@ var mayImport = map[string][]string{
 
 	"ui/browser/tabtest": {"ui", "store"},
 
+	"cmd/internal/process": {"appliance"}, // starts the real binary for tests and measurements
+
 	"cmd/gatehouse": {"cmd/internal", "appliance", "installer", "engine", "store"},
 	"cmd/internal":  {},
 	"cmd/lint":      {},
