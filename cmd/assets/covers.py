@@ -39,7 +39,7 @@ ARCFACE = np.array([38.2946 + 51.6963j, 73.5318 + 51.5014j, 56.0252 + 71.7366j, 
 CANVAS = 2 * ALIGNED
 MEAN, STD = np.array([123.675, 116.28, 103.53]), np.array([58.395, 57.12, 57.375])
 MASK_COLOURS = [(150, 195, 225), (235, 235, 235), (235, 235, 235), (25, 25, 28), (25, 25, 28), (120, 190, 170), (130, 130, 135)]
-LABELS = pathlib.Path(__file__).parent / "../eval/faces/fairface-labels.txt"
+LABELS = pathlib.Path(__file__).parent / "../eval/accuracy/fairface-labels.txt"
 random = np.random.default_rng(1)
 
 

@@ -4,15 +4,16 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/openset"
 )
 
 func TestOpenSetWithoutData(t *testing.T) {
@@ -21,19 +22,18 @@ func TestOpenSetWithoutData(t *testing.T) {
 	if code := run(context.Background(), []string{"accuracy", "--data", "absent", "--only", "faces"}, &out, &errOut); code != 0 {
 		t.Fatalf("exit code %d: %s", code, errOut.String())
 	}
-	for _, f := range openset.Figures() { // each is reported as "skipped:" with a reason
-		if !strings.Contains(out.String(), f.String()+"no-data\n") {
-			t.Errorf("%q is not in %s", f.String(), out.String())
-		}
+	lines := regexp.MustCompile(`(?m)^figure openset_.*`).FindAllString(out.String(), -1)
+	if len(lines) != 16 || slices.ContainsFunc(lines, func(line string) bool { return !strings.HasSuffix(line, " skipped:no-data") }) {
+		t.Errorf("want 16 figures that are skipped with their reason, got %q", lines)
 	}
 }
 
 func TestServiceWithoutTheProgram(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for part, want := range map[string]string{
-		"api":     "figure api_over_engine - ratio goal >= 0.92 skipped:no-binary",
-		"uploads": "figure upload_memory_kb - KB goal < 1024 skipped:no-binary",
-		"start":   "figure node_start_10k_s - s goal - - skipped:no-binary",
+		"times":    "figure p95_server_ms - ms goal < 3000 skipped:no-binary",
+		"uploads":  "figure upload_memory_kb - KB goal < 1024 skipped:no-binary",
+		"capacity": "figure capacity_error - % goal <= 15 skipped:no-binary",
 	} {
 		var out, errOut bytes.Buffer
 		if code := run(context.Background(), []string{"service", "--only", part}, &out, &errOut); code != 0 {
@@ -43,7 +43,7 @@ func TestServiceWithoutTheProgram(t *testing.T) {
 			t.Errorf("%s: %q is not in %s", part, want, out.String())
 		}
 	}
-	left, err := filepath.Glob(filepath.Join(figure.BuildDir, "service-*"))
+	left, err := filepath.Glob(filepath.Join(figure.BuildDir, "eval-*"))
 	if err != nil || len(left) > 0 {
 		t.Errorf("data directories are left: %v, %v", left, err)
 	}
@@ -65,21 +65,19 @@ func TestGalleryWithoutPeers(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("PATH", "")
 	var out, errOut bytes.Buffer
-	for _, verb := range []string{"gallery", "graph"} {
-		if code := run(context.Background(), []string{verb, "--rows", "1000", "--quick"}, &out, &errOut); code != 0 {
-			t.Fatalf("%s: exit code %d: %s", verb, code, errOut.String())
-		}
+	if code := run(context.Background(), []string{"gallery", "--rows", "1000", "--quick"}, &out, &errOut); code != 0 {
+		t.Fatalf("exit code %d: %s", code, errOut.String())
 	}
 	for _, want := range []string{
 		"cannot be had here (no-python3", "figure gallery_over_faiss_flat_1k_1core - ratio goal >= 4 skipped:no-peer",
 		"figure gallery_recall1_1k - ratio goal >= 1 skipped:no-peer",
-		"figure graph_over_hnswlib_1k_1core - ratio goal >= 1.5 skipped:no-peer", "figure gallery_vector_bytes_1k ", "figure graph_build_s_1k ",
+		"figure gallery_vector_bytes_1k ", "figure gallery_rebuild_s ",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is not in %s", want, out.String())
 		}
 	}
-	for _, unwanted := range []string{"gallery_ms_p50_1k_1core -", "gallery_load_s_1k -"} {
+	for _, unwanted := range []string{"gallery_ms_p50_1k_1core -", "gallery_ready_s -"} {
 		if strings.Contains(out.String(), unwanted) {
 			t.Errorf("%q is in %s", unwanted, out.String())
 		}
@@ -110,17 +108,16 @@ func TestAuditOfAShortLog(t *testing.T) {
 		t.Fatalf("exit code %d: %s", code, errOut.String())
 	}
 	for _, want := range []string{
-		"10000 events", "a person",
-		"figure audit_append_flat_sealing - ratio goal <= 1.5 skipped:the-log-is-shorter",
+		"Searches over 100", "a person",
 		"figure audit_search_p95_ms - ms goal < 1000 skipped:needs-the-flag-long",
 		"figure audit_verify_1m_s - s goal < 60 skipped:no-binary",
-		"figure audit_append_flat ", "figure audit_search_p95_10k_ms ", "figure audit_forward_syslog ",
+		"figure audit_search_p95_10k_ms ",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is not in %s", want, out.String())
 		}
 	}
-	left, err := filepath.Glob(filepath.Join(figure.BuildDir, "eval-audit-*"))
+	left, err := filepath.Glob(filepath.Join(figure.BuildDir, "eval-*"))
 	if err != nil || len(left) > 0 {
 		t.Errorf("logs are left: %v, %v", left, err)
 	}
@@ -146,7 +143,7 @@ func TestAuditIsInterrupted(t *testing.T) {
 	if code := run(ctx, []string{"audit", "--rows", "200000"}, &out, onFirstWrite(cancel)); code != 1 {
 		t.Errorf("exit code %d: %s", code, out.String())
 	}
-	if left, _ := filepath.Glob(filepath.Join(figure.BuildDir, "eval-audit-*")); len(left) > 0 {
+	if left, _ := filepath.Glob(filepath.Join(figure.BuildDir, "eval-*")); len(left) > 0 {
 		t.Errorf("logs are left: %v", left)
 	}
 }
@@ -162,7 +159,7 @@ func (f onFirstWrite) Write(b []byte) (int, error) {
 func TestClusterUsage(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("PATH", "")
-	for args, code := range map[string]int{"cluster --nodes 2": 2, "cluster --rqlited absent": 1, "cluster-node": 2} {
+	for args, code := range map[string]int{"cluster --nodes 2": 2, "cluster-node": 2} {
 		var out, errOut bytes.Buffer
 		if got := run(t.Context(), strings.Fields(args), &out, &errOut); got != code {
 			t.Errorf("%s: exit code %d, want %d: %s", args, got, code, errOut.String())
@@ -176,8 +173,8 @@ func TestClusterUsage(t *testing.T) {
 // Without data every figure is skipped, and that is no failure.
 func TestNoData(t *testing.T) {
 	t.Chdir(t.TempDir())
-	page := "# Accuracy\n\n" + figure.MeasuredBy("accuracy") + " earlier.\n"
-	if err := os.WriteFile("page.md", []byte(page), 0o644); err != nil {
+	text := "# Accuracy\n\n" + figure.MeasuredBy("accuracy") + " earlier.\n"
+	if err := os.WriteFile("page.md", []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	for _, k := range []struct {
@@ -190,7 +187,6 @@ func TestNoData(t *testing.T) {
 		{[]string{"chips", "--data", "absent"}, []string{"figure bad_chips_assured - % goal <= 0 skipped:no-data"}},
 		{[]string{"decisions", "--data", "absent"}, []string{"figure honest_accepted - % goal >= 90 skipped:no-data"}},
 		{[]string{"barcodes", "--data", "absent"}, []string{"figure barcodes_wrong - pictures goal <= 0 skipped:no-data"}},
-		{[]string{"peers", "--data", "absent"}, []string{"figure peers_mrz_right_rapidocr - of_16 goal - - skipped:no-data"}},
 	} {
 		var out, errOut bytes.Buffer
 		if code := run(context.Background(), k.args, &out, &errOut); code != 0 {
@@ -202,26 +198,35 @@ func TestNoData(t *testing.T) {
 			}
 		}
 	}
-	if got, err := os.ReadFile("page.md"); err != nil || string(got) != page {
+	if got, err := os.ReadFile("page.md"); err != nil || string(got) != text {
 		t.Errorf("a page without figures was written: %q, %v", got, err)
 	}
 }
 
-// An edit of the manual must not remove the place where a target of the Makefile writes its tables.
-func TestPagesHaveThePartsThatMakeWrites(t *testing.T) {
+// An edit of the manual must not remove the place where a target writes its tables.
+func TestTargetsNameCommandsAndTheirSections(t *testing.T) {
 	t.Chdir("../..")
-	makefile, err := os.ReadFile("Makefile")
-	if err != nil {
-		t.Fatal(err)
+	for _, target := range targets() {
+		for _, line := range target.commands {
+			name, _, _ := strings.Cut(line, " ")
+			if !slices.ContainsFunc(commands(), func(c command) bool { return c.name == name }) {
+				t.Errorf("%s runs %s, which is no command", target.name, name)
+			}
+			if err := figure.CheckPage(page, name); (err != nil) != target.unpublished {
+				t.Errorf("%s: unpublished is %t, but its section: %v", target.name, target.unpublished, err)
+			}
+		}
 	}
-	expanded := strings.ReplaceAll(string(makefile), "$(PERFORMANCE)", "--doc docs/reference/measurements.md")
-	calls := regexp.MustCompile(`go run \./cmd/eval ([a-z]+) .*--doc (\S+)`).FindAllStringSubmatch(expanded, -1)
-	if len(calls) < 15 {
-		t.Fatalf("only %d commands were found in the Makefile", len(calls))
-	}
-	for _, call := range calls {
-		if err := figure.CheckPage(call[2], call[1]); err != nil {
-			t.Error(err)
+}
+
+func TestTargetPreparesAndPassesFlagsOn(t *testing.T) {
+	bench := target{commands: []string{"a --seed 3", "b"}, prepare: "build"}
+	for publish, want := range map[bool]string{
+		true:  "[[go build] [eval a --seed 3 --doc " + page + " --quick] [eval b --doc " + page + " --quick]]",
+		false: "[[go build] [eval a --seed 3 --quick] [eval b --quick]]",
+	} {
+		if got := fmt.Sprint(bench.steps("eval", []string{"--quick"}, publish)); got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }
@@ -323,41 +328,8 @@ func TestKeys(t *testing.T) {
 	if !strings.Contains(out.String(), "figure rotation_people ") || strings.Contains(out.String(), "skipped") {
 		t.Error(out.String())
 	}
-	left, err := filepath.Glob(filepath.Join(figure.BuildDir, "eval-keys-*"))
+	left, err := filepath.Glob(filepath.Join(figure.BuildDir, "eval-*"))
 	if err != nil || len(left) > 0 {
-		t.Errorf("data is left: %v, %v", left, err)
-	}
-}
-
-func TestBackupWithoutTheProgram(t *testing.T) {
-	t.Chdir(t.TempDir())
-	var out, errOut bytes.Buffer
-	if code := run(t.Context(), []string{"backup"}, &out, &errOut); code != 0 {
-		t.Fatalf("exit code %d: %s", code, errOut.String())
-	}
-	if want := "figure backup_rpo_max_s - s goal <= 60 skipped:no-binary"; !strings.Contains(out.String(), want) {
-		t.Errorf("%q is not in %s", want, out.String())
-	}
-}
-
-// A quick run kills and restores the built program once, and leaves nothing behind.
-func TestBackupOneRound(t *testing.T) {
-	program, err := filepath.Abs("../../gatehouse")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(program); err != nil || testing.Short() {
-		t.Skip("it needs the built program, and twenty seconds")
-	}
-	t.Chdir(t.TempDir())
-	var out, errOut bytes.Buffer
-	if code := run(t.Context(), []string{"backup", "--quick", "--binary", program}, &out, &errOut); code != 0 {
-		t.Fatalf("exit code %d: %s", code, errOut.String())
-	}
-	if strings.Count(out.String(), "skipped:") != 1 || !strings.Contains(out.String(), "figure backup_rto_watched_ready_s - s goal - - skipped:quick") {
-		t.Errorf("only the round with the watch should be skipped: %s", out.String())
-	}
-	if left, err := filepath.Glob(filepath.Join(figure.BuildDir, "eval-backup-*")); err != nil || len(left) > 0 {
 		t.Errorf("data is left: %v, %v", left, err)
 	}
 }

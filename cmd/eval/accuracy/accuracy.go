@@ -1,5 +1,6 @@
-// Package accuracy measures the engine's accuracy on the evaluation data and on specimens with a partly
-// occluded MRZ, and compares it with other document readers.
+// Package accuracy measures the stages of a verification on the evaluation data: comparing and searching faces, the
+// checks of a selfie, and reading MRZs, print and barcodes. It calibrates the built-in model packs on one half of the
+// people, and measures them on the other.
 package accuracy
 
 import (
@@ -12,11 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"gatehouse/cmd/eval/faces"
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/openset"
-	"gatehouse/cmd/eval/perception"
-	"gatehouse/cmd/eval/similarity"
+	"gatehouse/cmd/eval/rig"
 	"gatehouse/engine"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
@@ -31,9 +29,9 @@ type evaluation struct {
 	engine  *engine.Engine
 	data    string
 	packs   []*pack.Pack // built in, newest first
-	corpus  *faces.Corpus
+	corpus  *corpus
 	verbose bool
-	crops   *similarity.Templates // LFW templates, once computed
+	crops   *templateSet // LFW templates, once computed
 }
 
 // part measures one thing on one folder of the data.
@@ -46,12 +44,11 @@ type part struct {
 
 func parts() []part {
 	return []part{
-		{"faces", alignedDir, nil, (*evaluation).templateVectors},
+		{"faces", lfwDir, nil, (*evaluation).templateVectors},
 		{"faces", framesDir, nil, (*evaluation).frameVectors},
-		{"faces", faces.FairFaceDir, faces.Figures(), (*evaluation).heldOutRates},
-		{"faces", alignedDir, lfwFigures(), (*evaluation).lfw},
-		{"faces", alignedDir, openset.Figures(), (*evaluation).openSet},
-		{"faces", alignedDir, faces.CostFigures(), (*evaluation).searchCost},
+		{"faces", fairFaceDir, heldOutFigures(), (*evaluation).heldOutRates},
+		{"faces", lfwDir, lfwFigures(), (*evaluation).lfw},
+		{"faces", lfwDir, openSetFigures(), (*evaluation).openSet},
 		{"faces", framesDir, frameFigures(), (*evaluation).frames},
 		{"mrz", linesDir, nil, (*evaluation).lineVectors},
 		{"mrz", photographsDir, nil, (*evaluation).photographVectors},
@@ -65,23 +62,11 @@ func parts() []part {
 	}
 }
 
-// Options configures a run.
-type Options struct {
-	Data    string // the folder of the evaluation data
-	Only    string // faces, mrz, print, liveness or trust; "": all
-	Doc     string // the page that the caller will update; "": none
-	Fresh   bool   // recompute all templates
-	Verbose bool   // print every misread line
-}
-
 // Run measures the engine's accuracy.
-func Run(ctx context.Context, r *figure.Report, o Options) error {
+func Run(ctx context.Context, r *figure.Report, o rig.Options) error {
 	todo := slices.DeleteFunc(parts(), func(p part) bool { return o.Only != "" && p.kind != o.Only })
-	switch {
-	case len(todo) == 0:
+	if len(todo) == 0 {
 		return fmt.Errorf("%w: --only takes faces, mrz, print, liveness or trust", figure.ErrUsage)
-	case o.Only != "" && o.Doc != "":
-		return fmt.Errorf("%w: --doc needs all parts, --only leaves some out", figure.ErrUsage)
 	}
 	e := &evaluation{Report: r, data: o.Data, verbose: o.Verbose}
 	if !e.has("") {
@@ -93,15 +78,15 @@ func Run(ctx context.Context, r *figure.Report, o Options) error {
 		return nil
 	}
 	var err error
-	if e.engine, err = perception.Open(0); err != nil {
+	if e.engine, err = rig.OpenEngine(0); err != nil {
 		return err
 	}
 	defer e.engine.Close()
-	if e.packs, err = perception.Packs(); err != nil {
+	if e.packs, err = rig.Packs(); err != nil {
 		return err
 	}
 	r.Setup = fmt.Sprintf("model pack %s on ONNX Runtime %s", e.engine.Pack().Name(), e.engine.RuntimeVersion())
-	e.corpus = &faces.Corpus{Engine: e.engine, Data: o.Data, Fresh: o.Fresh, Progress: r.Progress}
+	e.corpus = &corpus{Engine: e.engine, Data: o.Data, Fresh: o.Fresh, Progress: r.Progress}
 	for _, p := range todo {
 		r.Declare(p.figures...)
 		if !e.has(p.needs) {
@@ -134,19 +119,6 @@ func (e *evaluation) open(ctx context.Context, name string) (*picture.Picture, e
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return p, nil
-}
-
-// openSet measures open-set identification of LFW's held-out people in a large gallery.
-func (e *evaluation) openSet(ctx context.Context) error {
-	return openset.Run(ctx, e.Report, faces.HeldOut(e.crops), e.engine.Pack())
-}
-
-func (e *evaluation) heldOutRates(ctx context.Context) error {
-	return faces.Measure(ctx, e.Report, e.corpus, e.packs)
-}
-
-func (e *evaluation) searchCost(ctx context.Context) error {
-	return faces.MeasureCost(ctx, e.Report, []*pack.Pack{e.packs[0], e.packs[len(e.packs)-1]})
 }
 
 // problem joins the findings. It returns "" if there are none.

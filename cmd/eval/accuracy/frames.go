@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/similarity"
 	"gatehouse/engine/face"
 )
 
@@ -42,7 +41,7 @@ func (e *evaluation) frames(ctx context.Context) error {
 			}
 		}
 	}
-	largest, central := make([]face.Template, len(names)), make([]face.Template, len(names))
+	largest := make([]face.Template, len(names))
 	found := make([]int, len(names))
 	err = figure.Each(ctx, e.Progress, "LFW frames", len(names), e.engine.Workers(), func(ctx context.Context, i int) error {
 		p, err := e.open(ctx, framePath(names[i]))
@@ -53,13 +52,7 @@ func (e *evaluation) frames(ctx context.Context) error {
 		if found[i] = len(faces); err != nil || len(faces) == 0 {
 			return err
 		}
-		if largest[i], err = e.engine.Faces.Embed(ctx, p, &faces[0]); err != nil {
-			return err
-		}
-		central[i] = largest[i]
-		if middle := nearestCentre(faces, p.FullWidth, p.FullHeight); middle != 0 {
-			central[i], err = e.engine.Faces.Embed(ctx, p, &faces[middle])
-		}
+		largest[i], err = e.engine.Faces.Embed(ctx, p, &faces[0])
 		return err
 	})
 	if err != nil {
@@ -81,49 +74,22 @@ func (e *evaluation) frames(ctx context.Context) error {
 	}
 	c := &e.engine.Pack().Calibration.Match
 	t := figure.Table{TerminalOnly: true,
-		Title: "LFW, from whole frames", Head: []string{"face used", "pack's threshold", "at", "TAR",
+		Title: "LFW, from whole frames", Head: []string{"pack's threshold", "at", "TAR",
 			"missed of " + strconv.Itoa(len(genuine)), "false matches of " + strconv.Itoa(len(impostor))},
 		Note: fmt.Sprintf("%d frames, %d without a face, %d additional faces.\nFaces are detected, aligned and compared in grey frames of 250×250 "+
-			"pixels. The product uses the largest face; LFW names the most\ncentral one. The difference between the two rows is due to "+
+			"pixels. The product uses the largest face; LFW names the most\ncentral one, so some misses are due to "+
 			"bystanders. A frame without a face matches nobody.", len(names), missed, extra)}
-	thresholds := []frameThreshold{{"review", c.Review}, {"match", c.Match}}
-	for _, at := range thresholds {
-		tar, wrong := addRates(&t, "largest", at, genuine, impostor)
-		e.Measure("frames_tar_at_"+at.name, tar)
-		e.Measure("frames_false_matches_at_"+at.name, float64(wrong))
-	}
-	if genuine, impostor, err = e.frameScores(rows, index, central); err != nil {
-		return err
-	}
-	for _, at := range thresholds {
-		addRates(&t, "most central", at, genuine, impostor)
+	for _, k := range []struct {
+		name string
+		at   float64
+	}{{"review", c.Review}, {"match", c.Match}} {
+		tar, wrong := passing(genuine, k.at), math.Round(passing(impostor, k.at)*float64(len(impostor)))
+		t.Add(k.name, fmt.Sprintf("%.4f", k.at), fmt.Sprintf("%.4f", tar), fmt.Sprintf("%.0f", (1-tar)*float64(len(genuine))), fmt.Sprint(wrong))
+		e.Measure("frames_tar_at_"+k.name, tar)
+		e.Measure("frames_false_matches_at_"+k.name, wrong)
 	}
 	e.Table(t)
 	return nil
-}
-
-type frameThreshold struct {
-	name string
-	at   float64
-}
-
-func addRates(t *figure.Table, faces string, at frameThreshold, genuine, impostor []float32) (tar float64, wrong int) {
-	tar = similarity.Passing(genuine, at.at)
-	wrong = int(math.Round(similarity.Passing(impostor, at.at) * float64(len(impostor))))
-	t.Add(faces, at.name, fmt.Sprintf("%.4f", at.at), fmt.Sprintf("%.4f", tar), fmt.Sprintf("%.0f", (1-tar)*float64(len(genuine))), strconv.Itoa(wrong))
-	return tar, wrong
-}
-
-// nearestCentre returns the index of the face nearest to the picture's centre.
-func nearestCentre(faces []face.Face, width, height int) int {
-	best, least := 0, math.Inf(1)
-	for i := range faces {
-		b := faces[i].Box
-		if d := math.Hypot(b.X+b.W/2-float64(width)/2, b.Y+b.H/2-float64(height)/2); d < least {
-			best, least = i, d
-		}
-	}
-	return best
 }
 
 // frameScores compares the listed pairs.

@@ -11,15 +11,10 @@ import (
 	"runtime"
 	"strconv"
 
-	"gatehouse/cmd/eval/faces"
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/similarity"
 )
 
-const (
-	alignedDir  = faces.LFWDir
-	alignedList = "faces/lfw/aligned112_pairs.csv"
-)
+const alignedList = "faces/lfw/aligned112_pairs.csv"
 
 func lfwFigures() []figure.Figure {
 	return []figure.Figure{
@@ -32,7 +27,7 @@ func lfwFigures() []figure.Figure {
 
 // lfw compares LFW's aligned crops: the 6,000 pairs of View 2, then all pairs.
 func (e *evaluation) lfw(ctx context.Context) error {
-	t, err := e.corpus.Templates(ctx, e.packs[0], alignedDir)
+	t, err := e.corpus.Templates(ctx, e.packs[0], lfwDir)
 	if err != nil {
 		return err
 	}
@@ -41,8 +36,8 @@ func (e *evaluation) lfw(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	mean, deviation := figure.MeanAndDeviation(similarity.TenFold(pairs))
-	auc := similarity.AreaUnderCurve(pairs)
+	mean, deviation := figure.MeanAndDeviation(tenFold(pairs))
+	auc := areaUnderCurve(pairs)
 	e.Measure("lfw_accuracy", 100*mean)
 	e.Measure("lfw_auc", auc)
 	view := figure.Table{Title: "LFW, View 2", Head: []string{"pairs", "accuracy %", "± standard deviation of the folds", "± standard error", "AUC"},
@@ -55,7 +50,7 @@ func (e *evaluation) lfw(ctx context.Context) error {
 }
 
 // allPairs measures the rates that 6,000 pairs are too few for.
-func (e *evaluation) allPairs(ctx context.Context, t *similarity.Templates) error {
+func (e *evaluation) allPairs(ctx context.Context, t *templateSet) error {
 	person := make([]int, len(t.Names))
 	ids := map[string]int{}
 	for i, n := range t.Names {
@@ -65,7 +60,7 @@ func (e *evaluation) allPairs(ctx context.Context, t *similarity.Templates) erro
 		}
 		person[i] = ids[who]
 	}
-	impostors, genuine, err := similarity.AllPairs(ctx, e.Progress, t.Vectors, t.Dim, person, runtime.GOMAXPROCS(0))
+	impostors, genuine, err := compareAll(ctx, e.Progress, t.Vectors, t.Dim, person, runtime.GOMAXPROCS(0))
 	if err != nil {
 		return err
 	}
@@ -78,7 +73,7 @@ func (e *evaluation) allPairs(ctx context.Context, t *similarity.Templates) erro
 		fmr  float64
 	}{{"1e-2", 1e-2}, {"1e-3", 1e-3}, {"1e-4", 1e-4}, {"1e-5", 1e-5}} {
 		at := impostors.Threshold(r.fmr)
-		tar := similarity.Passing(genuine, at)
+		tar := passing(genuine, at)
 		e.Measure("tar_at_fmr_"+r.name, tar)
 		rates.Add(r.name, fmt.Sprintf("%.4f", at), fmt.Sprintf("%.4f", tar))
 		if r.name == "1e-3" || r.name == "1e-4" {
@@ -90,7 +85,7 @@ func (e *evaluation) allPairs(ctx context.Context, t *similarity.Templates) erro
 }
 
 // view2 scores the official pairs.
-func (e *evaluation) view2(t *similarity.Templates) ([]similarity.Pair, error) {
+func (e *evaluation) view2(t *templateSet) ([]pair, error) {
 	index := map[string]int{}
 	for i, n := range t.Names {
 		index[n] = i
@@ -99,7 +94,7 @@ func (e *evaluation) view2(t *similarity.Templates) ([]similarity.Pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	var out []similarity.Pair
+	var out []pair
 	for _, r := range rows {
 		fold, err := strconv.Atoi(r[0])
 		a, okA := index[r[1]]
@@ -111,7 +106,7 @@ func (e *evaluation) view2(t *similarity.Templates) ([]similarity.Pair, error) {
 		for k, x := range t.Of(a) {
 			dot += float64(x) * float64(t.Of(b)[k])
 		}
-		out = append(out, similarity.Pair{Fold: fold, Score: dot, Same: r[3] == "1"})
+		out = append(out, pair{Fold: fold, Score: dot, Same: r[3] == "1"})
 	}
 	return out, nil
 }

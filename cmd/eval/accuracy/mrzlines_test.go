@@ -61,11 +61,3 @@ func TestTally(t *testing.T) {
 		t.Errorf("%+v, want %+v", sum, want)
 	}
 }
-
-func TestCompareLines(t *testing.T) {
-	all := []photograph{{file: "a", lines: []string{"AB", "CD"}}, {file: "b", lines: []string{"EF"}}}
-	right, lines, cpu := compareLines(all, []peerReading{{Lines: []string{"A B", "CX"}, CPU: 10}, {Lines: []string{"noise", "EF"}, CPU: 20}})
-	if right != 1 || lines != "2 of 3" || cpu != 15 {
-		t.Errorf("%d, %s, %g", right, lines, cpu)
-	}
-}

@@ -1,14 +1,18 @@
 package accuracy
 
 import (
+	"bytes"
 	"context"
+	_ "embed"
+	"encoding/json"
 	"fmt"
+	"os/exec"
 	"path"
 	"strings"
 	"time"
 
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/machine"
+	"gatehouse/cmd/eval/rig"
 	"gatehouse/engine/document"
 )
 
@@ -77,7 +81,7 @@ func (e *evaluation) mrzSpecimens(ctx context.Context) error {
 			fmt.Fprintf(e.Out, "%s\n  truth  %q\n  read   %q\n", s.file, s.truth, ours[i].Fields)
 		}
 	}
-	right, heldOut, wrong := addMRZSpecimenRow(&t, oursName, all, ours)
+	right, heldOut, wrong := addMRZSpecimenRow(&t, "gatehouse", all, ours)
 	e.Measure("mrz_specimens_right", right)
 	e.Measure("mrz_specimens_held_out_right", heldOut)
 	e.Measure("mrz_specimens_trusted_wrong", float64(wrong))
@@ -103,7 +107,7 @@ func (e *evaluation) mrzSpecimens(ctx context.Context) error {
 }
 
 func (e *evaluation) readMRZSpecimen(ctx context.Context, file string) (out peerReading, err error) {
-	out.CPU, err = machine.Cost(func() error {
+	out.CPU, err = rig.Cost(func() error {
 		p, err := e.open(ctx, file)
 		if err != nil {
 			return err
@@ -137,4 +141,57 @@ func addMRZSpecimenRow(t *figure.Table, name string, all []mrzSpecimen, read []p
 	t.Add(name, of(sum.right, sum.found), of(sum.right-heldOut.right, sum.found-heldOut.found), of(heldOut.right, heldOut.found),
 		fmt.Sprint(sum.trusted), fmt.Sprint(sum.trustedWrong), fmt.Sprintf("%.0f", figure.Median(cpu)))
 	return float64(sum.right) / float64(max(sum.found, 1)), float64(heldOut.right) / float64(max(heldOut.found, 1)), sum.trustedWrong
+}
+
+//go:embed peers.py
+var peersScript string
+
+// peer is another document reader to compare with. It needs Tesseract.
+type peer struct{ rig.Python }
+
+// mrzPeers returns the programs that find an MRZ and parse its fields.
+func mrzPeers() []peer {
+	return []peer{
+		{rig.Python{Name: "passporteye", Packages: []string{"passporteye==2.2.2", "pytesseract==0.3.13", "scikit-image==0.26.0"}}},
+		{rig.Python{Name: "fastmrz", Packages: []string{"fastmrz==2.1.2", "pytesseract==0.3.13", "opencv-python-headless==5.1.0.95"}}},
+	}
+}
+
+// peerReading is a program's output for one picture.
+type peerReading struct {
+	// Fields holds the surname, the given names, the date of birth, the number and the expiry, if the program parses them.
+	Fields [5]string `json:"fields"`
+	// Trusted is true if the program vouches for its reading.
+	Trusted bool    `json:"trusted"`
+	CPU     float64 `json:"cpu_ms"`
+}
+
+// read installs the peer if necessary, and runs it. why names what is missing, and err has the details.
+func (p *peer) read(ctx context.Context, e *evaluation, all []string) (read []peerReading, why string, err error) {
+	if _, err := exec.LookPath("tesseract"); err != nil {
+		return nil, "no-tesseract", err
+	}
+	interpreter, why, err := p.Install(ctx, e.Progress)
+	if err != nil {
+		return nil, why, err
+	}
+	args := []string{"-c", peersScript, p.Name}
+	for _, file := range all {
+		args = append(args, e.path(file))
+	}
+	fmt.Fprintf(e.Progress, "%s reads %d photographs\n", p.Name, len(all))
+	out, err := rig.Output(ctx, interpreter, args...)
+	if err != nil {
+		return nil, "failed", err
+	}
+	for line := range bytes.Lines(out) {
+		var one peerReading
+		if json.Unmarshal(line, &one) == nil { // the program may print other lines too
+			read = append(read, one)
+		}
+	}
+	if len(read) != len(all) {
+		return nil, "failed", fmt.Errorf("%d readings of %d", len(read), len(all))
+	}
+	return read, "", nil
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/perception"
+	"gatehouse/cmd/eval/rig"
 	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
@@ -24,23 +24,15 @@ const (
 	trustedBefore = 0.975
 )
 
-// MRZOptions configures an MRZ run.
-type MRZOptions struct {
-	Count   int  // number of partly occluded MRZs; 0 for the number that the goal needs
-	Seed    int  // skips so many specimens
-	Quick   bool // a tenth of them
-	Verbose bool // print every misread line
-}
-
 // MRZs reads specimens of every format, flat and photographed, with a partly occluded or an intact MRZ.
 // Occluded characters must never be guessed and trusted.
-func MRZs(ctx context.Context, r *figure.Report, o MRZOptions) error {
+func MRZs(ctx context.Context, r *figure.Report, o rig.Options) error {
 	n, whole := occludedMRZs, intactMRZs
 	if o.Quick {
 		n, whole = n/10, whole/10
 	}
-	if o.Count > 0 {
-		n, whole = o.Count, o.Count/5
+	if o.Rows > 0 {
+		n, whole = o.Rows, o.Rows/5
 	}
 	r.Declare(
 		figure.Goal("zone_hidden_trusted_wrong", fmt.Sprintf("of_%d", n), 0, "<=", 0),
@@ -48,7 +40,7 @@ func MRZs(ctx context.Context, r *figure.Report, o MRZOptions) error {
 		figure.Info("zone_hidden_named", "ratio", 3),
 		figure.Goal("zone_whole_trusted", "ratio", 3, ">=", 0.95*trustedBefore),
 	)
-	e, err := perception.Open(0)
+	e, err := rig.OpenEngine(0)
 	if err != nil {
 		return err
 	}
@@ -76,7 +68,7 @@ func MRZs(ctx context.Context, r *figure.Report, o MRZOptions) error {
 			return nil
 		})
 	}
-	hidden, err := read("occluded MRZs", firstHidden+o.Seed, n, true)
+	hidden, err := read("occluded MRZs", firstHidden+int(o.Seed), n, true)
 	if err != nil {
 		return err
 	}
@@ -102,7 +94,7 @@ func MRZs(ctx context.Context, r *figure.Report, o MRZOptions) error {
 	r.Measure("zone_hidden_trusted", float64(all.trusted))
 	r.Measure("zone_hidden_named", float64(all.named)/float64(max(all.lost, 1)))
 
-	plain, err := read("intact MRZs", o.Seed, whole, false)
+	plain, err := read("intact MRZs", int(o.Seed), whole, false)
 	if err != nil {
 		return err
 	}
@@ -184,7 +176,7 @@ type mrzMaker struct {
 }
 
 func newMRZMaker(ctx context.Context) (*mrzMaker, error) {
-	p, err := perception.Sample(ctx, "obama.jpg")
+	p, err := rig.Sample(ctx, "obama.jpg")
 	if err != nil {
 		return nil, err
 	}

@@ -1,10 +1,9 @@
 """Reads pictures with one program that others use; one line of JSON for each.
 
-Usage: peers.py rapidocr|passporteye|fastmrz PICTURE...
+Usage: peers.py passporteye|fastmrz PICTURE...
 """
 
 import json
-import logging
 import os
 import sys
 from collections.abc import Callable
@@ -12,14 +11,6 @@ from functools import partial
 
 os.environ["ORT_DISABLE_TELEMETRY"] = "1"
 os.environ["OMP_THREAD_LIMIT"] = "1"  # Tesseract's idle threads spin
-
-
-def rapidocr():
-    from rapidocr import RapidOCR
-
-    logging.disable(logging.INFO)
-    engine = RapidOCR()
-    return lambda picture: {"lines": list(engine(picture).txts or ())}
 
 
 def passporteye():
@@ -31,7 +22,7 @@ def passporteye():
             return {}
         names = ("surname", "names", "date_of_birth", "number", "expiration_date")
         fields = [getattr(zone, name, "") for name in names]
-        return {"lines": zone.aux["text"].split("\n"), "fields": fields, "trusted": bool(zone.valid)}
+        return {"fields": fields, "trusted": bool(zone.valid)}
 
     return read
 
@@ -54,12 +45,12 @@ def fastmrz() -> Callable[[str], dict[str, object]]:
             zone = {}
         names = ("surname", "given_name", "birth_date", "document_number", "expiry_date")
         fields = [zone.get(name, "") for name in names]
-        return {"lines": text.split("\n"), "fields": fields, "trusted": zone.get("status") == "SUCCESS"}
+        return {"fields": fields, "trusted": zone.get("status") == "SUCCESS"}
 
     return read
 
 
-read = {"rapidocr": rapidocr, "passporteye": passporteye, "fastmrz": fastmrz}[sys.argv[1]]()
+read = {"passporteye": passporteye, "fastmrz": fastmrz}[sys.argv[1]]()
 for picture in sys.argv[2:]:
     start = sum(os.times()[:4])  # this process and its children
     reading = read(picture)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/machine"
+	"gatehouse/cmd/eval/rig"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
@@ -98,10 +98,7 @@ func (e *evaluation) photographs(ctx context.Context) error {
 	misprinted := 0
 	var cost []float64
 	for _, k := range all {
-		start, err := machine.CPUTime()
-		if err != nil {
-			return err
-		}
+		start := rig.CPUTime()
 		p, err := e.open(ctx, path.Join(photographsDir, k.file))
 		if err != nil {
 			return err
@@ -110,11 +107,7 @@ func (e *evaluation) photographs(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		end, err := machine.CPUTime()
-		if err != nil {
-			return err
-		}
-		cost = append(cost, machine.Milliseconds(end-start))
+		cost = append(cost, rig.Milliseconds(rig.CPUTime()-start))
 		o := judge(m, k.lines)
 		sum.add(o)
 		if k.misprinted {

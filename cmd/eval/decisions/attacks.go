@@ -2,15 +2,106 @@ package decisions
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
 	"gatehouse/engine/specimen/forgery"
 )
+
+// honest verifies each London person once, and returns those who were accepted.
+// If fewer than two were, it returns everybody: attacks need a stranger.
+func (e *evaluation) honest(ctx context.Context, people cast) (cast, error) {
+	rs, err := e.run(ctx, trial{"honest", e.atMost(len(people)), e.samples(people, (*customer).photographed), stopped})
+	if err != nil {
+		return nil, err
+	}
+	e.addDecisions("honest customers", rs, rs.commonestReason())
+	e.share("honest_accepted", rs.count(accepted), len(rs))
+	e.share("honest_rejected", rs.count(rejected), len(rs))
+
+	var passed cast
+	for i, r := range rs {
+		if accepted(r) {
+			passed = append(passed, people.at(e.Seed+uint64(i)))
+		}
+	}
+	if len(passed) < 2 {
+		e.table.Note += "\nIn this run fewer than two honest customers were accepted, so all rows use all people."
+		return people, nil
+	}
+	return passed, nil
+}
+
+// untouched verifies the documents that the forgeries are made from.
+func (e *evaluation) untouched(ctx context.Context, people cast) error {
+	rs, err := e.run(ctx, trial{"untouched", e.drawn(), e.samples(people, (*customer).untouched), stopped})
+	if err != nil {
+		return err
+	}
+	e.addDecisions("untouched drawn documents", rs, rs.commonestReason())
+	e.share("untouched_accepted", rs.count(accepted), len(rs))
+	return nil
+}
+
+// forgeries verifies each kind of crude forgery, sent with the holder's own selfie.
+func (e *evaluation) forgeries(ctx context.Context, people cast) error {
+	unconfirmed := []string{ruleset.PrintConfirmed}
+	conflict := []string{ruleset.Print, ruleset.PrintConfirmed}
+	var all, passed, caught int
+	for _, f := range []struct {
+		kind    forgery.Kind
+		label   string
+		signals []string // the signals that should stop it
+	}{
+		{forgery.Name, "another name in the printed data", conflict},
+		{forgery.Birth, "another birth date in the printed data", conflict},
+		{forgery.Number, "another number in the printed data", conflict},
+		{forgery.Expiry, "another expiry in the printed data", conflict},
+		{forgery.MRZ, "another person's MRZ", conflict},
+		{forgery.MRZLine, "one line of another MRZ", []string{ruleset.Print, ruleset.PrintConfirmed, ruleset.MRZValid}},
+		{forgery.BlankSheet, "blank sheet", unconfirmed},
+		{forgery.PatternedSheet, "patterned sheet", unconfirmed},
+		{forgery.Ghost, "another person's ghost portrait", []string{ruleset.Ghost, ruleset.Single}},
+	} {
+		right := stoppedBy(f.signals...)
+		forge := func(c *customer) (sample, error) { return c.forge(ctx, f.kind, people.at(c.number+1)) }
+		rs, err := e.run(ctx, trial{string(f.kind), e.drawn(), e.samples(people, forge), not(right)})
+		if err != nil {
+			return err
+		}
+		e.addDecisions("forgery: "+f.label, rs, rightReason(rs.count(right)))
+		all, passed, caught = all+len(rs), passed+rs.count(accepted), caught+rs.count(right)
+	}
+	e.share("forgeries_accepted", passed, all)
+	e.share("forgeries_right_reason", caught, all)
+	return nil
+}
+
+func (c *customer) forge(ctx context.Context, kind forgery.Kind, stranger person) (sample, error) {
+	portrait, err := stranger.portrait(ctx)
+	if err != nil {
+		return sample{}, err
+	}
+	f, err := forgery.Draw(kind, c.document, portrait)
+	if err != nil {
+		return sample{}, err
+	}
+	s, err := c.present(f.Image)
+	s.about += ": " + f.Change
+	return s, err
+}
+
+func not(is func(*measurement.Result) bool) func(*measurement.Result) bool {
+	return func(r *measurement.Result) bool { return !is(r) }
+}
+
+func rightReason(n int) string { return fmt.Sprintf("stopped for the right reason: %d", n) }
 
 // An attack presents a genuine document dishonestly.
 type attack struct {

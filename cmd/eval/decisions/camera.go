@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
+	"gatehouse/cmd/eval/rig"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
@@ -51,14 +52,14 @@ func cameraRows() []cameraRow {
 	}
 }
 
-// RunCamera verifies real phone pictures of specimens and of their photocopies. It measures the designs that nothing was tuned
-// on, or with tuning set, the others.
-func RunCamera(ctx context.Context, r *figure.Report, o Options, tuning bool) error {
+// Camera verifies real phone pictures of specimens and of their photocopies. It measures the designs that nothing was tuned
+// on, or with --only tuning, the others.
+func Camera(ctx context.Context, r *figure.Report, o rig.Options) error {
 	var declared []figure.Figure
 	for _, row := range cameraRows() {
 		declared = append(declared, row.figure, figure.Info(row.name+"_of_all", "%", 1))
 	}
-	return evaluate(ctx, r, o, declared, func(e *evaluation, ctx context.Context) error { return e.measureCamera(ctx, tuning) })
+	return evaluate(ctx, r, o, declared, func(e *evaluation, ctx context.Context) error { return e.measureCamera(ctx, o.Only == "tuning") })
 }
 
 func (e *evaluation) measureCamera(ctx context.Context, tuning bool) error {

@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
+	"gatehouse/cmd/eval/rig"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"
 	"gatehouse/engine/picture"
@@ -19,9 +20,9 @@ import (
 // chipsPerKind covers every combination of format, camera and ghost portrait twice.
 const chipsPerKind = 24
 
-// RunChips counts how many genuine chips get the assurance "chip", and how many that must not.
-func RunChips(ctx context.Context, r *figure.Report, o Options) error {
-	o.Cases = cmp.Or(o.Cases, chipsPerKind)
+// Chips counts how many genuine chips get the assurance "chip", and how many that must not.
+func Chips(ctx context.Context, r *figure.Report, o rig.Options) error {
+	o.Rows = cmp.Or(o.Rows, chipsPerKind)
 	declared := []figure.Figure{figure.Info("genuine_chips_assured", "%", 1), figure.Goal("bad_chips_assured", "%", 1, "<=", 0)}
 	return evaluate(ctx, r, o, declared, (*evaluation).chips)
 }

@@ -2,14 +2,11 @@ package decisions
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 
-	"gatehouse/cmd/eval/machine"
-	"gatehouse/cmd/eval/node"
+	"gatehouse/cmd/eval/rig"
 )
 
 // timedCases is the number of verifications whose CPU time is taken: each format
@@ -34,13 +31,13 @@ func (e *evaluation) cpu(ctx context.Context, people cast) error {
 			return err
 		}
 	}
-	own, err := costs(ctx, e.Program, samples)
+	own, err := e.costs(ctx, e.Program, samples)
 	if err != nil {
 		return fmt.Errorf("CPU time of %s: %w", e.Program, err)
 	}
 	var earlier map[int]float64
 	if e.Release != "" {
-		if earlier, err = costs(ctx, e.Release, samples); err != nil {
+		if earlier, err = e.costs(ctx, e.Release, samples); err != nil {
 			return fmt.Errorf("CPU time of %s: %w", e.Release, err)
 		}
 		maps.DeleteFunc(own, func(i int, _ float64) bool { _, both := earlier[i]; return !both })
@@ -70,25 +67,20 @@ func (e *evaluation) cpu(ctx context.Context, people cast) error {
 // costs starts a program as a new node and returns its CPU time in milliseconds
 // for each sample, by index. It leaves out the samples that get no decision: a node
 // that asks for another selfie may not have looked at the document.
-func costs(ctx context.Context, program string, samples []sample) (_ map[int]float64, err error) {
+func (e *evaluation) costs(ctx context.Context, program string, samples []sample) (ms map[int]float64, err error) {
 	if program, err = filepath.Abs(program); err != nil { // a bare name would be looked up in PATH
 		return nil, err
 	}
-	dir, err := os.MkdirTemp("", "eval-decisions-")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
-	n, err := node.Start(ctx, program, 1, filepath.Join(dir, "data"), node.Credentials{})
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, n.Stop()) }()
-	caller, err := n.Caller()
-	if err != nil {
-		return nil, err
-	}
-	if _, err := node.Verify(ctx, caller, samples[0].Evidence); err != nil { // loads the models
+	err = rig.WithNewNode(ctx, e.report, program, func(n *rig.Node) (err error) {
+		ms, err = costsAt(ctx, n, samples)
+		return err
+	}, "--workers", "1")
+	return ms, err
+}
+
+func costsAt(ctx context.Context, n *rig.Node, samples []sample) (map[int]float64, error) {
+	const person = "specimen"
+	if _, err := n.Verify(ctx, person, samples[0].Evidence); err != nil { // loads the models
 		return nil, err
 	}
 	ms := map[int]float64{}
@@ -97,7 +89,7 @@ func costs(ctx context.Context, program string, samples []sample) (_ map[int]flo
 		if err != nil {
 			return nil, err
 		}
-		session, err := node.Verify(ctx, caller, s.Evidence)
+		session, err := n.Verify(ctx, person, s.Evidence)
 		if err != nil {
 			return nil, err
 		}
@@ -106,7 +98,7 @@ func costs(ctx context.Context, program string, samples []sample) (_ map[int]flo
 			return nil, err
 		}
 		if session.Decision != nil {
-			ms[i] = machine.Milliseconds(after - before)
+			ms[i] = rig.Milliseconds(after - before)
 		}
 	}
 	return ms, nil

@@ -1,5 +1,5 @@
-// Package decisions measures what whole verifications decide: how many honest
-// customers get through, and how many forgeries and attacks.
+// Package decisions measures what whole verifications and the liveness challenge decide: how many honest customers get
+// through, and how many forgeries and attacks. It must never take a simulator as evidence about honest customers.
 package decisions
 
 import (
@@ -17,7 +17,7 @@ import (
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/perception"
+	"gatehouse/cmd/eval/rig"
 	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine"
 )
@@ -25,30 +25,15 @@ import (
 // perKind is the number of drawn documents of each kind in a full run.
 const perKind = 50
 
-// Options configure a run.
-type Options struct {
-	Data string // the folder of the evaluation data
-	// Cases limits each row of the table. 0 means 50 of each drawn kind, and all
-	// people and public specimens.
-	Cases int
-	// Seed is the number of each row's first case. The number settles a case's
-	// document, format and camera.
-	Seed     uint64
-	Only     string // one part of the table; "" means all
-	Failures string // a folder for the pictures and results of wrong decisions; "" keeps none
-	Program  string // the built program, whose CPU time is measured
-	Release  string // an earlier release's program to measure beside it; may be ""
-}
-
 // An evaluation is one run.
 type evaluation struct {
-	Options
-	report   *figure.Report
-	table    figure.Table
-	engine   *engine.Engine
-	verifier *measurement.Verifier
-	font     []byte
-	today    time.Time
+	rig.Options // Rows limits each row of a table; Seed is the number of its first case
+	report      *figure.Report
+	table       figure.Table
+	engine      *engine.Engine
+	verifier    *measurement.Verifier
+	font        []byte
+	today       time.Time
 }
 
 func figures() []figure.Figure {
@@ -76,7 +61,7 @@ func figures() []figure.Figure {
 
 // Run verifies every case with the default rules and the specimen check waived,
 // and prints one table.
-func Run(ctx context.Context, r *figure.Report, o Options) error {
+func Run(ctx context.Context, r *figure.Report, o rig.Options) error {
 	if parts := []string{"", "honest", "untouched", "forgeries", "attacks", "scenes", "liveness", "specimens", "cpu"}; !slices.Contains(parts, o.Only) {
 		return fmt.Errorf("%w: --only %q; use one of%s", figure.ErrUsage, o.Only, strings.Join(parts, " "))
 	}
@@ -84,8 +69,8 @@ func Run(ctx context.Context, r *figure.Report, o Options) error {
 }
 
 // evaluate declares the figures, and measures them if the data is there.
-func evaluate(ctx context.Context, r *figure.Report, o Options, declared []figure.Figure, measure func(*evaluation, context.Context) error) error {
-	if o.Cases < 0 {
+func evaluate(ctx context.Context, r *figure.Report, o rig.Options, declared []figure.Figure, measure func(*evaluation, context.Context) error) error {
+	if o.Rows < 0 {
 		return fmt.Errorf("%w: --rows takes a positive number of cases", figure.ErrUsage)
 	}
 	if o.Release != "" && !exists(o.Release) {
@@ -105,7 +90,7 @@ func evaluate(ctx context.Context, r *figure.Report, o Options, declared []figur
 	if e.font, err = assets.OCRB.Open(); err != nil {
 		return err
 	}
-	if e.engine, err = perception.Open(0); err != nil {
+	if e.engine, err = rig.OpenEngine(0); err != nil {
 		return err
 	}
 	defer e.engine.Close()
@@ -153,10 +138,10 @@ CPU time is that of a node with one worker, over honest customers that every pro
 }
 
 // drawn returns the number of cases in a row of drawn documents.
-func (e *evaluation) drawn() int { return cmp.Or(e.Cases, perKind) }
+func (e *evaluation) drawn() int { return cmp.Or(e.Rows, perKind) }
 
 // atMost returns how many of n available cases to verify.
-func (e *evaluation) atMost(n int) int { return min(n, cmp.Or(e.Cases, n)) }
+func (e *evaluation) atMost(n int) int { return min(n, cmp.Or(e.Rows, n)) }
 
 // share measures a figure in percent, or skips it if there was nothing to count.
 func (e *evaluation) share(name string, part, whole int) {

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/cmd/eval/figure"
+	"gatehouse/cmd/eval/rig"
 	"gatehouse/engine/enginetest"
 )
 
@@ -37,7 +38,7 @@ func TestRunOfOneCase(t *testing.T) {
 	}
 	var out bytes.Buffer
 	r := &figure.Report{Out: &out, Progress: io.Discard, Dir: t.TempDir()}
-	if err := Run(t.Context(), r, Options{Data: data, Cases: 1, Failures: failures, Program: filepath.Join(data, "absent")}); err != nil {
+	if err := Run(t.Context(), r, rig.Options{Data: data, Rows: 1, Failures: failures, Program: filepath.Join(data, "absent")}); err != nil {
 		t.Fatal(err)
 	}
 	if err := r.Close(true); err != nil {

@@ -2,9 +2,13 @@ package figure
 
 import (
 	"bytes"
+	"context"
 	"errors"
+	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -87,5 +91,54 @@ func TestMissedNamesOnlyMeasuredFiguresThatMissTheirGoals(t *testing.T) {
 	r.Measure("info", 2)
 	if got := strings.Join(r.Missed(), " "); got != "missed" {
 		t.Errorf("Missed = %q", got)
+	}
+}
+
+func TestMedian(t *testing.T) {
+	if got := Median([]float64{3, 1, 2}); got != 2 {
+		t.Errorf("odd: %g", got)
+	}
+	if got := Median([]float64{4, 1, 2, 3}); got != 2.5 {
+		t.Errorf("even: %g", got)
+	}
+}
+
+func TestPercentile(t *testing.T) {
+	v := []float64{40, 10, 30, 20}
+	for p, want := range map[float64]float64{25: 10, 50: 20, 51: 30, 95: 40, 100: 40} {
+		if got := Percentile(v, p); got != want {
+			t.Errorf("percentile %g is %g, want %g", p, got, want)
+		}
+	}
+	if v[0] != 40 {
+		t.Error("the list was sorted in place")
+	}
+}
+
+func TestPartsAreChosenByName(t *testing.T) {
+	var ran []string
+	part := func(name string) Part {
+		return Part{name, []Figure{Info(name, "s", 0)}, func(context.Context) error { ran = append(ran, name); return nil }}
+	}
+	all := []Part{part("a"), part("b")}
+	if _, err := Choose(all, "c"); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), "a, b") {
+		t.Errorf("an unknown part: %v", err)
+	}
+	chosen, err := Choose(all, "b")
+	r := &Report{Progress: io.Discard}
+	if err := errors.Join(err, r.Run(t.Context(), chosen)); err != nil || !slices.Equal(ran, []string{"b"}) || len(r.figures) != 1 {
+		t.Errorf("%q ran, with %d figures: %v", ran, len(r.figures), err)
+	}
+}
+
+func TestCloseRemovesTemporaryFolders(t *testing.T) {
+	t.Chdir(t.TempDir())
+	var r Report
+	dir, err := r.TempDir()
+	if err := errors.Join(err, r.Close(false)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("%s is left: %v", dir, err)
 	}
 }

@@ -1,6 +1,7 @@
 package figure
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -27,6 +28,7 @@ type Report struct {
 	figures []*Figure
 	tables  []Table
 	vectors []vector
+	folders []string // removed by Close
 }
 
 type vector struct{ name, problem string }
@@ -81,8 +83,11 @@ func (r *Report) SkipFigure(name, because string) {
 	f.status, f.because = skipped, because
 }
 
-// Skip marks every figure without a value as skipped.
-func (r *Report) Skip(because string) {
+// Skip marks every figure without a value as skipped, and those of parts that will not run.
+func (r *Report) Skip(because string, parts ...Part) {
+	for _, p := range parts {
+		r.Declare(p.Figures...)
+	}
 	for _, f := range r.figures {
 		if f.status == pending {
 			f.status, f.because = skipped, because
@@ -110,9 +115,26 @@ func (v vector) String() string {
 	return "vector " + v.name + " FAILED (" + v.problem + ")"
 }
 
+// TempDir returns the absolute path of a new folder, which Close removes. It is in BuildDir, because the system's
+// temporary files may be in memory, where nothing waits for a disk.
+func (r *Report) TempDir() (string, error) {
+	if err := os.MkdirAll(BuildDir, 0o755); err != nil {
+		return "", err
+	}
+	dir, err := os.MkdirTemp(BuildDir, "eval-")
+	if err != nil {
+		return "", err
+	}
+	r.folders = append(r.folders, dir)
+	return filepath.Abs(dir)
+}
+
 // Close prints and saves the measured and skipped figures. If whole is set, the run has finished, and any
 // other figure is an error.
-func (r *Report) Close(whole bool) error {
+func (r *Report) Close(whole bool) (err error) {
+	for _, dir := range r.folders {
+		defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	}
 	if len(r.figures) > 0 {
 		if err := os.MkdirAll(r.Dir, 0o755); err != nil {
 			return fmt.Errorf("figures: %w", err)
@@ -138,6 +160,40 @@ func (r *Report) Close(whole bool) error {
 	}
 	if len(failed) > 0 {
 		return fmt.Errorf("%w: %s", errVectors, strings.Join(failed, ", "))
+	}
+	return nil
+}
+
+// Part is a part of a command that --only can choose.
+type Part struct {
+	Name    string
+	Figures []Figure
+	Run     func(context.Context) error
+}
+
+// Choose returns the part with the name only, or all of them if that is empty.
+func Choose(parts []Part, only string) ([]Part, error) {
+	if only == "" {
+		return parts, nil
+	}
+	var names []string
+	for _, p := range parts {
+		if p.Name == only {
+			return []Part{p}, nil
+		}
+		names = append(names, p.Name)
+	}
+	return nil, fmt.Errorf("%w: --only %q; use one of %s", ErrUsage, only, strings.Join(names, ", "))
+}
+
+// Run runs the parts in order. It declares each one's figures just before, so that Skip affects no later part.
+func (r *Report) Run(ctx context.Context, parts []Part) error {
+	for _, p := range parts {
+		r.Declare(p.Figures...)
+		fmt.Fprintf(r.Progress, "measuring: %s\n", p.Name)
+		if err := p.Run(ctx); err != nil {
+			return fmt.Errorf("%s: %w", p.Name, err)
+		}
 	}
 	return nil
 }

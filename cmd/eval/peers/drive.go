@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Except for its package clause, this file is identical in cmd/eval/cluster and in the module peers, so that
+// Except for its package clause, this file is identical in cmd/eval/subsystem and in the module peers, so that
 // all programs get the same load. A test checks that.
 
 // loading describes a closed-loop load: each client writes again once its write is acknowledged.

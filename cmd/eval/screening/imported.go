@@ -13,7 +13,7 @@ import (
 
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/python"
+	"gatehouse/cmd/eval/rig"
 )
 
 //go:embed counts.py
@@ -23,7 +23,7 @@ var countsScript string
 type counts struct{ Entries, Persons, Names, Births int }
 
 // checkImport compares the importer's counts for the published lists with those of an independent program.
-func checkImport(ctx context.Context, r *figure.Report, o Options) error {
+func checkImport(ctx context.Context, r *figure.Report, o rig.Options) error {
 	r.Declare(figure.Goal("screening_import_differences", "counts", 0, "<=", 0), figure.Info("screening_import_entries", "entries", 0))
 	program, err := exec.LookPath("python3")
 	if err != nil {
@@ -58,7 +58,7 @@ func checkImport(ctx context.Context, r *figure.Report, o Options) error {
 		for _, f := range published()[name] {
 			args = append(args, filepath.Join(dir, f))
 		}
-		out, err := python.Output(ctx, program, args...)
+		out, err := rig.Output(ctx, program, args...)
 		if err != nil {
 			return fmt.Errorf("counting %s: %w", name, err)
 		}

@@ -10,7 +10,7 @@ import (
 
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
-	"gatehouse/cmd/eval/python"
+	"gatehouse/cmd/eval/rig"
 )
 
 //go:embed logic_v2.py
@@ -23,8 +23,8 @@ const (
 	peerCandidates = 3
 )
 
-func peerEnvironment() *python.Environment {
-	return &python.Environment{Name: "nomenklatura", Packages: []string{"nomenklatura==4.17.4", "followthemoney==4.11.2", "rigour==2.6.1"}}
+func peerEnvironment() *rig.Python {
+	return &rig.Python{Name: "nomenklatura", Packages: []string{"nomenklatura==4.17.4", "followthemoney==4.11.2", "rigour==2.6.1"}}
 }
 
 // peerJob is the input of logic_v2.py.
@@ -97,7 +97,7 @@ func (j *peerJob) run(ctx context.Context, interpreter string) (scores []float64
 	if err := json.NewEncoder(f).Encode(j); err != nil {
 		return nil, err
 	}
-	out, err := python.Output(ctx, interpreter, "-c", peerScript, f.Name())
+	out, err := rig.Output(ctx, interpreter, "-c", peerScript, f.Name())
 	if err == nil {
 		err = json.Unmarshal(out, &scores)
 	}

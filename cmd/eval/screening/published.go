@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/cmd/eval/figure"
+	"gatehouse/cmd/eval/rig"
 )
 
 // published returns the file names of each published list, as its publisher names them.
@@ -80,7 +81,7 @@ func (s *searchable) candidates(ctx context.Context, c *customer) (all []*list.E
 
 // onPublished measures recall and false alerts with the published lists in force, for Gatehouse and for
 // nomenklatura's logic-v2 on the same queries.
-func onPublished(ctx context.Context, r *figure.Report, o Options) error {
+func onPublished(ctx context.Context, r *figure.Report, o rig.Options) error {
 	r.Declare(figure.Goal("screening_published_false_alerts", "%", 2, "<=", 0.3), figure.Goal("screening_over_logic_v2", "points", 1, ">=", 0))
 	var lists []match.List
 	for _, name := range []string{"ofac", "ofac-consolidated", "un"} {
@@ -129,7 +130,7 @@ func onPublished(ctx context.Context, r *figure.Report, o Options) error {
 }
 
 // askPublished returns the queries for listed parties, and those for strangers with and without a date.
-func askPublished(ctx context.Context, lists []match.List, o Options) (listed, strangers []*group, err error) {
+func askPublished(ctx context.Context, lists []match.List, o rig.Options) (listed, strangers []*group, err error) {
 	whole, err := newSearchable(ctx, lists)
 	if err != nil {
 		return nil, nil, err

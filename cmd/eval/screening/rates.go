@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/cmd/eval/figure"
+	"gatehouse/cmd/eval/rig"
 )
 
 // rateRun is a list size at which rates are measured, with the number of strangers and of queries per variant.
@@ -16,7 +17,7 @@ type rateRun struct {
 
 // rateRuns returns the runs for a seed. Those of seed 1 give the matcher's table. Any other seed shows how well
 // a tenant's requested rate is met, also on lists of other sizes.
-func rateRuns(o Options) []rateRun {
+func rateRuns(o rig.Options) []rateRun {
 	switch {
 	case o.Quick:
 		return []rateRun{{"5k", 5000, 1000, 10}, {"50k", 50_000, 2000, 10}}
@@ -28,7 +29,7 @@ func rateRuns(o Options) []rateRun {
 
 // rates measures, by score, how many strangers match a list entry and how many listed persons are still found
 // in any spelling.
-func rates(ctx context.Context, r *figure.Report, o Options) error {
+func rates(ctx context.Context, r *figure.Report, o rig.Options) error {
 	const asked, first, last = 0.01, 80, 97
 	runs := rateRuns(o)
 	t := figure.Table{Title: "False alerts and recall by list size", Head: []string{"score"}}

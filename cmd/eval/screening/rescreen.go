@@ -2,17 +2,15 @@ package screening
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
-	"os"
-	"path/filepath"
 	"runtime"
 	"sync"
 
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/machine"
+	"gatehouse/cmd/eval/past"
+	"gatehouse/cmd/eval/rig"
 	"gatehouse/store/keys"
 )
 
@@ -24,7 +22,7 @@ type storedCustomer struct {
 
 // rescreen compares all customers with 500 changed entries, as a node does after an import. Each customer's
 // key is unwrapped, and the name decrypted with it.
-func rescreen(ctx context.Context, r *figure.Report, o Options) error {
+func rescreen(ctx context.Context, r *figure.Report, o rig.Options) error {
 	const changed, batch = 500, 10_000
 	customers := 1_000_000
 	if o.Quick {
@@ -50,11 +48,10 @@ func rescreen(ctx context.Context, r *figure.Report, o Options) error {
 	if err != nil {
 		return err
 	}
-	tenant, end, err := newTenant()
+	tenant, err := newTenant(r)
 	if err != nil {
 		return err
 	}
-	defer end()
 
 	p := figure.NewProgress(r.Progress, "customers", customers/batch)
 	defer p.End()
@@ -66,7 +63,7 @@ func rescreen(ctx context.Context, r *figure.Report, o Options) error {
 				return err
 			}
 		}
-		ms, err := machine.Cost(func() error {
+		ms, err := rig.Cost(func() error {
 			n, err := compare(ctx, tenant, watch, page)
 			alerts += n
 			return err
@@ -85,30 +82,20 @@ func rescreen(ctx context.Context, r *figure.Report, o Options) error {
 	return nil
 }
 
-func newTenant() (t *keys.Tenant, end func(), err error) {
-	if err := os.MkdirAll(figure.BuildDir, 0o755); err != nil {
-		return nil, nil, err
-	}
-	dir, err := os.MkdirTemp(figure.BuildDir, "eval-screening-")
+func newTenant(r *figure.Report) (*keys.Tenant, error) {
+	dir, err := r.TempDir()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	end = func() { os.RemoveAll(dir) }
-	defer func() {
-		if err != nil {
-			end()
-		}
-	}()
-	s, err := keys.Create(dir, "clu_eval", rand.Reader, func(s *keys.Store) error { _, err := s.AddKeyFile(filepath.Join(dir, "seal")); return err })
+	s, err := past.NewKeys(dir, "clu_eval")
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	wrapped, err := s.NewTenant("ten_eval")
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	t, err = s.Tenant("ten_eval", wrapped)
-	return t, end, err
+	return s.Tenant("ten_eval", wrapped)
 }
 
 func file(t *keys.Tenant, id string, q match.Query) (storedCustomer, error) {

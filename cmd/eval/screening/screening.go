@@ -3,6 +3,7 @@
 package screening
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -14,44 +15,24 @@ import (
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/screening/synthetic"
 	"gatehouse/cmd/eval/figure"
+	"gatehouse/cmd/eval/rig"
 )
-
-// Options configures a run.
-type Options struct {
-	Only    string // import, recall, published, rates, speed, again or million; "": all
-	Data    string // folder with the published lists
-	Seed    uint64 // for the synthetic persons; 0 for the default
-	Quick   bool
-	Program string // the built program
-}
 
 // usualSeed is the default seed. It differs from 1, on which the matcher's constants were tuned.
 const usualSeed = 2
 
-// Run implements make eval-screening.
-func Run(ctx context.Context, r *figure.Report, o Options) error {
-	parts := []struct {
-		name string
-		run  func(context.Context, *figure.Report, Options) error
-	}{{"import", checkImport}, {"recall", recall}, {"published", onPublished}, {"rates", rates}, {"speed", speed}, {"again", rescreen},
-		{"million", million}}
-	known := o.Only == ""
-	if o.Seed == 0 {
-		o.Seed = usualSeed
+// Run measures the screening of names.
+func Run(ctx context.Context, r *figure.Report, o rig.Options) error {
+	o.Seed = cmp.Or(o.Seed, usualSeed)
+	part := func(name string, run func(context.Context, *figure.Report, rig.Options) error) figure.Part {
+		return figure.Part{Name: name, Run: func(ctx context.Context) error { return run(ctx, r, o) }}
 	}
-	for _, p := range parts {
-		if o.Only != "" && o.Only != p.name {
-			continue
-		}
-		known = true
-		if err := p.run(ctx, r, o); err != nil {
-			return err
-		}
+	parts, err := figure.Choose([]figure.Part{part("import", checkImport), part("recall", recall), part("published", onPublished),
+		part("rates", rates), part("speed", speed), part("again", rescreen), part("million", million)}, o.Only)
+	if err != nil {
+		return err
 	}
-	if !known {
-		return fmt.Errorf("%w: --only %q; use import, recall, published, rates, speed, again or million", figure.ErrUsage, o.Only)
-	}
-	return nil
+	return r.Run(ctx, parts)
 }
 
 func newWriter(seed uint64) (*writer, error) {
@@ -60,7 +41,7 @@ func newWriter(seed uint64) (*writer, error) {
 }
 
 // recall measures the recall for each kind of variant, at the same false alert rate for each matcher.
-func recall(ctx context.Context, r *figure.Report, o Options) error {
+func recall(ctx context.Context, r *figure.Report, o rig.Options) error {
 	entriesOf, ofEach, strangers, fewer := 50_000, 500, 20_000, 2000
 	if o.Quick {
 		entriesOf, ofEach, strangers, fewer = 5000, 50, 1000, 500

@@ -7,12 +7,12 @@ import (
 
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/machine"
+	"gatehouse/cmd/eval/rig"
 )
 
 // speed measures a search on one core, in lists the size of sanctions lists and of PEP lists. Each time is
 // the CPU time of the fastest try, because the machine is shared.
-func speed(ctx context.Context, r *figure.Report, o Options) error {
+func speed(ctx context.Context, r *figure.Report, o rig.Options) error {
 	sizes := []struct {
 		name    string
 		entries int
@@ -40,9 +40,9 @@ func speed(ctx context.Context, r *figure.Report, o Options) error {
 		var ix *match.Index
 		var searches []float64
 		var seconds, megabytes float64
-		err = machine.Confine(1, func() error {
+		err = rig.Confine(1, func() error {
 			before := heap()
-			ms, err := machine.Cost(func() (err error) { ix, err = match.New(ctx, lists); return err })
+			ms, err := rig.Cost(func() (err error) { ix, err = match.New(ctx, lists); return err })
 			if err != nil {
 				return err
 			}
@@ -50,7 +50,7 @@ func speed(ctx context.Context, r *figure.Report, o Options) error {
 			for range asked {
 				c, best := w.stranger(), 0.0
 				for try := range tries {
-					ms, err := machine.Cost(func() error { _, err := ix.Search(ctx, c.Query); return err })
+					ms, err := rig.Cost(func() error { _, err := ix.Search(ctx, c.Query); return err })
 					if err != nil {
 						return err
 					}

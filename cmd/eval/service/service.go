@@ -1,128 +1,218 @@
-// Package service measures the built program as a serving node.
+// Package service measures the built program from outside: a command's cost, a node under load or with a million
+// sessions, its console, and generated clients. Verifications as load come from the shipped 'gatehouse loadtest'.
 package service
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
-	"runtime"
+	"math"
+	"net/http"
+	"net/http/httptest"
 	"slices"
+	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/diagnostics/capacity"
+	"gatehouse/appliance/diagnostics/loadtest"
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/machine"
-	"gatehouse/cmd/eval/perception"
-	"gatehouse/engine"
+	"gatehouse/cmd/eval/rig"
 )
 
-// benchmark is one measurement of a serving node.
+// benchmark measures a serving node under the load of 'gatehouse loadtest'.
 type benchmark struct {
 	*figure.Report
-	program string // the built gatehouse
-	dir     string // for data directories
-	workers int    // of the node's engine, and of the standalone one
-	quick   bool
+	rig.Options
 }
 
-// part is one part of the measurement. It needs the program if it starts a node.
-type part struct {
-	name    string
-	figures []figure.Figure
-	needs   bool
-	run     func(context.Context) error
+// Run measures a node through its API. Each part gets a new node, so that no earlier work affects it.
+func Run(ctx context.Context, r *figure.Report, o rig.Options) error {
+	b := &benchmark{r, o}
+	part := func(name string, figures []figure.Figure, run func(context.Context, *rig.Node) error, flags ...string) figure.Part {
+		return figure.Part{Name: name, Figures: figures, Run: func(ctx context.Context) error {
+			return rig.WithNewNode(ctx, r, o.Program, func(n *rig.Node) error { return run(ctx, n) }, flags...)
+		}}
+	}
+	parts, err := figure.Choose([]figure.Part{
+		part("times", timeFigures(), b.times, "--webhook-allow", "127.0.0.1"),
+		part("uploads", uploadFigures(), b.uploads),
+		part("capacity", capacityFigures(), b.capacity),
+		part("saturation", saturationFigures(), b.saturation),
+		part("neighbours", neighbourFigures(), b.neighbours),
+	}, o.Only)
+	if err != nil || o.LacksProgram(r, parts...) {
+		return err
+	}
+	return r.Run(ctx, parts)
 }
 
-// Options configures a run.
-type Options struct {
-	Program string // the built gatehouse
-	Only    string // api, writes, uploads, start, webhooks, capacity, saturation or neighbours; "": all
-	Quick   bool
+func (b *benchmark) seconds(quick, whole int) time.Duration {
+	return time.Duration(b.IfQuick(quick, whole)) * time.Second
 }
 
-// Run measures the built program as a node: the cost of verifications through its API, its write rate, the
-// memory per upload, and its start time.
-func Run(ctx context.Context, r *figure.Report, o Options) error {
-	s := &benchmark{Report: r, program: o.Program, workers: runtime.NumCPU(), quick: o.Quick}
-	parts := []part{
-		{"api", apiFigures(), true, s.api},
-		{"writes", writeFigures(), false, s.writes},
-		{"uploads", uploadFigures(), true, s.uploads},
-		{"start", startFigures(), true, s.start},
-		{"webhooks", webhookFigures(), true, s.webhooks},
-		{"capacity", capacityFigures(), true, s.capacity},
-		{"saturation", saturationFigures(), true, s.saturation},
-		{"neighbours", neighbourFigures(), true, s.neighbours},
+// lightLoad is the verifications a minute at which a node of two cores does one at a time.
+const lightLoad = 30
+
+// budget is the time that a stage of a load test may take at the 95th percentile, in milliseconds.
+type budget struct {
+	stage, figure string
+	goal          float64
+}
+
+func budgets() []budget {
+	return []budget{{"face", "face", 500}, {"document", "document", 1000},
+		{"upload, queue and commit", "upload_and_commit", 200 + 100}, {"whole", "server", 3000}}
+}
+
+func timeFigures() []figure.Figure {
+	all := []figure.Figure{figure.Info("webhook_p50_ms", "ms", 1), figure.Goal("webhook_p95_ms", "ms", 1, "<", 200)}
+	for _, k := range budgets() {
+		all = append(all, figure.Info("p50_"+k.figure+"_ms", "ms", 1), figure.Goal("p95_"+k.figure+"_ms", "ms", 1, "<", k.goal))
 	}
-	if o.Only != "" {
-		i := slices.IndexFunc(parts, func(p part) bool { return p.name == o.Only })
-		if i < 0 {
-			return fmt.Errorf("%w: --only %q; use api, writes, uploads, start, webhooks, capacity, saturation or neighbours", figure.ErrUsage, o.Only)
+	return all
+}
+
+// times measures the stages of a verification under a light load, up to the delivery of its webhook.
+func (b *benchmark) times(ctx context.Context, n *rig.Node) error {
+	tenant, err := b.newLoadTenant(ctx, n, "times")
+	if err != nil {
+		return err
+	}
+	var mu sync.Mutex
+	var delays []float64
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var event struct{ Timestamp time.Time }
+		if now := time.Now(); json.NewDecoder(r.Body).Decode(&event) == nil {
+			mu.Lock()
+			defer mu.Unlock()
+			delays = append(delays, rig.Milliseconds(now.Sub(event.Timestamp)))
 		}
-		parts = parts[i : i+1]
-	}
-	if filepath.Base(s.program) == s.program {
-		s.program = "./" + s.program // a local file, not a command on PATH
-	}
-	_, err := os.Stat(s.program)
-	absent := errors.Is(err, fs.ErrNotExist)
-	if err != nil && !absent {
+	}))
+	defer receiver.Close()
+	if _, err := tenant.admin.AddWebhook(ctx, "", api.WebhookRequest{Url: receiver.URL}); err != nil {
 		return err
 	}
-	// Use the build directory: the system's temporary files may be in memory, where nothing waits for a disk.
-	if err := os.MkdirAll(figure.BuildDir, 0o755); err != nil {
+	result, err := tenant.test(ctx, loadtest.Steady, b.seconds(20, 120), lightLoad)
+	if err != nil {
 		return err
 	}
-	if s.dir, err = os.MkdirTemp(figure.BuildDir, "service-"); err != nil {
-		return err
+	if receiver.Close(); len(delays) == 0 {
+		return errors.New("the webhook was told nothing")
 	}
-	defer os.RemoveAll(s.dir)
-	if s.dir, err = filepath.Abs(s.dir); err != nil {
-		return err
+	t := figure.Table{Title: "Times of a verification, in ms", Head: []string{"stage", "p50", "p95"},
+		Note: fmt.Sprintf("By 'gatehouse loadtest steady': %d verifications, %d a minute. The webhook's time is from the proposal of the decision\n"+
+			"until a receiver on this machine has the request.", result.Decided, lightLoad)}
+	add := func(stage, p50Name, p95Name string, p50, p95 float64) {
+		t.Add(stage, fmt.Sprintf("%.1f", p50), fmt.Sprintf("%.1f", p95))
+		b.Measure(p50Name, p50)
+		b.Measure(p95Name, p95)
 	}
-	fmt.Fprintf(r.Out, "%s, %d cores.\n\n", machine.CPUModel(), runtime.NumCPU())
-	for _, p := range parts {
-		r.Declare(p.figures...)
-		if p.needs && absent {
-			fmt.Fprintf(r.Out, "%s is not there: build it with make, or name it with --binary.\n\n", s.program)
-			s.Skip("no-binary")
-			continue
-		}
-		fmt.Fprintf(r.Progress, "measuring: %s\n", p.name)
-		if err := p.run(ctx); err != nil {
-			return fmt.Errorf("%s: %w", p.name, err)
+	for _, k := range budgets() {
+		for _, took := range result.Times {
+			if took.Stage == k.stage {
+				add(k.stage, "p50_"+k.figure+"_ms", "p95_"+k.figure+"_ms", took.P50, took.P95)
+			}
 		}
 	}
+	add("webhook", "webhook_p50_ms", "webhook_p95_ms", figure.Percentile(delays, 50), figure.Percentile(delays, 95))
+	b.Table(t)
 	return nil
 }
 
-// ifQuick returns quick in a quick run, and whole otherwise.
-func (s *benchmark) ifQuick(quick, whole int) int {
-	if s.quick {
-		return quick
-	}
-	return whole
+func capacityFigures() []figure.Figure {
+	return []figure.Figure{figure.Info("capacity_foretold", "per_min", 1), figure.Info("capacity_by_ramp", "per_min", 1),
+		figure.Goal("capacity_error", "%", 1, "<=", 15)}
 }
 
-func (s *benchmark) seconds(quick, whole float64) time.Duration {
-	if s.quick {
-		whole = quick
+// capacity asks a lightly loaded node to estimate its capacity, and then measures it.
+func (b *benchmark) capacity(ctx context.Context, n *rig.Node) error {
+	tenant, err := b.newLoadTenant(ctx, n, "capacity")
+	if err != nil {
+		return err
 	}
-	return time.Duration(whole * float64(time.Second))
+	if _, err := tenant.test(ctx, loadtest.Steady, b.seconds(20, 90), lightLoad); err != nil {
+		return err
+	}
+	var foretold capacity.Estimate
+	if err := b.runJSON(ctx, &foretold, "capacity", "--profile", tenant.monitor); err != nil {
+		return err
+	}
+	found, err := tenant.test(ctx, loadtest.Ramp, b.seconds(60, 300), 0)
+	if err != nil {
+		return err
+	}
+	wrong := 100 * math.Abs(foretold.PerMinute/found.Most-1)
+	b.Measure("capacity_foretold", foretold.PerMinute)
+	b.Measure("capacity_by_ramp", found.Most)
+	b.Measure("capacity_error", wrong)
+	t := figure.Table{Title: "Capacity of a node, in verifications a minute",
+		Head: []string{"predicted", "limited by", "after verifications", "found by a ramp", "error"},
+		Note: "By 'gatehouse capacity' after a light load, and by 'gatehouse loadtest ramp' on the same node. The load generator runs on the same " +
+			"machine; its\nCPU time is about a hundredth of the node'b."}
+	t.Add(fmt.Sprintf("%.1f", foretold.PerMinute), string(foretold.Limit), fmt.Sprintf("%.0f", foretold.Measured),
+		fmt.Sprintf("%.1f", found.Most), fmt.Sprintf("%.1f %%", wrong))
+	b.Table(t)
+	return nil
 }
 
-// makeEvidence creates the pictures, and returns the engine that it used.
-func (s *benchmark) makeEvidence(ctx context.Context) (*engine.Engine, *perception.Inputs, error) {
-	fmt.Fprintln(s.Progress, "making the pictures")
-	e, err := perception.Open(s.workers)
+func saturationFigures() []figure.Figure {
+	return []figure.Figure{figure.Goal("saturation_failed", "verifications", 0, "<=", 0), figure.Goal("saturation_not_kept", "promises", 0, "<=", 0)}
+}
+
+// saturation sends a node twice its capacity. A guarantee that was not checked is treated as missed.
+func (b *benchmark) saturation(ctx context.Context, n *rig.Node) error {
+	tenant, err := b.newLoadTenant(ctx, n, "saturation")
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
-	in, err := perception.MakeInputs(ctx, e)
+	result, err := tenant.judge(ctx, "A node at twice its capacity", loadtest.Saturation, b.seconds(180, 300))
 	if err != nil {
-		return nil, nil, errors.Join(err, e.Close())
+		return err
 	}
-	return e, in, nil
+	open := slices.DeleteFunc(result.Findings, func(f loadtest.Finding) bool { return f.Verdict == loadtest.CheckPassed })
+	b.Measure("saturation_failed", float64(result.Failed))
+	b.Measure("saturation_not_kept", float64(len(open)))
+	return nil
+}
+
+func neighbourFigures() []figure.Figure {
+	return []figure.Figure{figure.Info("p95_beside_equal", "ms", 0), figure.Info("p95_beside_tenfold", "ms", 0), figure.Goal("neighbour_cost", "%", 1, "<", 20)}
+}
+
+// neighbours measures the latency of a tenant that uses half of a node, while another tenant sends the same load, and
+// ten times as much.
+func (b *benchmark) neighbours(ctx context.Context, n *rig.Node) error {
+	own, err1 := b.newLoadTenant(ctx, n, "own")
+	other, err2 := b.newLoadTenant(ctx, n, "neighbour")
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	alone, err := own.test(ctx, loadtest.Steady, 10*time.Second, 0) // it measures the capacity first
+	if err != nil {
+		return err
+	}
+	half, length := alone.Rate/loadtest.Steady.Rate(1)/2, b.seconds(25, 180)
+	t := figure.Table{Title: "Effect of a noisy neighbour on a tenant", Head: []string{"due a minute", "of the neighbour", "refused", "p50 ms", "p95 ms"},
+		Note: fmt.Sprintf("By 'gatehouse loadtest steady' in two tenants of one node at once, %.0f s for each line.", length.Seconds())}
+	var p95 []float64
+	for _, theirs := range []float64{half, 10 * half} {
+		var neighbour errgroup.Group
+		neighbour.Go(func() error { _, err := other.test(ctx, loadtest.Steady, length, theirs); return err })
+		result, err := own.test(ctx, loadtest.Steady, length, half)
+		if err := errors.Join(err, neighbour.Wait()); err != nil {
+			return err
+		}
+		p := result.Phases[0]
+		t.Add(whole(half), whole(theirs), fmt.Sprint(p.Refused), whole(p.P50), whole(p.P95))
+		p95 = append(p95, p.P95)
+	}
+	b.Table(t)
+	b.Measure("p95_beside_equal", p95[0])
+	b.Measure("p95_beside_tenfold", p95[1])
+	b.Measure("neighbour_cost", 100*(p95[1]/p95[0]-1))
+	return nil
 }

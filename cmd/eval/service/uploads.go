@@ -11,7 +11,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/cmd/eval/node"
+	"gatehouse/cmd/eval/rig"
 )
 
 func uploadFigures() []figure.Figure {
@@ -23,23 +23,10 @@ const (
 	uploadBytes = 20_000_000
 )
 
-// uploads measures the memory of uploads that stall half-way. It uses a new node, because memory freed by
-// earlier work would hide the growth.
-func (s *benchmark) uploads(ctx context.Context) (err error) {
-	n, err := node.Start(ctx, s.program, s.workers, s.dir+"/uploads", node.Credentials{})
-	if err != nil {
-		return err
-	}
-	if err := s.hold(ctx, n); err != nil {
-		return errors.Join(err, n.Kill())
-	}
-	return n.Stop()
-}
-
 // memorySample is a node's memory at one time, in bytes.
 type memorySample struct{ anonymous, goInUse float64 }
 
-func heldBy(ctx context.Context, n *node.Node) (h memorySample, err error) {
+func heldBy(ctx context.Context, n *rig.Node) (h memorySample, err error) {
 	m, err := n.Samples(ctx)
 	if err != nil {
 		return h, err
@@ -51,18 +38,16 @@ func heldBy(ctx context.Context, n *node.Node) (h memorySample, err error) {
 		}
 		h.goInUse += v
 	}
-	h.anonymous, err = n.Anonymous()
+	memory, err := n.Memory()
+	h.anonymous = memory.Anonymous
 	return h, err
 }
 
-func (s *benchmark) hold(ctx context.Context, n *node.Node) error {
-	c, err := n.Caller()
-	if err != nil {
-		return err
-	}
+// uploads measures the memory of uploads that stall half-way.
+func (b *benchmark) uploads(ctx context.Context, n *rig.Node) error {
 	var sessions []string
 	for range uploadsHeld {
-		x, err := c.CreateSession(ctx, "", node.SessionRequest())
+		x, err := n.Branch.CreateSession(ctx, "", rig.SessionRequest())
 		if err != nil {
 			return err
 		}
@@ -74,29 +59,19 @@ func (s *benchmark) hold(ctx context.Context, n *node.Node) error {
 	}
 	// The uploads are aborted at the end, so nothing is stored.
 	holding, giveUp := context.WithCancel(ctx)
-	var halfWay, ended sync.WaitGroup
+	var ended sync.WaitGroup
 	defer func() { giveUp(); ended.Wait() }()
-	failed := make(chan error, uploadsHeld)
+	failed, halfWay := make(chan error, uploadsHeld), make(chan struct{}, uploadsHeld)
 	for _, id := range sessions {
-		body := &slowBody{half: uploadBytes / 2, left: uploadBytes, there: make(chan struct{}), done: holding.Done()}
-		halfWay.Add(1)
+		body := &slowBody{half: uploadBytes / 2, left: uploadBytes, there: halfWay, done: holding.Done()}
 		ended.Go(func() { failed <- upload(holding, n, id, body) })
-		go func() {
-			defer halfWay.Done()
-			select {
-			case <-body.there:
-			case <-holding.Done():
-			}
-		}()
 	}
-	reached := make(chan struct{})
-	go func() { halfWay.Wait(); close(reached) }()
-	select {
-	case <-reached:
-	case err := <-failed:
-		return fmt.Errorf("an upload ended before it was half-way: %w", err)
-	case <-ctx.Done():
-		return ctx.Err()
+	for range sessions {
+		select {
+		case <-halfWay:
+		case err := <-failed:
+			return fmt.Errorf("an upload ended before it was half-way: %w", err)
+		}
 	}
 	var most memorySample
 	for range 5 { // the node reads the data in flight, and may collect garbage
@@ -125,20 +100,21 @@ func (s *benchmark) hold(ctx context.Context, n *node.Node) error {
 	}{{"the process, without mapped files", before.anonymous, most.anonymous, process}, {"Go's heap and stacks in use", before.goInUse, most.goInUse, goes}} {
 		t.Add(row.name, fmt.Sprintf("%.1f", row.before/1e6), fmt.Sprintf("%.1f", row.most/1e6), fmt.Sprintf("%.0f", row.grown))
 	}
-	s.Table(t)
-	s.Measure("upload_memory_kb", max(process, goes))
+	b.Table(t)
+	b.Measure("upload_memory_kb", max(process, goes))
 	return nil
 }
 
 // upload sends a picture. It always ends with an error, since it is aborted.
-func upload(ctx context.Context, n *node.Node, session string, body io.Reader) error {
+func upload(ctx context.Context, n *rig.Node, session string, body io.Reader) error {
 	t := n.Transport()
 	defer t.CloseIdleConnections()
-	r, err := n.Request(ctx, http.MethodPut, "/v1/sessions/"+session+"/evidence/"+string(api.SlotDocumentFront), body)
+	r, err := http.NewRequestWithContext(ctx, http.MethodPut, n.Address+"/v1/sessions/"+session+"/evidence/"+string(api.SlotDocumentFront), body)
 	if err != nil {
 		return err
 	}
 	r.ContentLength = uploadBytes
+	r.Header.Set("Authorization", "Bearer "+n.Who.Key)
 	r.Header.Set("Content-Type", "image/jpeg")
 	resp, err := (&http.Client{Transport: t}).Do(r)
 	if err != nil {
@@ -153,13 +129,13 @@ func upload(ctx context.Context, n *node.Node, session string, body io.Reader) e
 type slowBody struct {
 	half, left int
 	begun      bool
-	there      chan struct{} // closed half-way
+	there      chan<- struct{} // is told half-way
 	done       <-chan struct{}
 }
 
 func (s *slowBody) Read(p []byte) (int, error) {
 	if s.left <= s.half {
-		close(s.there)
+		s.there <- struct{}{}
 		<-s.done
 		return 0, io.ErrUnexpectedEOF
 	}

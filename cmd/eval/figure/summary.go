@@ -1,0 +1,156 @@
+package figure
+
+import (
+	"cmp"
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"text/template"
+)
+
+//go:embed *.tmpl
+var templates embed.FS
+
+// WriteSummary rewrites the summary and plots with which the page of measurements in dir opens, and the README's
+// headline figures. It shows only what is in the figures.txt there, and no goals, because they are the project's own.
+// It skips a page that does not exist.
+func WriteSummary(dir string) error {
+	files, err := render(dir)
+	if err != nil {
+		return err
+	}
+	for name, text := range files {
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// render returns the new text of the pages and plots, by their names in dir.
+func render(dir string) (map[string]string, error) {
+	data, err := os.ReadFile(filepath.Join(dir, dataFile))
+	if err != nil {
+		return nil, err
+	}
+	all, err := parseFigures(string(data))
+	if err != nil {
+		return nil, err
+	}
+	files := map[string]string{}
+	plot := func(name string) string {
+		c, file := charts()[name], "plots/"+name+".svg"
+		files[file] = c.svg(all)
+		return fmt.Sprintf("![%s](%s)", c.describe(all), file)
+	}
+	functions := template.FuncMap{"figure": all.text, "rounded": all.rounded, "plot": plot}
+	t, err := template.New("").Funcs(functions).ParseFS(templates, "*.tmpl")
+	if err != nil {
+		return nil, err
+	}
+	for name, insert := range map[string]func(page, text string) (string, error){
+		"measurements.md": replaceSummary, "../../README.md": replaceHeadlines,
+	} {
+		old, err := os.ReadFile(filepath.Join(dir, name))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		var text strings.Builder
+		if err := t.ExecuteTemplate(&text, filepath.Base(name)+".tmpl", nil); err != nil {
+			return nil, err
+		}
+		if files[name], err = insert(string(old), text.String()); err != nil {
+			return nil, fmt.Errorf("%s: %w", filepath.Join(dir, name), err)
+		}
+	}
+	return files, nil
+}
+
+// replaceSummary replaces the text of a page's section Summary.
+func replaceSummary(page, text string) (string, error) {
+	const heading = "\n## Summary\n"
+	before, rest, _ := strings.Cut(page, heading)
+	_, after, found := strings.Cut(rest, "\n## ")
+	if !found {
+		return "", errors.New("it needs a section Summary, and another after it")
+	}
+	return before + heading + "\n" + text + "\n## " + after, nil
+}
+
+// replaceHeadlines replaces the first rows of the table in the README's section Figures. Further rows stay.
+func replaceHeadlines(page, rows string) (string, error) {
+	table := regexp.MustCompile(fmt.Sprintf(`(?s:\n## Figures\n.*?)\|---\|---\|\n((?:\|.*\n){%d})`, strings.Count(rows, "\n")))
+	at := table.FindStringSubmatchIndex(page)
+	if at == nil {
+		return "", errors.New("it needs a section Figures with a table")
+	}
+	return page[:at[2]] + rows + page[at[3]:], nil
+}
+
+// published is a line of figures.txt.
+type published struct {
+	command, day string // of the run that measured it
+	name, text   string
+	value        float64
+}
+
+type publication []published
+
+func parseFigures(data string) (all publication, err error) {
+	var command, day string
+	for line := range strings.Lines(data) {
+		if title, ok := strings.CutPrefix(line, "# "); ok {
+			command, title, _ = strings.Cut(title, ", ")
+			day, _, _ = strings.Cut(title, ", ")
+			continue
+		}
+		w := strings.Fields(line)
+		if len(w) == 0 {
+			continue
+		}
+		if len(w) != 8 || w[0] != "figure" {
+			return nil, fmt.Errorf("figures.txt: %q is not a figure", strings.TrimSpace(line))
+		}
+		f := published{command: command, day: day, name: w[1], text: w[2]}
+		if f.value, err = strconv.ParseFloat(f.text, 64); err != nil {
+			return nil, fmt.Errorf("figures.txt: %s: %w", f.name, err)
+		}
+		all = append(all, f)
+	}
+	return all, nil
+}
+
+// find returns the figure with a key such as "speed/start_ms". The command is part of it, because names repeat.
+func (all publication) find(key string) (published, bool) {
+	if i := slices.IndexFunc(all, func(f published) bool { return f.command+"/"+f.name == key }); i >= 0 {
+		return all[i], true
+	}
+	return published{}, false
+}
+
+// notMeasured stands for a figure that the last run has skipped.
+const notMeasured = "(not measured)"
+
+// text returns a figure's value as it was printed.
+func (all publication) text(key string) string {
+	f, _ := all.find(key)
+	return cmp.Or(f.text, notMeasured)
+}
+
+// rounded returns a figure's value with one decimal.
+func (all publication) rounded(key string) string {
+	if f, ok := all.find(key); ok {
+		return strconv.FormatFloat(f.value, 'f', 1, 64)
+	}
+	return notMeasured
+}

@@ -1,0 +1,79 @@
+package figure
+
+import (
+	"encoding/xml"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestSummariesAreCurrent(t *testing.T) {
+	const dir = "../../../docs/reference"
+	files, err := render(dir)
+	if err != nil || len(files) != 2+len(charts()) {
+		t.Fatalf("%d files: %v", len(files), err)
+	}
+	for name, want := range files {
+		if got, err := os.ReadFile(filepath.Join(dir, name)); string(got) != want {
+			t.Errorf("%s is stale: run 'make generate' (%v)", name, err)
+		}
+	}
+}
+
+func TestPageNamesItsDataAndNoGoal(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/reference/measurements.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sections := strings.Split(string(page), "\n## ")
+	if len(sections) < 3 {
+		t.Fatal("the page has no section after the summary")
+	}
+	for _, section := range sections[2:] {
+		title, text, _ := strings.Cut(section, "\n\n")
+		if !strings.HasPrefix(text, "**Data: real**") && !strings.HasPrefix(text, "**Data: simulated**") {
+			t.Errorf("%s must begin with **Data: real** or **Data: simulated**", title)
+		}
+		if strings.Contains(strings.ToLower(text), "goal") {
+			t.Errorf("%s names a goal, which belongs only in the output of cmd/eval", title)
+		}
+	}
+}
+
+func TestWriteFollowsTheFigures(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "docs", "reference")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for name, text := range map[string]string{
+		"measurements.md": "# Measurements\n\n## Summary\n\nold\n\n## Details\n\nkept\n",
+		"../../README.md": "# A\n\n## Figures\n\n| | |\n|---|---|\n" + strings.Repeat("| old | 999 |\n", 6) + "| own | 1 |\n",
+		"figures.txt": "# decisions, 2026-01-01, a machine\nfigure capacity_by_ramp 999 per_min goal < 1 missed\n\n" +
+			"# service, 2026-01-02, a machine\nfigure capacity_by_ramp 123 per_min goal <= 99.9 missed\n\n" +
+			"# scale, 2026-01-03, a machine\nfigure restart_1m_ready 25 s goal - - info\nfigure restore_1m_s 100 s goal - - info\n",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := WriteSummary(dir); err != nil {
+		t.Fatal(err)
+	}
+	for name, wants := range map[string][]string{
+		"measurements.md":    {"| 123.0 a minute", notMeasured + " verifications fail", "\n## Details\n\nkept\n"},
+		"plots/recovery.svg": {`width="95.0"`, `width="380.0"`, "eval scale, 2026-01-03"},
+		"../../README.md":    {"on two cores | 123.0 |", notMeasured + " %", " |\n| own | 1 |\n"},
+		"plots/writes.svg":   {notMeasured},
+	} {
+		b, err := os.ReadFile(filepath.Join(dir, name))
+		if err == nil && strings.HasSuffix(name, ".svg") {
+			err = xml.Unmarshal(b, new(struct{}))
+		}
+		for _, want := range wants {
+			if got := string(b); err != nil || !strings.Contains(got, want) || strings.Contains(got, "NaN") || strings.Contains(got, "999") {
+				t.Errorf("%s lacks %q, or has a wrong number (%v):\n%s", name, want, err, got)
+			}
+		}
+	}
+}

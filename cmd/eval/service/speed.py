@@ -1,0 +1,109 @@
+"""Verifies a passport and a selfie with RapidOCR, OpenCV's YuNet and SFace, and MiniFASNet, on one thread.
+
+Usage: speed.py MODELS DOCUMENT SELFIE. Each line on standard input starts one verification, which is
+answered by one line of JSON.
+"""
+
+import hashlib
+import json
+import sys
+import time
+import urllib.request
+from pathlib import Path
+from typing import Any
+
+import cv2
+import numpy as np
+import onnxruntime
+from rapidocr import RapidOCR
+
+Array = Any  # numpy.ndarray; the linter runs without numpy
+
+# Repository, file and SHA-256. OpenCV expands these block-quantised weights to float32 when it loads them.
+YUNET = ("face_detection_yunet", "face_detection_yunet_2023mar_int8bq.onnx", "49f000ec501fef24739071fc7e68267d32209045b6822c0c72dce1da25726f10")
+SFACE = ("face_recognition_sface", "face_recognition_sface_2021dec_int8bq.onnx", "fb143eea07838aa532d1c95df5f69899974ea0140e1fba05e94204be13ed74ee")
+
+DETECTOR_SIDE = 640  # YuNet is trained on faces of up to 300 pixels
+SAME_PERSON = 0.363  # OpenCV's threshold for SFace's cosine
+LIVENESS_SCALES = {"MiniFASNetV2.onnx": 2.7, "MiniFASNetV1SE.onnx": 4.0}
+
+
+def fetch(folder: Path, repository: str, name: str, sha256: str) -> str:
+    """Returns the path of a model, which is downloaded from its makers unless the folder has it."""
+    path, url = folder / name, f"https://huggingface.co/opencv/{repository}/resolve/main/{name}"
+    if not path.exists():
+        try:
+            with urllib.request.urlopen(url, timeout=60) as response:
+                path.write_bytes(response.read())
+        except OSError as error:
+            sys.exit(f"cannot download {url} ({error}): put that file into {folder}")
+    if hashlib.sha256(path.read_bytes()).hexdigest() != sha256:
+        sys.exit(f"{path} is not the pinned file: delete it")
+    return str(path)
+
+
+class Verifier:
+    """Holds the loaded models."""
+
+    def __init__(self, models: Path) -> None:
+        cv2.setNumThreads(1)
+        self.detector = cv2.FaceDetectorYN.create(fetch(models, *YUNET), "", (DETECTOR_SIDE, DETECTOR_SIDE), 0.7)
+        self.recogniser = cv2.FaceRecognizerSF.create(fetch(models, *SFACE), "")
+        self.ocr = RapidOCR(
+            params={
+                "Global.log_level": "error",
+                "EngineConfig.onnxruntime.intra_op_num_threads": 1,
+                "EngineConfig.onnxruntime.inter_op_num_threads": 1,
+            }
+        )
+        options = onnxruntime.SessionOptions()
+        options.intra_op_num_threads = options.inter_op_num_threads = 1
+        self.liveness = [(onnxruntime.InferenceSession(str(models / name), options), scale) for name, scale in LIVENESS_SCALES.items()]
+
+    def find_face(self, image: Array) -> Array:
+        """Returns the box and landmarks of the largest face, in the image's pixels."""
+        scale = DETECTOR_SIDE / max(image.shape[:2])
+        small = cv2.resize(image, None, fx=scale, fy=scale)
+        self.detector.setInputSize((small.shape[1], small.shape[0]))
+        _, faces = self.detector.detect(small)
+        if faces is None:
+            sys.exit("YuNet found no face")
+        return max(faces, key=lambda face: float(face[2] * face[3])) / scale
+
+    def embed(self, image: Array, face: Array) -> Array:
+        return self.recogniser.feature(self.recogniser.alignCrop(image, face))
+
+    def assess_liveness(self, image: Array, face: Array) -> float:
+        """Returns the mean probability of a live face, each model seeing its own margin around the face."""
+        height, width = image.shape[:2]
+        x, y, w, h = face[:4]
+        total = 0.0
+        for session, wanted in self.liveness:
+            scale = min(wanted, width / w, height / h)
+            left = int(max(0, min(x + w / 2 - w * scale / 2, width - w * scale)))
+            top = int(max(0, min(y + h / 2 - h * scale / 2, height - h * scale)))
+            crop = cv2.resize(image[top : top + int(h * scale), left : left + int(w * scale)], (80, 80))
+            logits = session.run(None, {"input": crop.transpose(2, 0, 1)[np.newaxis].astype(np.float32)})[0][0]
+            odds = np.exp(logits - logits.max())
+            total += float(odds[1] / odds.sum())
+        return total / len(self.liveness)
+
+    def verify(self, document_file: bytes, selfie_file: bytes) -> dict[str, object]:
+        start = time.process_time()
+        document, selfie = (cv2.imdecode(np.frombuffer(file, np.uint8), cv2.IMREAD_COLOR) for file in (document_file, selfie_file))
+        text = self.ocr(document).txts or ()
+        face = self.find_face(selfie)
+        similarity = self.recogniser.match(self.embed(document, self.find_face(document)), self.embed(selfie, face), cv2.FaceRecognizerSF_FR_COSINE)
+        live = self.assess_liveness(selfie, face)
+        return {"cpu_ms": 1000 * (time.process_time() - start), "text": text, "match": similarity >= SAME_PERSON, "live": live}
+
+
+def main() -> None:
+    models, document, selfie = (Path(argument) for argument in sys.argv[1:])
+    verifier, files = Verifier(models), (document.read_bytes(), selfie.read_bytes())
+    for _ in sys.stdin:
+        print(json.dumps(verifier.verify(*files)), flush=True)
+
+
+if __name__ == "__main__":
+    main()
