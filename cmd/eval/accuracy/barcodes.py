@@ -1,6 +1,6 @@
 """Reads pictures with zxing-cpp, and prints one line of JSON for each: the texts of its PDF417 and QR symbols.
 
-Usage: peer.py PICTURE...
+Usage: barcodes.py PICTURE...
 """
 
 import json

@@ -83,7 +83,11 @@ func (s *scaleRun) restore(ctx context.Context) (err error) {
 	}
 	s.Table(t)
 	s.Measure(s.sized("backup_1m_copy_gb"), float64(size)/1e9)
-	return s.checkComplete(ctx, n)
+	g, err := n.Admin.Gallery(ctx)
+	if err == nil && g.Subjects.Templates < s.sessions {
+		err = fmt.Errorf("%d templates came back of %d", g.Subjects.Templates, s.sessions)
+	}
+	return err
 }
 
 // newBackup creates empty folders and a recovery secret under dir.
