@@ -8,69 +8,105 @@ import (
 	"path/filepath"
 	"time"
 
-	"gatehouse/cmd/chaos/installtest"
 	"gatehouse/cmd/chaos/testbed"
 )
 
-// trial is a test of the packages on bare servers, which are administered with the manual's commands.
+// stepLimit ends a step that hangs. It is no goal: the slowest step takes a few minutes on a busy machine.
+const stepLimit = 20 * time.Minute
+
+// trial is a test of the packages on bare servers, as a bank meets them. It uses only the packages, the manual's
+// commands and the API. Its steps read like a test: a helper that fails ends its step.
 type trial struct {
-	*settings
-	lab     *testbed.Bed
-	debian  string                // the files of a bare server
-	booted  []*installtest.Server // all servers
-	servers []*installtest.Server // those of the cluster
-	key     string                // the API key of the branch that sends the load
-	tell    func(string, ...any)
+	settings *settings
+	figures  *figures
+	tell     func(string, ...any)
+	ctx      context.Context // of the current step
+
+	bed     *testbed.Bed
+	debian  string          // the files of a bare server
+	shares  []testbed.Share // folders that each server mounts
+	booted  []*server       // all servers
+	primary []*server       // those of the first cluster
+	office  *server         // the one on which the staff run their commands, and keep their files
+
+	release // only for tryRelease
 }
 
 // onServers returns a measurement that runs a trial in a test bed of its own.
-func (s *settings) onServers(run func(*trial, context.Context, *figures) error) func(context.Context, *figures) error {
+func (s *settings) onServers(run func(*trial, context.Context) error) func(context.Context, *figures) error {
 	return func(ctx context.Context, f *figures) (err error) {
-		began := time.Now()
-		t := &trial{settings: s, debian: filepath.Join(s.releases, "bookworm"), tell: func(format string, args ...any) {
-			fmt.Printf("%6.1f s  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, args...))
-		}}
+		t := &trial{settings: s, figures: f, debian: filepath.Join(s.releases, "bookworm"), tell: stopwatch(6)}
 		t.tell("a bare Debian in %s", t.debian)
-		if err := installtest.Debian(ctx, t.debian); err != nil {
+		if err := makeDebian(ctx, t.debian); err != nil {
 			return err
 		}
 		dir := filepath.Join(s.dir, "lab")
-		if t.lab, err = testbed.Open(ctx, testbed.Config{Dir: dir}); err != nil {
+		if t.bed, err = testbed.Open(ctx, testbed.Config{Dir: dir}); err != nil {
 			return err
 		}
 		defer func() {
 			if err != nil && ctx.Err() == nil {
 				t.saveJournals(ctx)
 			}
-			err = errors.Join(err, t.lab.Close(), os.RemoveAll(dir))
+			err = errors.Join(err, t.bed.Close(), os.RemoveAll(dir))
 		}()
-		return run(t, ctx, f)
+		return run(t, ctx)
 	}
 }
 
-// boot boots another bare server.
-func (t *trial) boot(ctx context.Context, shares ...testbed.Share) (*installtest.Server, error) {
-	s, err := installtest.Boot(ctx, t.lab, t.debian, len(t.booted)+1, shares...)
-	if err == nil {
-		t.booted = append(t.booted, s)
-	}
-	return s, err
-}
-
-// saveJournals saves the nodes' logs, for debugging a failure.
+// saveJournals saves each node's log as NAME.log, for debugging a failure.
 func (t *trial) saveJournals(ctx context.Context) {
 	for _, s := range t.booted {
-		if err := s.SaveJournal(ctx, t.dir); err != nil {
-			t.tell("the log of %s: %v", s.Name, err)
+		out, err := s.Run(ctx, "journalctl", "--no-pager", "--output=short-iso", "--unit=gatehouse")
+		if err == nil {
+			err = os.WriteFile(filepath.Join(t.settings.dir, s.name+".log"), []byte(out), 0o600)
+		}
+		if err != nil {
+			t.tell("the log of %s: %v", s.name, err)
 		}
 	}
 }
 
-// readSingleMatch reads the single file that matches pattern.
-func readSingleMatch(pattern string) ([]byte, error) {
+// built reads the single file in the folder of the releases that matches pattern.
+func (t *trial) built(pattern string) []byte {
+	pattern = filepath.Join(t.settings.releases, pattern)
 	found, err := filepath.Glob(pattern)
-	if err != nil || len(found) != 1 {
-		return nil, fmt.Errorf("%s is %d files: 'make field' builds it", pattern, len(found))
+	require(err == nil && len(found) == 1, "%s is %d files: 'make field' builds it", pattern, len(found))
+	b, err := os.ReadFile(found[0])
+	must(err)
+	return b
+}
+
+// failure is the panic with which must ends a step.
+type failure struct{ error }
+
+func (t *trial) runStep(ctx context.Context, step func()) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, stepLimit)
+	defer cancel()
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case failure:
+			err = p.error
+		default:
+			panic(p)
+		}
+	}()
+	t.ctx = ctx
+	step()
+	return nil
+}
+
+// must ends the step if err is not nil.
+func must(err error) {
+	if err != nil {
+		panic(failure{err})
 	}
-	return os.ReadFile(found[0])
+}
+
+// require ends the step unless ok.
+func require(ok bool, format string, args ...any) {
+	if !ok {
+		must(fmt.Errorf(format, args...))
+	}
 }

@@ -2,106 +2,71 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
+
+	"gatehouse/appliance/api"
+	"gatehouse/installer"
 )
 
-// install installs this release on three bare servers, forms a cluster, upgrades it and rolls it back while
+// tryInstall installs this release on three bare servers, forms a cluster, upgrades it and rolls it back while
 // verifications run.
-func (t *trial) install(ctx context.Context, f *figures) error {
-	deb, err1 := readSingleMatch(t.releases + "/now/*.deb")
-	next, err2 := readSingleMatch(t.releases + "/next/*.bundle")
-	if err := errors.Join(err1, err2); err != nil {
+func (t *trial) tryInstall(ctx context.Context) error {
+	if err := t.runStep(ctx, t.formFromBare); err != nil {
 		return err
 	}
-	for range 3 {
-		s, err := t.boot(ctx)
-		if err != nil {
-			return err
-		}
-		t.servers = append(t.servers, s)
-	}
-	t.tell("three servers have booted")
-	if err := t.form(ctx, f, deb); err != nil {
-		return err
-	}
-	return t.upgrade(ctx, f, "field", rollout{bundle: next, first: t.cutPower, commands: []string{"apply", "back"}})
+	return t.runStep(ctx, func() {
+		t.rollOut("field", t.key("branch.json"), rollout{bundle: t.built("next/*.bundle"), first: t.cutPower, commands: []string{"apply", "back"}})
+	})
 }
 
-// form builds a cluster from bare servers.
-func (t *trial) form(ctx context.Context, f *figures, deb []byte) error {
-	began, first := time.Now(), t.servers[0]
-	if err := first.Install(ctx, deb, ""); err != nil {
-		return err
+// formFromBare builds a cluster from bare servers.
+func (t *trial) formFromBare() {
+	deb := t.built("now/*.deb")
+	for range 3 {
+		t.primary = append(t.primary, t.bootBare())
 	}
-	var err error
-	if t.key, err = first.Branch(ctx); err != nil {
-		return err
+	t.tell("three servers have booted")
+	began, first := time.Now(), t.primary[0]
+	t.install(first, deb, "")
+	t.run("gatehouse client create --name branch --role operator --role auditor --out branch.json")
+	first.put("passport.jpg", t.settings.document)
+	first.put("selfie.jpg", t.settings.selfie)
+	v := query[api.Session](t, "gatehouse session verify --profile branch.json --document passport.jpg --selfie selfie.jpg --wait 30s "+consent)
+	require(v.Decision != nil, "nothing was decided")
+	t.tell("%s has decided for the first time: %s", first.name, v.Decision.Outcome)
+	t.figures.goal("field_first_decision", seconds(time.Since(began)), "s", "<=", (15 * time.Minute).Seconds())
+	for _, s := range t.primary[1:] {
+		t.install(s, deb, "")
+		t.tell("%s has joined", s.name)
 	}
-	outcome, err := first.Verify(ctx, t.document, t.selfie)
-	if err != nil {
-		return err
-	}
-	t.tell("%s has decided for the first time: %s", first.Name, outcome)
-	f.goal("field_first_decision", seconds(time.Since(began)), "s", "<=", (15 * time.Minute).Seconds())
-	for _, s := range t.servers[1:] {
-		token, err := first.Invite(ctx)
-		if err == nil {
-			err = s.Install(ctx, deb, token)
-		}
-		if err != nil {
-			return err
-		}
-		t.tell("%s has joined", s.Name)
-	}
-	if err := first.Steady(ctx); err != nil {
-		return err
-	}
-	f.goal("field_three_nodes", seconds(time.Since(began)), "s", "<=", time.Hour.Seconds())
-	for _, s := range t.servers[1:] {
-		if err := first.ShareProfile(s); err != nil {
-			return err
-		}
-	}
-	return nil
+	t.awaitSteady()
+	t.figures.goal("field_three_nodes", seconds(time.Since(began)), "s", "<=", time.Hour.Seconds())
+	t.shareProfile()
 }
 
 // cutPower powers off a server in the middle of its upgrade. The next server must then wait.
-func (t *trial) cutPower(ctx context.Context) error {
-	s, other := t.servers[1], t.servers[2]
-	if _, err := t.servers[0].Run(ctx, "sh", "-c", "gatehouse cluster transfer "+t.servers[0].Name+" || true"); err != nil { // it may be the leader already
-		return err
+func (t *trial) cutPower() {
+	s, other := t.primary[1], t.primary[2]
+	t.run("gatehouse cluster transfer " + t.office.name + " || true") // it may be the leader already
+	current := func() string {                                        // the release that the service runs at its next start
+		release, err := installer.Layout{Root: s.path("")}.Current()
+		must(err)
+		return release
 	}
-	was, err := s.Current()
-	if err != nil {
-		return err
-	}
-	ended := make(chan error, 1)
-	go func() {
-		done, err := s.Upgrade(ctx, "apply")
-		if err == nil {
-			err = fmt.Errorf("upgrade apply ended before the power did: %v", done)
-		}
-		ended <- err
-	}()
-	for now := was; now == was; time.Sleep(probeEvery) {
+	was, ended := current(), make(chan error, 1)
+	go func() { ended <- s.upgrade(t.ctx, "apply") }()
+	for current() == was {
 		select {
 		case err := <-ended:
-			return err
-		default:
-		}
-		if now, err = s.Current(); err != nil {
-			return err
+			must(fmt.Errorf("upgrade apply ended before the power did: %v", err))
+		case <-time.After(probeEvery):
 		}
 	}
-	if err := s.Kill(); err != nil {
-		return err
-	}
+	s.powerOff()
 	<-ended
-	if done, err := other.Upgrade(ctx, "apply"); done || err != nil {
-		return errors.Join(err, fmt.Errorf("%s was upgraded while %s was off", other.Name, s.Name))
-	}
-	t.tell("%s lost its power in the middle of its upgrade; %s has to wait", s.Name, other.Name)
-	return s.Start(ctx)
+	err := other.upgrade(t.ctx, "apply")
+	require(exitedWith(err, exitRefused), "the upgrade of %s was not refused while %s was off: %v", other.name, s.name, err)
+	t.tell("%s lost its power in the middle of its upgrade; %s has to wait", s.name, other.name)
+	t.powerOn(s)
 }

@@ -9,14 +9,13 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"slices"
+	"strings"
 	"syscall"
 	"time"
 
-	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/cmd/internal/process"
 )
 
 func main() {
@@ -61,8 +60,9 @@ func run(ctx context.Context) error {
 			return err
 		}
 	}
-	if flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 || s.sessions < 1 || s.visits < 1 || s.sessions%s.visits != 0 ||
-		!slices.Contains([]string{"", "cluster", "failover", "field", "release", "standby", "three", "upgrade"}, what) {
+	measure := map[string]func(context.Context, *figures) error{"": s.scenarios, "cluster": s.cluster, "failover": s.failover, "three": s.three,
+		"standby": s.standby, "upgrade": s.upgrade, "field": s.onServers((*trial).tryInstall), "release": s.onServers((*trial).tryRelease)}[what]
+	if measure == nil || flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 || s.sessions < 1 || s.visits < 1 || s.sessions%s.visits != 0 {
 		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field|release [--releases DIR]|upgrade|three " +
 			"[--rounds N] [--minutes N] [--nemesis NAMES] [--doc FILE]|standby [--sessions N] [--visits N] [--doc FILE]]")
 	}
@@ -89,64 +89,48 @@ func run(ctx context.Context) error {
 	if err := s.pictures(ctx); err != nil {
 		return err
 	}
-	if what == "cluster" {
-		if err := s.cluster(ctx); err != nil {
-			return fmt.Errorf("%w\nkept in %s", err, s.dir)
-		}
-		return os.RemoveAll(s.dir)
+	again := "" // how the run is repeated
+	if what == "" || what == "three" {
+		fmt.Printf("chaos: seed %d, in %s\n", s.seed, s.dir)
+		again = "; " + strings.TrimSpace(fmt.Sprint(what, " --seed ", s.seed, " runs it again"))
 	}
 	f := &figures{dir: s.figures}
-	measures := map[string]func(context.Context, *figures) error{"failover": s.failover, "standby": s.standby, "upgrade": s.upgrade,
-		"field": s.onServers((*trial).install), "release": s.onServers((*trial).release)}
-	if measure := measures[what]; measure != nil {
-		if err := errors.Join(measure(ctx, f), f.err); err != nil {
-			if ctx.Err() != nil { // interrupted: nothing to inspect
-				return errors.Join(ctx.Err(), os.RemoveAll(s.dir))
-			}
-			return fmt.Errorf("%w\nkept in %s", err, s.dir)
-		}
+	switch err := errors.Join(measure(ctx, f), f.err); {
+	case err == nil:
 		return os.RemoveAll(s.dir)
+	case ctx.Err() != nil && again == "": // interrupted: nothing to inspect
+		return errors.Join(ctx.Err(), os.RemoveAll(s.dir))
+	default:
+		return fmt.Errorf("%w\nkept in %s%s", err, s.dir, again)
 	}
-	fmt.Printf("chaos: seed %d, in %s\n", s.seed, s.dir)
-	if what == "three" {
-		if err := errors.Join(s.three(ctx, f), f.err); err != nil {
-			return fmt.Errorf("%w\nkept in %s; three --seed %d runs it again", err, s.dir, s.seed)
-		}
-		return os.RemoveAll(s.dir)
+}
+
+// stopwatch returns a function that prints progress after the seconds since now, in a column of the given width.
+func stopwatch(width int) func(format string, args ...any) {
+	began := time.Now()
+	return func(format string, args ...any) {
+		fmt.Printf("%*.1f s  %s\n", width, time.Since(began).Seconds(), fmt.Sprintf(format, args...))
 	}
-	if err := errors.Join(s.scenarios(ctx, f), f.err); err != nil {
-		return fmt.Errorf("%w\nkept in %s; --seed %d runs it again", err, s.dir, s.seed)
-	}
-	return os.RemoveAll(s.dir)
+}
+
+// prefixed returns a function that prints progress after the name of a scenario.
+func prefixed(name string) func(format string, args ...any) {
+	return func(format string, args ...any) { fmt.Printf(name+": "+format+"\n", args...) }
 }
 
 // pictures creates a specimen document and a selfie from two pictures of one person, and the specimen that a
 // test tenant approves.
-func (s *settings) pictures(ctx context.Context) (err error) {
+func (s *settings) pictures(ctx context.Context) error {
 	file := filepath.Join(s.dir, "passport.jpg")
-	c := exec.CommandContext(ctx, s.binary, "specimen", "--portrait", filepath.Join(s.samples, "obama.jpg"), "--seed", "1", "--out", file)
-	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s specimen: %w: %s; build it with make, or name it with --binary", s.binary, err, out)
+	if err := process.Run(ctx, nil, s.binary, "specimen", "--portrait", filepath.Join(s.samples, "obama.jpg"), "--seed", "1", "--out", file); err != nil {
+		return fmt.Errorf("%w; build it with make, or name it with --binary", err)
 	}
-	if s.document, err = os.ReadFile(file); err != nil {
+	if err := process.Run(ctx, nil, s.binary, "specimen", "test", "approved", "--out", s.dir); err != nil {
 		return err
 	}
-	if out, err := exec.CommandContext(ctx, s.binary, "specimen", "test", "approved", "--out", s.dir).CombinedOutput(); err != nil {
-		return fmt.Errorf("%s specimen test: %w: %s", s.binary, err, out)
-	}
-	if s.specimen, err = os.ReadFile(filepath.Join(s.dir, "approved.jpg")); err != nil {
-		return err
-	}
-	s.selfie, err = os.ReadFile(filepath.Join(s.samples, "obama2.jpg"))
-	return err
-}
-
-// config returns the configuration of one scenario.
-func (s *settings) config(name string, kills int) crash.Config {
-	return crash.Config{Binary: s.binary, Dir: filepath.Join(s.dir, name), Document: s.document, Selfie: s.selfie, Kills: kills, Seed: s.seed,
-		Progress: func(kill int, r *crash.Report) {
-			if kill%10 == 0 {
-				fmt.Printf("%s: %d of %d kills, %d violations\n", name, kill, kills, len(r.Broken))
-			}
-		}}
+	var errs [3]error
+	s.document, errs[0] = os.ReadFile(file)
+	s.specimen, errs[1] = os.ReadFile(filepath.Join(s.dir, "approved.jpg"))
+	s.selfie, errs[2] = os.ReadFile(filepath.Join(s.samples, "obama2.jpg"))
+	return errors.Join(errs[:]...)
 }

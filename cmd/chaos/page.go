@@ -8,38 +8,42 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"gatehouse/cmd/chaos/faulttest"
 )
 
-// generatedHeading starts the section that a run writes. The text above it is not generated.
-const generatedHeading = "## Fault injection on three nodes\n"
+// threeHeading starts the section that a run of three writes.
+const threeHeading = "## Fault injection on three nodes\n"
 
-// updatePage rewrites the generated section of a page.
-func updatePage(file string, r *faulttest.Report) error {
+// standbyHeading starts the section that a run of standby writes.
+const standbyHeading = "## Loss of a site\n"
+
+// replaceSection replaces what is between a heading and the next one of its level.
+func replaceSection(file, heading string, section []byte) error {
 	page, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	above, _, found := bytes.Cut(page, []byte(generatedHeading))
+	above, old, found := bytes.Cut(page, []byte(heading))
 	if !found {
-		return fmt.Errorf("%s has no heading %q", file, strings.TrimSpace(generatedHeading))
+		return fmt.Errorf("%s has no heading %q", file, strings.TrimSpace(heading))
 	}
-	return os.WriteFile(file, append(above, section(r)...), 0o644)
+	var below []byte
+	if i := bytes.Index(old, []byte("\n## ")); i >= 0 {
+		below = old[i:]
+	}
+	return os.WriteFile(file, slices.Concat(above, []byte(heading), section, below), 0o644)
 }
 
-// section renders a run's results.
-func section(r *faulttest.Report) []byte {
+// threeSection renders the results of three.
+func threeSection(r *faulttest.Report) []byte {
 	var b bytes.Buffer
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	say(generatedHeading)
-	say("Written by `make chaos`; do not edit this section. Measured on %s, on %d cores of one machine. The three nodes, their clients and their "+
+	say("\nWritten by `make chaos`; do not edit this section. Measured on %s, on %d cores of one machine. The three nodes, their clients and their "+
 		"disks share it, so the times are those of an overloaded server. `go run ./cmd/chaos three --seed %d` repeats the same faults.\n",
 		r.Began.UTC().Format("2006-01-02"), runtime.NumCPU(), r.Seed)
-	writes, verified := 0, 0
-	for _, one := range r.Rounds {
-		writes, verified = writes+one.Writes, verified+one.Verified
-	}
+	sum := r.Sum("")
 	say("Three nodes run the real program, each in its own network namespace with its own ext4 file system. The program is built with the tag " +
 		"`killpoints`, so that it can be killed at named points in its code, and it truncates its log so early that a node that is down for " +
 		"fifteen seconds has to be sent the whole state. In each round one fault lasts for some seconds, while a new session starts every 50 ms " +
@@ -48,12 +52,13 @@ func section(r *faulttest.Report) []byte {
 		"was acknowledged.\n")
 	say("%d rounds in %.0f minutes: %d sessions and %d verifications acknowledged, %d cases decided, %d results read back from the nodes, %d "+
 		"audit events hashed, %d pictures compared byte by byte, %d MiB of disk searched for unencrypted data. **Violations: %d.**\n",
-		len(r.Rounds), r.Took.Minutes(), writes, verified, r.Cases, r.Checked, r.Events, r.Shown, r.Scanned>>20, r.Count())
+		len(r.Rounds), r.Took.Minutes(), sum.Writes, sum.Verified, r.Cases, r.ReadBack, r.Events, r.Pictures, r.Scanned>>20, sum.Violations)
 	say("| fault | runs | violations | longest write outage, s | longest recovery, s | undecided | node exits |")
 	say("|---|---:|---:|---:|---:|---:|---|")
-	for _, row := range r.Rows() {
-		say("| %s | %d | %d | %.2f | %.1f | %d | %s |", row.Nemesis, row.Runs, row.Violations,
-			row.Gap(1).Seconds(), row.Recovery(1).Seconds(), row.Failed, codes(row.Exits))
+	for _, nemesis := range faulttest.Names() {
+		if row := r.Sum(nemesis); row.Runs > 0 {
+			say("| %s | %d | %d | %.2f | %.1f | %d | %s |", nemesis, row.Runs, row.Violations, row.Gap.Seconds(), row.Return.Seconds(), row.Failed, codes(row.Exits))
+		}
 	}
 	say("\nWrite outage: the longest time in a round without an acknowledged write at any node. Recovery: the time from the end of the fault " +
 		"until every node reports that all nodes are up and voting. Undecided: verifications that failed or expired; their callers were told. " +
@@ -67,13 +72,8 @@ func section(r *faulttest.Report) []byte {
 		"any moment.\n- `install`: a node was down for so long that it is sent the whole state. It is killed when the state has arrived or when " +
 		"its snapshot is durable. Or the node, or the leader that sends the state, is killed, paused or cut off half-way, over a slow link. If " +
 		"that is the leader, two of three nodes are down.\n")
-	say("Checked after each round:\n\n- Every node returns every acknowledged result, and serves the pictures.\n- Every node shows the decisions, " +
-		"holds and erasures of the compliance team, and nobody on hold was erased.\n- The history of each session is linearizable (checked with " +
-		"porcupine).\n- Each idempotency key had one effect.\n- At the same log index all nodes have the same state hash.\n- Both audit logs are " +
-		"the same on all nodes. All leaves are hashed again, and every checkpoint extends the earlier ones. Each acknowledged change has one " +
-		"event, and the right keys have signed.\n\nChecked when a cluster is stopped: the face galleries match the templates, `gatehouse data " +
-		"check` finds nothing on any node, and no disk has names, pictures or keys in plain text.\n")
-	if found := r.Violations(); len(found) > 0 {
+	say("[The checker](#the-checker) lists what is checked after each round, and when a cluster is stopped.\n")
+	if sum.Violations > 0 {
 		say("### Found\n")
 		for _, one := range r.Rounds {
 			for _, v := range one.Violations {
@@ -98,4 +98,37 @@ func codes(exits map[int]int) string {
 		all = append(all, fmt.Sprintf("%d× code %d", exits[code], code))
 	}
 	return strings.Join(all, ", ")
+}
+
+// standbySection renders the results of standby.
+func standbySection(r *siteLoss) []byte {
+	var b bytes.Buffer
+	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	say("\n**Data: simulated** sessions and network. `make chaos-standby` writes this section. Measured once, on %s, on %d cores of one "+
+		"machine, which both sites, the archive and the client share: `go run ./cmd/chaos standby --sessions %d --visits %d --seed %d`.\n",
+		r.began.UTC().Format(time.DateOnly), runtime.NumCPU(), r.sessions, r.visits, r.seed)
+	held := fmt.Sprintf("%d generated, decided identity verifications, each with a face and two placeholder files of 64 bytes for its pictures",
+		r.sessions/r.visits)
+	if others := r.sessions - r.sessions/r.visits; others > 0 {
+		held += fmt.Sprintf(", and %d re-authentications whose selfies were discarded", others)
+	}
+	say("Three nodes, a standby and an S3 server with the backup each have their own network namespace. The cluster holds %s. "+
+		"Once the standby has caught up, a client adds up to "+
+		"five sessions a second, each with a real picture. Then the cluster is cut off from the archive and the standby. The client writes for five "+
+		"more seconds, and two administrators confirm that the site is isolated and promote the standby. They are scripted, so the times include "+
+		"no human decision. Without that confirmation, a promotion first waits until the backup has not changed for a minute.\n", held)
+	say("| | measured |\n|---|---:|")
+	say("| RPO: the age of the oldest lost write at the cut | %.1f s |", r.RPO.Seconds())
+	say("| writes before the cut that were lost | %d of %d |", r.Lost, r.Writes)
+	say("| writes that the old site accepted after the cut | %d |", r.Stranded)
+	say("| from the cut to the end of the promotion | %.1f s |", r.Promoted.Seconds())
+	say("| RTO: from the cut until a verification is decided, and the oldest record and its picture are read | %.1f s |", r.RTO.Seconds())
+	say("| from reconnecting the old site until its last node has stopped | %.1f s |", r.Fenced.Seconds())
+	say("| violations | %d |\n", len(r.Violations))
+	say("Checked: the promotion reports the loss truly; every old node stops with exit code 15, also when it is started again; and " +
+		"`gatehouse standby lost` lists exactly the sessions that the new site lacks.")
+	for _, v := range r.Violations {
+		say("\nFound: %.400s", v)
+	}
+	return b.Bytes()
 }

@@ -1,18 +1,16 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"runtime"
-	"slices"
-	"strings"
+	"math/rand/v2"
+	"path/filepath"
 	"time"
 
-	"gatehouse/cmd/chaos/sitetest"
+	"gatehouse/appliance/client"
 	"gatehouse/cmd/chaos/testbed"
+	"gatehouse/cmd/internal/process"
 )
 
 // The goals for the loss of a site.
@@ -21,17 +19,12 @@ const (
 	standbyRTO = 5 * time.Minute
 )
 
-// standbyHeading starts the section that a run of standby writes.
-const standbyHeading = "## Loss of a site\n"
-
-// standby measures the loss of a site and the promotion of its standby.
+// standby measures what the loss of a site costs: it cuts a cluster of three off from its archive, promotes the
+// standby, and checks what both sites then report. It must never report a time for a promotion whose result it has
+// not checked.
 func (s *settings) standby(ctx context.Context, f *figures) error {
-	began := time.Now()
-	r, err := sitetest.Run(ctx, sitetest.Config{Binary: s.binary, Dir: s.dir, Sessions: s.sessions, Visits: s.visits, Seed: s.seed,
-		Document: s.document, Selfie: s.selfie,
-		Tell: func(format string, args ...any) {
-			fmt.Printf("%7.1f s  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, args...))
-		}})
+	r := &siteLoss{settings: s, tell: stopwatch(7), began: time.Now()}
+	err := r.run(ctx)
 	if errors.Is(err, testbed.ErrRoot) || errors.Is(err, testbed.ErrAbsent) {
 		fmt.Println("standby: SKIPPED:", err)
 		f.skip("chaos_standby_rpo", "s", "no-lab")
@@ -44,7 +37,7 @@ func (s *settings) standby(ctx context.Context, f *figures) error {
 	for _, v := range r.Violations {
 		fmt.Println("standby: VIOLATION:", v)
 	}
-	f.info("chaos_standby_sessions", float64(r.Sessions), "sessions")
+	f.info("chaos_standby_sessions", float64(s.sessions), "sessions")
 	f.goal("chaos_standby_violations", float64(len(r.Violations)), "violations", "<=", 0)
 	f.goal("chaos_standby_rpo", seconds(r.RPO), "s", "<=", standbyRPO.Seconds())
 	f.goal("chaos_standby_rto", seconds(r.RTO), "s", "<=", standbyRTO.Seconds())
@@ -52,54 +45,171 @@ func (s *settings) standby(ctx context.Context, f *figures) error {
 	if s.doc == "" {
 		return nil
 	}
-	return replaceSection(s.doc, standbyHeading, standbySection(r, s.seed))
+	return replaceSection(s.doc, standbyHeading, standbySection(r))
 }
 
-// replaceSection replaces what is between a heading and the next one of its level.
-func replaceSection(file, heading string, section []byte) error {
-	page, err := os.ReadFile(file)
+const (
+	// logInterval is how often a cluster writes its log to the backup by default. The cut comes at a random moment of
+	// the third interval.
+	logInterval = 10 * time.Second
+	// isolationDelay is how long the primary's clients keep writing after the cut, until the operators isolate it.
+	isolationDelay = 5 * time.Second
+	// siteLimit bounds each step after the cut. It is well above the goal, so that a miss is measured too.
+	siteLimit = 15 * time.Minute
+)
+
+// siteLoss holds the two sites, the archive between them, and what was measured.
+type siteLoss struct {
+	*settings
+	tell    func(string, ...any)
+	began   time.Time
+	bed     *testbed.Bed
+	archive *archive
+	primary primarySite
+	second  standbySite
+
+	// Writes were acknowledged before the cut, and Lost of them are not on the new site. Stranded were acknowledged
+	// after it.
+	Writes, Lost, Stranded int
+	// RPO is the age of the oldest lost write at the cut.
+	RPO time.Duration
+	// Promoted is the time from the cut until the promotion's end, and RTO until the new site has decided a
+	// verification and returned the oldest record and picture.
+	Promoted, RTO time.Duration
+	// Fenced is the time from the reconnection until the last old node has stopped.
+	Fenced time.Duration
+	// Violations lists what either site has reported wrongly.
+	Violations []string
+}
+
+// run builds both sites and loses the first. Errors: testbed.ErrRoot and testbed.ErrAbsent if this machine cannot.
+func (r *siteLoss) run(ctx context.Context) (err error) {
+	if r.bed, err = testbed.Open(ctx, testbed.Config{Dir: filepath.Join(r.dir, "lab"), Seed: r.seed}); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, r.close()) }()
+	if err := r.bed.Abilities()[testbed.Partition]; err != nil {
+		return err
+	}
+	if r.archive, err = openArchive(ctx, r.bed, filepath.Join(r.dir, "s3")); err != nil {
+		return err
+	}
+	for _, step := range []struct {
+		name string
+		do   func(context.Context) error
+	}{
+		{"forming the primary", r.formPrimary}, {"writing the first backup", r.enableBackup}, {"starting the standby", r.startStandby},
+		{"losing the primary", r.loseSite},
+	} {
+		r.tell("%s", step.name)
+		if err := step.do(ctx); err != nil {
+			return fmt.Errorf("%s: %w", step.name, err)
+		}
+	}
+	return nil
+}
+
+func (r *siteLoss) close() error {
+	if r.primary.Cluster != nil {
+		r.primary.Close()
+	}
+	var err error
+	if r.archive != nil {
+		err = r.archive.close()
+	}
+	return errors.Join(err, r.bed.Close())
+}
+
+// copyLimit bounds each step that copies all sessions and their pictures.
+func (r *siteLoss) copyLimit() time.Duration {
+	return siteLimit + time.Duration(r.sessions)*100*time.Millisecond
+}
+
+// outage is the cut between the sites, and the writes around it.
+type outage struct {
+	// began and complete enclose the cut, which takes several commands. Each measurement uses the less favourable one.
+	began, complete time.Time
+	writes          []write
+	reconnect       func() error
+}
+
+// loseSite cuts the primary off under writes, promotes the standby, and lets the old site come back.
+func (r *siteLoss) loseSite(ctx context.Context) error {
+	o, err := r.cutUnderWrites(ctx)
 	if err != nil {
 		return err
 	}
-	above, old, found := bytes.Cut(page, []byte(heading))
-	if !found {
-		return fmt.Errorf("%s has no heading %q", file, strings.TrimSpace(heading))
+	r.tell("two administrators promote the standby")
+	promotion, err := r.promote(ctx)
+	if err != nil {
+		return err
 	}
-	var below []byte
-	if i := bytes.Index(old, []byte("\n## ")); i >= 0 {
-		below = old[i:]
+	r.Promoted = time.Since(o.began)
+	c, err := r.standbyClient()
+	if err != nil {
+		return err
 	}
-	return os.WriteFile(file, slices.Concat(above, []byte(heading), section, below), 0o644)
+	if err := r.awaitService(ctx, c); err != nil {
+		return err
+	}
+	r.RTO = time.Since(o.began)
+	r.tell("the new site serves")
+	lost, err := r.findLost(ctx, c, o.writes)
+	if err != nil {
+		return err
+	}
+	r.countLoss(o, lost)
+	r.checkPromotion(promotion, o.writes, lost)
+	r.tell("the old site is reconnected")
+	if err := o.reconnect(); err != nil {
+		return err
+	}
+	if err := r.checkOldSite(ctx, lost); err != nil {
+		return err
+	}
+	if _, err := r.decide(ctx, c, "afterwards"); err != nil {
+		return fmt.Errorf("the new site, after the old one has come back: %w", err)
+	}
+	return nil
 }
 
-func standbySection(r *sitetest.Report, seed uint64) []byte {
-	var b bytes.Buffer
-	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	say("\n**Data: simulated** sessions and network. `make chaos-standby` writes this section. Measured once, on %s, on %d cores of one "+
-		"machine, which both sites, the archive and the client share: `go run ./cmd/chaos standby --sessions %d --visits %d --seed %d`.\n",
-		r.Began.UTC().Format(time.DateOnly), runtime.NumCPU(), r.Sessions, r.Visits, seed)
-	held := fmt.Sprintf("%d generated, decided identity verifications, each with a face and two placeholder files of 64 bytes for its pictures",
-		r.Sessions/r.Visits)
-	if others := r.Sessions - r.Sessions/r.Visits; others > 0 {
-		held += fmt.Sprintf(", and %d re-authentications whose selfies were discarded", others)
+func (r *siteLoss) cutUnderWrites(ctx context.Context) (o outage, err error) {
+	c, err := r.primary.Client(r.primary.branchKey, 0)
+	if err != nil {
+		return o, err
 	}
-	say("Three nodes, a standby and an S3 server with the backup each have their own network namespace. The cluster holds %s. "+
-		"Once the standby has caught up, a client adds up to "+
-		"five sessions a second, each with a real picture. Then the cluster is cut off from the archive and the standby. The client writes for five "+
-		"more seconds, and two administrators confirm that the site is isolated and promote the standby. They are scripted, so the times include "+
-		"no human decision. Without that confirmation, a promotion first waits until the backup has not changed for a minute.\n", held)
-	say("| | measured |\n|---|---:|")
-	say("| RPO: the age of the oldest lost write at the cut | %.1f s |", r.RPO.Seconds())
-	say("| writes before the cut that were lost | %d of %d |", r.Lost, r.Writes)
-	say("| writes that the old site accepted after the cut | %d |", r.Stranded)
-	say("| from the cut to the end of the promotion | %.1f s |", r.Promoted.Seconds())
-	say("| RTO: from the cut until a verification is decided, and the oldest record and its picture are read | %.1f s |", r.RTO.Seconds())
-	say("| from reconnecting the old site until its last node has stopped | %.1f s |", r.Fenced.Seconds())
-	say("| violations | %d |\n", len(r.Violations))
-	say("Checked: the promotion reports the loss truly; every old node stops with exit code 15, also when it is started again; and " +
-		"`gatehouse standby lost` lists exactly the sessions that the new site lacks.")
-	for _, v := range r.Violations {
-		say("\nFound: %.400s", v)
-	}
-	return b.Bytes()
+	stop, ended := make(chan struct{}), make(chan error, 1)
+	var writes []write
+	go func() {
+		var err error
+		writes, err = r.writeSteadily(ctx, c, stop)
+		ended <- err
+	}()
+	process.Sleep(ctx, 2*logInterval+time.Duration(rand.New(rand.NewPCG(r.seed, 0)).Int64N(int64(logInterval))))
+	o.began = time.Now()
+	o.reconnect, err = r.cutOff(ctx)
+	o.complete = time.Now()
+	r.tell("the primary is cut off")
+	process.Sleep(ctx, isolationDelay)
+	close(stop)
+	err = errors.Join(err, <-ended)
+	o.writes = writes
+	return o, err
+}
+
+// awaitService waits until the new site decides a verification, and returns the oldest record with its picture.
+func (r *siteLoss) awaitService(ctx context.Context, c *client.Client) error {
+	return process.Await(ctx, "the new site", siteLimit, func(ctx context.Context) error {
+		if _, err := r.decide(ctx, c, "first"); err != nil {
+			return err
+		}
+		old, err := c.Session(ctx, r.primary.oldest, 0)
+		if err != nil {
+			return err
+		}
+		if old.Decision == nil {
+			return fmt.Errorf("%s has no decision", old.Id)
+		}
+		return r.readPicture(ctx, c, old.Id)
+	})
 }

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"slices"
 	"time"
 
 	"gatehouse/cmd/chaos/faulttest"
 	"gatehouse/cmd/chaos/testbed"
+	"gatehouse/cmd/internal/process"
 )
 
 // recovery is the guaranteed time within which the service responds again after any one node fails.
@@ -21,21 +21,16 @@ const frozenRecovery = 10 * time.Second
 
 // buildWithKillpoints builds the program with kill points enabled (package killpoint).
 func buildWithKillpoints(ctx context.Context, to string) error {
-	c := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags=-s -w", "-tags", "killpoints", "-o", to, "./cmd/gatehouse")
-	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("building gatehouse with the tag killpoints, in the root of the repository: %w: %s", err, out)
+	if err := process.Run(ctx, nil, "go", "build", "-trimpath", "-ldflags=-s -w", "-tags", "killpoints", "-o", to, "./cmd/gatehouse"); err != nil {
+		return fmt.Errorf("building gatehouse with the tag killpoints, in the root of the repository: %w", err)
 	}
 	return nil
 }
 
 // three runs the fault test on three nodes and reports the results.
 func (s *settings) three(ctx context.Context, f *figures) error {
-	began := time.Now()
 	r, err := faulttest.Run(ctx, faulttest.Config{Binary: s.binary, Dir: s.dir, Document: s.document, Selfie: s.selfie, Specimen: s.specimen, Seed: s.seed,
-		Nemesis: s.nemesis, Rounds: s.rounds, Time: time.Duration(s.minutes) * time.Minute,
-		Tell: func(format string, args ...any) {
-			fmt.Printf("%7.1f s  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, args...))
-		}})
+		Nemesis: s.nemesis, Rounds: s.rounds, Time: time.Duration(s.minutes) * time.Minute, Tell: stopwatch(7)})
 	if errors.Is(err, testbed.ErrRoot) || errors.Is(err, testbed.ErrAbsent) {
 		fmt.Println("three: SKIPPED:", err)
 		f.skip("chaos_three_rounds", "rounds", "no-lab")
@@ -47,41 +42,34 @@ func (s *settings) three(ctx context.Context, f *figures) error {
 	for _, skipped := range r.Skipped {
 		fmt.Printf("three: %s was left out: %v\n", skipped.Nemesis, skipped.Why)
 	}
-	s.threeFigures(r, f)
+	threeFigures(r, f)
 	if s.doc != "" && err == nil {
-		err = updatePage(s.doc, r)
+		err = replaceSection(s.doc, threeHeading, threeSection(r))
 	}
 	return err
 }
 
-func (s *settings) threeFigures(r *faulttest.Report, f *figures) {
+func threeFigures(r *faulttest.Report, f *figures) {
 	f.info("chaos_three_rounds", float64(len(r.Rounds)), "rounds")
-	writes, verified, undecided := 0, 0, 0
-	for _, one := range r.Rounds {
-		writes, verified, undecided = writes+one.Writes, verified+one.Verified, undecided+one.Failed
-	}
-	f.info("chaos_three_writes", float64(writes), "sessions")
-	f.info("chaos_three_verifications", float64(verified), "verifications")
+	sum := r.Sum("")
+	f.info("chaos_three_writes", float64(sum.Writes), "sessions")
+	f.info("chaos_three_verifications", float64(sum.Verified), "verifications")
 	f.info("chaos_three_cases", float64(r.Cases), "cases")
-	f.info("chaos_three_failed", float64(undecided), "verifications")
-	for _, one := range []struct {
-		name, unit string
-		sorts      []faulttest.ViolationKind
-	}{
-		{"lost", "promises", []faulttest.ViolationKind{faulttest.Lost}},
-		{"twice", "keys", []faulttest.ViolationKind{faulttest.Twice}},
-		{"not_linearizable", "rounds", []faulttest.ViolationKind{faulttest.Order, faulttest.Undecided}},
-		{"state_differs", "indexes", []faulttest.ViolationKind{faulttest.Hash}},
-		{"forks", "logs", []faulttest.ViolationKind{faulttest.Fork}},
-		{"keys_differ", "logs", []faulttest.ViolationKind{faulttest.Keys}},
-		{"pictures_missing", "pictures", []faulttest.ViolationKind{faulttest.Picture}},
-		{"plain_text", "files", []faulttest.ViolationKind{faulttest.Plain}},
-		{"check_findings", "findings", []faulttest.ViolationKind{faulttest.Damage}},
-		{"not_whole", "rounds", []faulttest.ViolationKind{faulttest.NotRecovered, faulttest.Unfinished}},
-		{"violations", "violations", nil},
-	} {
-		f.goal("chaos_three_"+one.name, float64(r.Count(one.sorts...)), one.unit, "<=", 0)
+	f.info("chaos_three_failed", float64(sum.Failed), "verifications")
+	none := func(name, unit string, kinds ...faulttest.ViolationKind) {
+		f.goal("chaos_three_"+name, float64(r.Violations().Count(kinds...)), unit, "<=", 0)
 	}
+	none("lost", "promises", faulttest.Lost)
+	none("twice", "keys", faulttest.Twice)
+	none("not_linearizable", "rounds", faulttest.Order, faulttest.Undecided)
+	none("state_differs", "indexes", faulttest.Hash)
+	none("forks", "logs", faulttest.Fork)
+	none("keys_differ", "logs", faulttest.Keys)
+	none("pictures_missing", "pictures", faulttest.Picture)
+	none("plain_text", "files", faulttest.Plain)
+	none("check_findings", "findings", faulttest.Damage)
+	none("not_whole", "rounds", faulttest.NotRecovered, faulttest.Unfinished)
+	none("violations", "violations")
 	var gaps, frozen []time.Duration
 	for _, one := range r.Rounds {
 		switch {

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testtier"
 )
 
@@ -19,7 +19,7 @@ import (
 const serviceUser = 65534
 
 // asRoot returns an unstarted node in a directory that only root may write to.
-func asRoot(t *testing.T) (p crash.Program, log *lockedBuffer) {
+func asRoot(t *testing.T) (p process.Program, log *lockedBuffer) {
 	t.Helper()
 	if os.Getuid() != 0 {
 		t.Skip("only root can give a directory to another user")
@@ -30,11 +30,11 @@ func asRoot(t *testing.T) (p crash.Program, log *lockedBuffer) {
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	log = &lockedBuffer{}
-	return crash.Program{Binary: binary, Data: filepath.Join(dir, "data"), Log: log}, log
+	return process.Program{Binary: binary, Data: filepath.Join(dir, "data"), Log: log}, log
 }
 
 // serves starts a node, which must not be sealed, and stops it.
-func serves(t *testing.T, p crash.Program, log *lockedBuffer) {
+func serves(t *testing.T, p process.Program, log *lockedBuffer) {
 	t.Helper()
 	n, err := p.Start(t.Context())
 	if err != nil {
@@ -49,7 +49,7 @@ func serves(t *testing.T, p crash.Program, log *lockedBuffer) {
 }
 
 // failsToStart runs a node that must fail with advice.
-func failsToStart(t *testing.T, p crash.Program, code int, words ...string) {
+func failsToStart(t *testing.T, p process.Program, code int, words ...string) {
 	t.Helper()
 	c := command(t, append([]string{"run", "--data", p.Data, "--listen", "127.0.0.1:0", "--json"}, p.Flags...)...)
 	if p.User != nil {
@@ -120,7 +120,7 @@ func TestKeyFileIsMoved(t *testing.T) {
 func TestHangup(t *testing.T) {
 	t.Parallel()
 	s := serve(t)
-	if err := s.Process.Signal(syscall.SIGHUP); err != nil {
+	if err := s.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
 	for !strings.Contains(s.log.String(), "SIGHUP is ignored") {

@@ -49,7 +49,7 @@ func TestLeaderDiesOverADecision(t *testing.T) {
 		t.Fatalf("%+v, %v", done, err)
 	}
 	var died *exec.ExitError
-	if err := leader.Ended(patience); !errors.As(err, &died) || died.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
+	if err := leader.Wait(patience); !errors.As(err, &died) || died.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
 		t.Fatalf("the leader did not die: %v", err)
 	}
 	leader.Node = nil

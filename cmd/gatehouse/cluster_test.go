@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/appliancetest/crash"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testport"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
@@ -279,7 +279,7 @@ func (s *served) authority(t *testing.T) string {
 }
 
 // removedWhileOff checks that a node that was removed while down waits, and reports why.
-func (s *served) removedWhileOff(t *testing.T, off crash.Program) {
+func (s *served) removedWhileOff(t *testing.T, off process.Program) {
 	t.Helper()
 	n, err := off.Start(t.Context())
 	if err != nil {
@@ -332,7 +332,7 @@ func TestTwoNodes(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	s := serve(t, "--peer", testport.Reserve(t), "--node-name", "server-1")
-	two := crash.Program{Binary: binary, Data: filepath.Join(s.dir, "two"), Log: &s.log}
+	two := process.Program{Binary: binary, Data: filepath.Join(s.dir, "two"), Log: &s.log}
 	succeed(t, "cluster", "join", s.invite(t), "--data", two.Data, "--peer", testport.Reserve(t), "--name", "server-2")
 	n, err := two.Start(t.Context())
 	if err != nil {
@@ -432,7 +432,7 @@ func TestTwoNodes(t *testing.T) {
 	s.as(t, "admin", "cluster", "remove", "server-1", "--json").fails(t, 3, "", "the only node with a vote")
 	s.as(t, "admin", "cluster", "transfer", "server-1", "--json").fails(t, 3, "", "the node is already the leader")
 	s.as(t, "admin", "cluster", "remove", "server-2").code0(t)
-	if err := n.Ended(5 * time.Minute); err == nil || err.Error() != "exit status 14" {
+	if err := n.Wait(5 * time.Minute); err == nil || err.Error() != "exit status 14" {
 		t.Errorf("a node that was removed: %v", err)
 	}
 	if !strings.Contains(s.log.String(), "removed from its cluster") {

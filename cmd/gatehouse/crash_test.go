@@ -1,13 +1,18 @@
 package main_test
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
-	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/cmd/chaos/faulttest"
+	"gatehouse/cmd/chaos/testbed"
 	"gatehouse/store/testtier"
 )
 
@@ -18,7 +23,7 @@ const crashSeed = "GATEHOUSE_CRASH_SEED"
 // 'make chaos' runs more kills.
 func TestKilledAtRandomMoments(t *testing.T) {
 	t.Parallel()
-	c := crash.Config{Binary: binary, Dir: onDisk(t), Document: specimenJPEG(t), Selfie: readFile(t, obama2), Kills: 10, Seed: uint64(time.Now().UnixNano())}
+	c := faulttest.Config{Binary: binary, Dir: onDisk(t), Document: specimenJPEG(t), Selfie: readFile(t, obama2), Kills: 10, Seed: uint64(time.Now().UnixNano())}
 	if testing.Short() {
 		c.Kills = 5
 	}
@@ -30,7 +35,7 @@ func TestKilledAtRandomMoments(t *testing.T) {
 		c.Seed = seed
 	}
 	t.Logf("seed %d; %s=%d runs it again", c.Seed, crashSeed, c.Seed)
-	r, err := crash.Run(t.Context(), c)
+	r, err := faulttest.Crashes(t.Context(), c)
 	if err != nil {
 		t.Error(err)
 	}
@@ -42,9 +47,9 @@ func TestKilledAtRandomMoments(t *testing.T) {
 	}
 	t.Logf("%d kills; acknowledged: %d sessions, %d pictures, %d decisions, %d found the face under another name, %d erasures; %d pictures read "+
 		"back, %d leaves, %d checkpoints, %d bundles; restart %v, at most %v",
-		r.Kills, r.Sessions, r.Evidence, r.Decisions, r.Duplicates, r.Erasures, r.Reads, r.Leaves, r.Checkpoints, r.Bundles, r.Restart(0.5), r.Restart(1))
+		r.Kills, r.Sessions, r.Evidence, r.Decisions, r.Duplicates, r.Erasures, r.Pictures, r.Events, r.Checkpoints, r.Bundles, r.Restart(0.5), r.Restart(1))
 	if !t.Failed() && (r.Kills != c.Kills || r.Sessions < c.Kills/2 || r.Evidence < c.Kills/2 || r.Decisions < c.Kills/5 ||
-		r.Duplicates == 0 || r.Reads < r.Evidence || r.Bundles < c.Kills) {
+		r.Duplicates == 0 || r.Pictures < r.Evidence || r.Bundles < c.Kills) {
 		t.Error("there was too little load for the kills to show anything")
 	}
 	if t.Failed() {
@@ -57,32 +62,69 @@ func TestALossIsSeen(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	dir := onDisk(t)
-	oldAgain := filepath.Join(dir, "gatehouse")
-	// At the third start the directory is copied, at the fourth the copy comes
-	// back.
-	script := `#!/bin/sh
-set -e
-cd '` + dir + `'
-if [ "$1" = run ]; then
-	echo start >>starts
-	case $(wc -l <starts) in
-	3) cp -a run/data copy ;;
-	4) rm -r run/data; mv copy run/data ;;
-	esac
-fi
-exec '` + binary + `' "$@"
-`
-	if err := os.WriteFile(oldAgain, []byte(script), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	r, err := crash.Run(t.Context(), crash.Config{Binary: oldAgain, Dir: filepath.Join(dir, "run"), Document: specimenJPEG(t),
+	oldAgain := rollingBack(t, dir, 3)
+	r, err := faulttest.Crashes(t.Context(), faulttest.Config{Binary: oldAgain, Dir: filepath.Join(dir, "run"), Document: specimenJPEG(t),
 		Selfie: readFile(t, obama2), Kills: 3, Seed: 1})
 	if r == nil || r.Kills != 3 {
 		t.Fatalf("%+v, %v", r, err)
 	}
-	if r.Count(crash.Lost) == 0 || r.Count(crash.Fork) == 0 {
-		t.Errorf("lost %d, forked %d: %v, %v", r.Count(crash.Lost), r.Count(crash.Fork), r.Broken, err)
+	if r.Broken.Count(faulttest.Lost) == 0 || r.Broken.Count(faulttest.Fork) == 0 {
+		t.Errorf("lost %d, forked %d: %v, %v", r.Broken.Count(faulttest.Lost), r.Broken.Count(faulttest.Fork), r.Broken, err)
 	}
+}
+
+// The same checker detects a cluster whose nodes all come back from a power failure with earlier copies.
+func TestALossInAClusterIsSeen(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	dir := onDisk(t)
+	succeed(t, "specimen", "test", "approved", "--out", dir)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	r, err := faulttest.Run(ctx, faulttest.Config{Binary: rollingBack(t, dir, 2), Dir: filepath.Join(dir, "run"), Seed: 1,
+		Document: specimenJPEG(t), Selfie: readFile(t, obama2), Specimen: readFile(t, filepath.Join(dir, "approved.jpg")),
+		Nemesis: "power", Rounds: 2, Time: time.Hour, Tell: func(format string, args ...any) {
+			if !strings.HasPrefix(format, "VIOLATION") {
+				t.Logf(format, args...)
+			}
+			if strings.HasPrefix(format, "the nodes are given") { // the final checks take over a minute, and add nothing here
+				cancel()
+			}
+		}})
+	if errors.Is(err, testbed.ErrRoot) || errors.Is(err, testbed.ErrAbsent) {
+		t.Skip("SKIPPED:", err)
+	}
+	if err != nil || len(r.Rounds) != 2 {
+		t.Fatalf("%+v, %v", r, err)
+	}
+	if found := r.Rounds[0].Violations; len(found) > 0 {
+		t.Errorf("before the loss: %v", found)
+	}
+	if found := r.Rounds[1].Violations; found.Count(faulttest.Lost) == 0 || found.Count(faulttest.Fork) == 0 {
+		t.Errorf("lost %d, forked %d: %v", found.Count(faulttest.Lost), found.Count(faulttest.Fork), found)
+	}
+}
+
+// rollingBack returns a program in dir that copies a node's directory at one start, counted from 1, and brings
+// the copy back at the next.
+func rollingBack(t *testing.T, dir string, start int) string {
+	t.Helper()
+	program := filepath.Join(dir, "gatehouse")
+	script := fmt.Sprintf(`#!/bin/sh
+set -e
+if [ "$1" = run ]; then
+	echo start >>"$3.starts"
+	case $(wc -l <"$3.starts") in
+	%d) cp -a "$3" "$3.copy" ;;
+	%d) rm -r "$3"; mv "$3.copy" "$3" ;;
+	esac
+fi
+exec '%s' "$@"
+`, start, start+1, binary)
+	if err := os.WriteFile(program, []byte(script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	return program
 }
 
 // onDisk returns a directory on the repository's disk, since /tmp may be in memory.

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
@@ -64,14 +64,14 @@ func tree(t *testing.T, dir string) []string {
 // suspended runs do while the node holds its locks but changes none of its files.
 func (s *served) suspended(t *testing.T, do func()) {
 	t.Helper()
-	if err := s.Process.Signal(syscall.SIGSTOP); err != nil {
+	if err := s.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 	testwait.For(t, "the node to be suspended", func() bool {
-		return unix.Waitid(unix.P_PID, s.Process.Pid, new(unix.Siginfo), unix.WSTOPPED, nil) == nil
+		return unix.Waitid(unix.P_PID, s.PID(), new(unix.Siginfo), unix.WSTOPPED, nil) == nil
 	})
 	do()
-	if err := s.Process.Signal(syscall.SIGCONT); err != nil {
+	if err := s.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -122,7 +122,7 @@ func TestDirectoriesThatAreNotWhole(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if _, err := os.Stat(filepath.Join(other, "raft", "log")); err != nil {
-				second := crash.Program{Binary: binary, Data: other, Log: &s.log}
+				second := process.Program{Binary: binary, Data: other, Log: &s.log}
 				n, err := second.Start(t.Context())
 				if err != nil {
 					t.Fatal(err)

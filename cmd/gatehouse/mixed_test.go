@@ -13,8 +13,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"gatehouse/appliance/appliancetest/crash"
 	"gatehouse/cluster/raftlog"
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/audit"
 	commands "gatehouse/store/command"
 	"gatehouse/store/earlier"
@@ -197,7 +197,7 @@ func (c *three) audited(policy string) {
 
 // forget compacts a stopped node's log up to its state, as a snapshot and 65,536 more entries would. A
 // lagging peer then needs a snapshot.
-func forget(t *testing.T, p crash.Program) {
+func forget(t *testing.T, p process.Program) {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"gatehouse/appliance/appliancetest/crash"
 	"gatehouse/cluster/raftlog"
+	"gatehouse/cmd/internal/process"
 	commands "gatehouse/store/command"
 )
 
@@ -18,7 +18,7 @@ import (
 func TestEntryOfANewerRelease(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")
-	n, err := crash.Program{Binary: binary, Data: data, Log: io.Discard}.Start(t.Context())
+	n, err := process.Program{Binary: binary, Data: data, Log: io.Discard}.Start(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,14 +15,14 @@ import (
 	"syscall"
 	"testing"
 
-	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testwait"
 )
 
 // served is a node of the real binary, with profiles of its callers.
 type served struct {
-	*crash.Node
-	crash.Program
+	*process.Node
+	process.Program
 	dir string
 	log lockedBuffer
 }
@@ -49,7 +49,7 @@ func (l *lockedBuffer) String() string {
 func serve(t *testing.T, flags ...string) *served {
 	t.Helper()
 	s := &served{dir: t.TempDir()}
-	s.Program = crash.Program{Binary: binary, Data: filepath.Join(s.dir, "data"), Log: &s.log, Flags: flags}
+	s.Program = process.Program{Binary: binary, Data: filepath.Join(s.dir, "data"), Log: &s.log, Flags: flags}
 	s.endWith(t)
 	s.start(t)
 	if s.SetupCode == "" || s.Sealed {
@@ -252,7 +252,7 @@ func TestMemoryIsKeptToItself(t *testing.T) {
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	var log lockedBuffer
-	p := crash.Program{Binary: binary, Data: filepath.Join(dir, "data"), Log: &log}
+	p := process.Program{Binary: binary, Data: filepath.Join(dir, "data"), Log: &log}
 	const nobody = 65534
 	if os.Getuid() == 0 { // what root runs is root's in any case
 		p.User = &syscall.Credential{Uid: nobody, Gid: nobody}
@@ -265,7 +265,7 @@ func TestMemoryIsKeptToItself(t *testing.T) {
 		t.Fatalf("%v\n%s", err, log.String())
 	}
 	defer n.Kill()
-	proc := "/proc/" + strconv.Itoa(n.Process.Pid)
+	proc := "/proc/" + strconv.Itoa(n.PID())
 	found := false
 	for line := range strings.Lines(string(readFile(t, proc+"/limits"))) {
 		if rest, ok := strings.CutPrefix(line, "Max core file size"); ok {

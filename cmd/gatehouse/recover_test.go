@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testport"
 )
 
@@ -43,7 +43,7 @@ func saved(t *testing.T, name string, b []byte) {
 }
 
 // recovers recovers a copy of a stopped non-voter, as if the only voter were lost.
-func recovers(t *testing.T, s *served, from crash.Program) {
+func recovers(t *testing.T, s *served, from process.Program) {
 	t.Helper()
 	dir := filepath.Join(s.dir, "survivor")
 	if out, err := exec.Command("cp", "-a", from.Data, dir).CombinedOutput(); err != nil {
@@ -99,7 +99,7 @@ func recovers(t *testing.T, s *served, from crash.Program) {
 		t.Error(err)
 	}
 	// Use another address than the original's, which the first node, still alive, keeps calling.
-	survivor := crash.Program{Binary: binary, Data: dir, Log: &s.log, Flags: []string{"--peer", testport.Reserve(t)}}
+	survivor := process.Program{Binary: binary, Data: dir, Log: &s.log, Flags: []string{"--peer", testport.Reserve(t)}}
 	n, err := survivor.Start(t.Context())
 	if err != nil {
 		t.Fatal(err)

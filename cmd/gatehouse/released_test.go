@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testwait"
 )
 
@@ -31,7 +31,7 @@ func unpackRelease(t *testing.T, archive string) (s *served, in func(name string
 	if out, err := exec.Command("tar", "-xzf", archive, "-C", s.dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	s.Program = crash.Program{Binary: binary, Data: in("data"), Log: &s.log, Flags: []string{"--seal-file", in("data.seal")}}
+	s.Program = process.Program{Binary: binary, Data: in("data"), Log: &s.log, Flags: []string{"--seal-file", in("data.seal")}}
 	s.endWith(t)
 	return s, in
 }

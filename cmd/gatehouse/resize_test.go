@@ -27,7 +27,7 @@ func TestResizeAndReload(t *testing.T) {
 		t.Helper()
 		before := strings.Count(s.log.String(), logs)
 		saved(t, file, []byte(text))
-		if err := s.Process.Signal(syscall.SIGHUP); err != nil {
+		if err := s.Signal(syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
 		testwait.Until(t, func() bool { return strings.Count(s.log.String(), logs) > before }, s.log.String)

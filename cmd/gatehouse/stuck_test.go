@@ -132,7 +132,7 @@ func TestStuckCluster(t *testing.T) {
 	}
 	stuck := 0
 	for _, s := range c.nodes { // a node may lose its quorum before it learns of the entry
-		if exit := new(exec.ExitError); errors.As(s.Ended(10*time.Second), &exit) && exit.ExitCode() == appliance.ExitHistory {
+		if exit := new(exec.ExitError); errors.As(s.Wait(10*time.Second), &exit) && exit.ExitCode() == appliance.ExitHistory {
 			stuck++
 		}
 		s.Kill()
@@ -141,16 +141,15 @@ func TestStuckCluster(t *testing.T) {
 	if stuck == 0 {
 		t.Fatal("no node of the release has stopped")
 	}
-	var started []<-chan error
 	for _, s := range c.nodes {
-		n, ready, err := s.Begin()
+		n, err := s.Begin()
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.Node, started = n, append(started, ready)
+		s.Node = n
 	}
-	for _, ready := range started {
-		if err := <-ready; err != nil {
+	for _, s := range c.nodes {
+		if err := s.Serves(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/appliancetest/crash"
 	"gatehouse/appliance/client"
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testport"
 )
 
@@ -64,7 +64,7 @@ func formThree(t *testing.T, program string) *three {
 	})
 	for i := range 3 {
 		s := &served{dir: dir}
-		s.Program = crash.Program{Binary: program, Data: filepath.Join(dir, fmt.Sprintf("server-%d", i+1)), Log: &s.log,
+		s.Program = process.Program{Binary: program, Data: filepath.Join(dir, fmt.Sprintf("server-%d", i+1)), Log: &s.log,
 			Flags: []string{"--listen", testport.Reserve(t)}}
 		c.nodes = append(c.nodes, s)
 		peer, name := testport.Reserve(t), filepath.Base(s.Data)

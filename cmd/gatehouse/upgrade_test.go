@@ -14,7 +14,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 	"google.golang.org/protobuf/proto"
 
-	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/cmd/internal/process"
 	commands "gatehouse/store/command"
 	"gatehouse/store/earlier"
 	"gatehouse/store/testport"
@@ -55,7 +55,7 @@ func TestUpgradeFromVersion1(t *testing.T) {
 	t.Parallel()
 	old := release(t, earlier.Version1)
 	s := &served{dir: t.TempDir()}
-	s.Program = crash.Program{Binary: old, Data: filepath.Join(s.dir, "data"), Log: &s.log}
+	s.Program = process.Program{Binary: old, Data: filepath.Join(s.dir, "data"), Log: &s.log}
 	s.endWith(t)
 	s.start(t)
 	succeed(t, "setup", "--server", s.Address, "--ca", s.CA, "--code", s.SetupCode, "--organisation", "Bank", "--profile", s.profile("admin"))

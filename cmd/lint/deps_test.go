@@ -51,11 +51,12 @@ var mayImport = map[string][]string{
 	"cmd/lint":      {},
 	"cmd/tests":     {},
 	"cmd/assets":    {"engine"},                                                                // writes the packs that the engine reads
-	"cmd/release":   {"cmd/internal", "installer"},                                             // builds the release bundles
+	"cmd/release":   {"cmd/internal", "installer", "store/earlier"},                            // builds the release bundles
 	"cmd/verifier":  {"appliance/ops/auditlog/auditor", "store/audit"},                         // the audit verifier as WebAssembly
 	"cmd/generate":  {"appliance", "store", "ui/printable", "ui/verifier", "cmd/eval/summary"}, // generates code and pages from the specifications
 	"cmd/eval":      {"cmd/internal", "appliance", "engine", "engine/specimen/forgery", "engine/specimen/head", "cluster", "store", "ui/browser"},
-	"cmd/chaos":     {"appliance", "installer", "cmd/eval/past", "store/backup", "store/disk/killpoint", "store/earlier"}, // kills the real binary
+	"cmd/chaos": {"appliance", "installer", "cmd/eval/past", "cmd/internal/process",
+		"store/audit", "store/backup", "store/disk", "store/earlier"}, // kills the real binary
 }
 
 // testOnly packages may be imported by tests, by each other, and by a group that names them exactly.

@@ -1,11 +1,12 @@
 package faulttest
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
+	cryptorand "crypto/rand"
 	"errors"
 	"fmt"
+	"io"
+	"math/rand/v2"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,8 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/chaos/history"
+	"gatehouse/cmd/internal/process"
+	"gatehouse/store/audit"
 )
 
 const (
@@ -22,175 +25,329 @@ const (
 	orderTime = 30 * time.Second
 	// quietTime is how long idle nodes may take to apply the same entries.
 	quietTime = 30 * time.Second
-	checkTime = 90 * time.Second
-	// shown is the number of sessions per round whose pictures each node must serve.
-	shown = 4
+	// checkTime is the timeout for one check of all nodes.
+	checkTime = 2 * time.Minute
+	// sample is the number of unchanged sessions that a check reads back.
+	sample = 16
+	// refusalsMax limits the refusals that are reported. Further ones add nothing.
+	refusalsMax = 20
 )
 
-// checker compares the nodes of one cluster with what was acknowledged.
+// checker records what one node or a cluster acknowledges, and compares each node with it. It treats them as
+// black boxes. README.md in cmd/chaos lists its checks.
 type checker struct {
-	*Runner
-	*testCluster
-	logs   []*log
-	hashes map[uint64]string // state hashes, by index
-	result *Result           // of the present round
+	Config
+	canary string // is in every name and picture, and must be on no disk
+	found  func(kind ViolationKind, format string, args ...any)
+	// explained reports whether the faults of the run explain a refusal with this status.
+	explained func(status int) bool
 
-	mu sync.Mutex
+	targets        []target
+	signers        int      // keys that must sign each audit log: 1 or 2
+	auditor        *auditor // nil if no bundles are verified
+	ops            *history.Log
+	checked        int // operations that the last check has covered
+	tenant, system *log
+	hashes         map[int64]string // state hashes, by index
+
+	mu       sync.Mutex // guards the rest, and tenant.received
+	tally    *Tally
+	accesses map[event]int // successful reads of personal data
+	refusals int
 }
 
-func (j *checker) found(w ViolationKind, format string, args ...any) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	v := Violation{w, fmt.Sprintf(format, args...)}
-	if !slices.Contains(j.result.Violations, v) {
-		j.result.Violations = append(j.result.Violations, v)
-		j.Tell("VIOLATION %v", v)
-	}
+// target is one node with its clients, which have no failover.
+type target struct {
+	name          string
+	branch, admin *client.Client
 }
 
-// checkRound checks a round after its traffic has ended. ops holds the traffic's operations.
-func (j *checker) checkRound(ctx context.Context, t *traffic, ops []history.Op) {
-	ctx, cancel := context.WithTimeout(ctx, checkTime)
-	defer cancel()
-	failed := func(what string, err error) {
-		if err != nil {
-			j.found(Trouble, "%s: %v", what, err)
-		}
-	}
-	for _, f := range history.Twice(ops) {
-		j.found(Twice, "%v", f)
-	}
-	r, err := history.Check(ctx, ops, orderTime, filepath.Join(j.dir, fmt.Sprintf("round-%d", j.result.Number)))
-	failed("the search for an order", err)
-	if r != nil && len(r.Illegal) > 0 {
-		j.found(Order, "%v", r.Err())
-	} else if r != nil && len(r.Undecided) > 0 {
-		j.found(Undecided, "%v", r.Err())
-	}
-	errs := make([]error, len(j.nodes))
-	var all sync.WaitGroup
-	for i := range j.nodes {
-		all.Go(func() {
-			errs[i] = errors.Join(j.checkDurability(ctx, i, ops), j.checkPictures(ctx, i, t), j.checkCompliance(ctx, i))
-		})
-	}
-	all.Wait()
-	failed("what the nodes keep", errors.Join(errs...))
-	failed("the state", j.compareStates(ctx))
-	read := true
-	for _, l := range j.logs {
-		err := l.follow(ctx, j)
-		failed("the audit log", err)
-		read = read && err == nil
-	}
-	if read { // otherwise every change would be reported as missing
-		j.checkLogged(ops)
-	}
-}
-
-// checkDurability reports acknowledged writes that a node lacks.
-func (j *checker) checkDurability(ctx context.Context, i int, ops []history.Op) error {
-	checked := 0
-	lost, err := history.Lost(ctx, ops, func(ctx context.Context, _, id string) (history.Answer, error) {
-		checked++
-		a, err := answer(j.branch[i].Session(ctx, id, 0))
-		if p := (*client.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusNotFound {
-			return history.Answer{Missing: true}, nil
-		}
-		return a, err
-	})
-	for _, f := range lost {
-		j.found(Lost, "on %s: %v", j.nodes[i].Name, f)
-	}
-	j.mu.Lock()
-	j.report.Checked += checked
-	j.mu.Unlock()
+// newChecker returns a checker that keeps its history in c.Dir. The caller closes ops.
+func newChecker(c Config, tally *Tally, found func(ViolationKind, string, ...any), explained func(int) bool) (*checker, error) {
+	ops, err := history.NewLog(filepath.Join(c.Dir, "history.jsonl"))
 	if err != nil {
-		err = fmt.Errorf("%s: %w", j.nodes[i].Name, err)
+		return nil, err
+	}
+	k := &checker{Config: c, canary: "CANARY" + cryptorand.Text(), found: found, explained: explained, signers: 1, ops: ops,
+		hashes: map[int64]string{}, tally: tally, accesses: map[event]int{}}
+	k.tenant, k.system = newLog(k, api.LogTenant), newLog(k, api.LogSystem)
+	return k, nil
+}
+
+func (c *checker) locked(do func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	do()
+}
+
+// isUnexplained reports whether err is a refusal that no fault explains, which is a violation.
+func (c *checker) isUnexplained(who string, err error) bool {
+	if status := Status(err); status == 0 || c.explained(status) {
+		return false
+	}
+	c.locked(func() {
+		if c.refusals++; c.refusals <= refusalsMax {
+			c.found(Refused, "%s was refused with %d: %v", who, Status(err), err)
+		}
+	})
+	return true
+}
+
+// accessed notes a read that must be in the audit log, unless it failed with err. It returns err.
+func (c *checker) accessed(action audit.Action, object string, err error) error {
+	if err == nil {
+		c.locked(func() { c.accesses[event{action, object}]++ })
 	}
 	return err
 }
 
-// checkPictures reports pictures that a node cannot serve.
-func (j *checker) checkPictures(ctx context.Context, i int, t *traffic) error {
-	n := 0
-	for _, v := range t.sent {
-		if v.id == "" || v.erased || !settled(v.state) || v.state == "erased" {
-			continue
+// check compares the nodes with what they have acknowledged, while no client calls them. If all is set, it reads
+// back every session and proves every checkpoint; otherwise the changed sessions and a few others. An error means
+// that the check is incomplete.
+func (c *checker) check(ctx context.Context, all bool) error {
+	ctx, cancel := context.WithTimeout(ctx, checkTime)
+	defer cancel()
+	before := c.ops.Ops()
+	promised, due := history.Acknowledged(before), c.due(before, all)
+	isOther := func(o history.Op) bool { return !due[o.Session] }
+	keys := map[string]bool{}
+	for _, o := range before {
+		keys[o.Session] = true
+	}
+	before = slices.DeleteFunc(before, isOther)
+	err := c.onEach(func(t target) error {
+		return errors.Join(c.readBack(ctx, t, before, promised), c.checkListed(ctx, t, promised, len(keys)), c.checkGallery(ctx, t))
+	})
+
+	ops := c.ops.Ops() // with the check's own reads
+	c.checked, promised = len(ops), history.Acknowledged(ops)
+	for _, f := range history.Twice(ops) {
+		c.found(Twice, "%v", f)
+	}
+	err = errors.Join(err, c.checkOrder(ctx, slices.DeleteFunc(ops, isOther)), c.compareStates(ctx), c.system.follow(ctx, all))
+	if unread := c.tenant.follow(ctx, all); unread != nil {
+		return errors.Join(err, unread) // every change would be reported as missing
+	}
+	c.checkLogged(promised, len(keys))
+	if c.auditor != nil {
+		err = errors.Join(err, c.verifyBundle(ctx))
+	}
+	return err
+}
+
+// due returns the keys of the sessions that a check reads back.
+func (c *checker) due(ops []history.Op, all bool) map[string]bool {
+	keys := map[string]bool{}
+	for i, o := range ops {
+		if all || i >= c.checked {
+			keys[o.Session] = true
 		}
-		if n++; n > shown {
-			break
-		}
-		for slot, sent := range v.pictures {
-			var got bytes.Buffer
-			_, err := j.branch[i].Evidence(ctx, v.id, slot, api.PurposeReview, &got)
-			switch {
-			case ctx.Err() != nil:
-				return ctx.Err()
-			case err != nil:
-				j.found(Picture, "%s cannot show %s of %s: %v", j.nodes[i].Name, slot, v.id, err)
-			case sha256.Sum256(got.Bytes()) != sha256.Sum256(sent):
-				j.found(Picture, "%s shows %d other bytes as %s of %s", j.nodes[i].Name, got.Len(), slot, v.id)
+	}
+	random := rand.New(rand.NewPCG(c.Seed, uint64(c.checked)))
+	for range min(sample, c.checked) {
+		keys[ops[random.IntN(c.checked)].Session] = true
+	}
+	return keys
+}
+
+// onEach calls do for all nodes at once.
+func (c *checker) onEach(do func(target) error) error {
+	errs := make([]error, len(c.targets))
+	var all sync.WaitGroup
+	for i, t := range c.targets {
+		all.Go(func() {
+			if err := do(t); err != nil {
+				errs[i] = fmt.Errorf("%s: %w", t.name, err)
 			}
-			j.mu.Lock()
-			j.report.Shown++
-			j.mu.Unlock()
+		})
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+// readBack reports what a node lacks of the sessions in ops. It also repeats their creation, which history.Twice
+// then compares.
+func (c *checker) readBack(ctx context.Context, t target, ops []history.Op, promised map[string]*history.Guarantees) error {
+	created := map[string]bool{}
+	for _, o := range ops {
+		created[o.Session] = created[o.Session] || o.Kind == history.Create
+	}
+	lost, err := history.Lost(ctx, ops, func(ctx context.Context, key, id string) (history.Answer, error) {
+		c.locked(func() { c.tally.ReadBack++ })
+		a, err := c.read(ctx, t.branch, checkerClient, key, id, 0)
+		switch state := api.SessionState(a.State); {
+		case a.Missing:
+			return a, nil
+		case err != nil || state == api.SessionStateExpired: // its evidence is deleted
+			return a, err
+		case promised[key].Erased || state == api.SessionStateErased:
+			return a, c.checkErased(ctx, t, id)
+		}
+		if err = c.checkPictures(ctx, t, key, promised[key]); err == nil && created[key] {
+			_, err = c.create(ctx, t.branch, checkerClient, key)
+		}
+		return a, err
+	})
+	for _, f := range lost {
+		c.found(Lost, "on %s: %v", t.name, f)
+	}
+	return err
+}
+
+// checkPictures reports the pictures of a session that a node cannot serve.
+func (c *checker) checkPictures(ctx context.Context, t target, key string, g *history.Guarantees) error {
+	if g.MaybeErased { // the erasure's outcome is unknown
+		return nil
+	}
+	for slot, id := range g.Evidence {
+		if err := c.comparePicture(ctx, t.branch, key, g.ID, api.Slot(slot), id); ctx.Err() != nil {
+			return ctx.Err()
+		} else if err != nil {
+			c.found(Picture, "%s cannot show %s of %s: %v", t.name, slot, g.ID, err)
+		}
+		c.locked(func() { c.tally.Pictures++ })
+	}
+	return nil
+}
+
+// comparePicture reads a picture back, and reports it if it has other bytes.
+func (c *checker) comparePicture(ctx context.Context, n *client.Client, key, session string, slot api.Slot, id string) error {
+	err := ComparePicture(ctx, n, session, slot, c.picture(key, slot))
+	if errors.Is(err, ErrOtherPicture) {
+		c.found(Picture, "%v", err)
+		err = nil
+	}
+	return c.accessed(audit.AccessEvidence, id, err)
+}
+
+// checkErased checks that a node serves no data of an erased person.
+func (c *checker) checkErased(ctx context.Context, t target, id string) error {
+	answers := map[string]error{}
+	for _, slot := range slots() {
+		_, answers[string(slot)] = t.branch.Evidence(ctx, id, slot, api.PurposeReview, io.Discard)
+	}
+	_, answers["result"] = t.branch.Result(ctx, id, api.PurposeReview)
+	for what, err := range answers {
+		if err == nil {
+			c.found(Lost, "on %s: session %s was erased and shows its %s", t.name, id, what)
+		} else if Status(err) == 0 || isBusy(Status(err)) {
+			return err
 		}
 	}
 	return nil
 }
 
-// compareStates waits until all nodes have applied the same entries, and compares their state hashes.
-func (j *checker) compareStates(ctx context.Context) error {
-	for end := time.Now().Add(quietTime); ; {
-		var at []uint64
-		for i, c := range j.admins {
-			s, err := c.Status(ctx)
-			if err != nil {
-				return fmt.Errorf("%s: %w", j.nodes[i].Name, err)
-			}
-			index := uint64(s.AppliedIndex)
-			if known, there := j.hashes[index]; there && known != s.StateHash {
-				j.found(Hash, "at %d it is %s on %s and was %s on another", index, s.StateHash, j.nodes[i].Name, known)
-			}
-			j.hashes[index] = s.StateHash
-			at = append(at, index)
+// checkListed checks that a node lists every acknowledged session, and no more sessions than there are keys.
+func (c *checker) checkListed(ctx context.Context, t target, promised map[string]*history.Guarantees, keys int) error {
+	listed, err := List(ctx, t.branch)
+	if err != nil {
+		return err
+	}
+	for _, g := range promised {
+		if state, there := listed[g.ID]; !there {
+			c.found(Lost, "on %s: session %s is not listed", t.name, g.ID)
+		} else if g.IsBehind(string(state)) {
+			c.found(Lost, "on %s: session %s had come further, and is listed as %s", t.name, g.ID, state)
 		}
-		if slices.Min(at) == slices.Max(at) {
-			j.report.Indexes++
-			return nil
+	}
+	if len(listed) > keys {
+		c.found(Twice, "on %s: %d keys made %d sessions", t.name, keys, len(listed))
+	}
+	return nil
+}
+
+// checkGallery asks a node to compare its galleries with its stored templates, as soon as they are loaded.
+func (c *checker) checkGallery(ctx context.Context, t target) error {
+	for {
+		r, err := t.branch.VerifyGallery(ctx, "")
+		if Status(err) == http.StatusServiceUnavailable && process.Sleep(ctx, look) {
+			continue
 		}
-		if time.Now().After(end) {
-			return fmt.Errorf("after %v without traffic the nodes are at %v", quietTime, at)
+		if err == nil && !r.Ok {
+			c.found(Damage, "on %s: of %d templates %d are missing in the gallery, %d differ, and it has %d more",
+				t.name, r.Templates, r.Missing, r.Different, r.Extra)
 		}
-		if !pause(ctx, look) {
-			return ctx.Err()
-		}
+		return err
 	}
 }
 
-// Exit codes of a node whose disk is full, or has failed or hangs
-// (gatehouse run --help).
-const (
-	exitFull = 10
-	exitDisk = 11
-)
+// checkOrder checks that the history of each session is linearizable.
+func (c *checker) checkOrder(ctx context.Context, ops []history.Op) error {
+	switch r, err := history.Check(ctx, ops, orderTime, filepath.Join(c.Dir, fmt.Sprint("order-", c.checked))); {
+	case err != nil:
+		return fmt.Errorf("the search for an order: %w", err)
+	case len(r.Illegal) > 0:
+		c.found(Order, "%v", r.Err())
+	case len(r.Undecided) > 0:
+		c.found(Undecided, "%v", r.Err())
+	}
+	return nil
+}
 
-// checkExits reports unexplained exits. A node with a full, frozen or slow disk is meant to exit, with code
-// 10 or 11.
-func (j *checker) checkExits(met []injectedFault) {
-	disk := map[string]bool{}
-	for _, f := range met {
-		for _, name := range f.Nodes {
-			disk[name] = disk[name] || f.Kind.affectsDisk()
-		}
-	}
-	for _, n := range j.nodes {
-		for _, e := range n.takeExits() {
-			j.result.Exits = append(j.result.Exits, e)
-			if !disk[e.Node] || e.Code != exitFull && e.Code != exitDisk {
-				j.found(Ended, "%v", e)
+// compareStates waits until all nodes have applied the same entries, and compares their state hashes.
+func (c *checker) compareStates(ctx context.Context) error {
+	return process.Await(ctx, "the nodes to apply the same entries", quietTime, func(ctx context.Context) error {
+		var at []int64
+		for _, t := range c.targets {
+			s, err := t.admin.Status(ctx)
+			if err != nil {
+				return fmt.Errorf("%s: %w", t.name, err)
 			}
+			if known, there := c.hashes[s.AppliedIndex]; there && known != s.StateHash {
+				c.found(Hash, "at %d it is %s on %s, and was %s", s.AppliedIndex, s.StateHash, t.name, known)
+			}
+			c.hashes[s.AppliedIndex] = s.StateHash
+			at = append(at, s.AppliedIndex)
+		}
+		if slices.Min(at) != slices.Max(at) {
+			return fmt.Errorf("they are at %v", at)
+		}
+		return nil
+	})
+}
+
+// checkLogged checks that each acknowledged change and read is in the tenant's log the right number of times.
+func (c *checker) checkLogged(promised map[string]*history.Guarantees, keys int) {
+	atLeast := func(times int, e event) {
+		if n := c.tenant.events[e]; n < times {
+			c.found(Fork, "%s of %s was done %d times and logged %d times", e.action, e.object, times, n)
 		}
 	}
+	once := func(must bool, e event) {
+		if n := c.tenant.events[e]; n > 1 {
+			c.found(Twice, "%s of %s is in the log %d times", e.action, e.object, n)
+		} else if must {
+			atLeast(1, e)
+		}
+	}
+	for _, g := range promised {
+		once(true, event{audit.SessionCreate, g.ID})
+		once(g.Submitted, event{audit.SessionSubmit, g.ID})
+		once(g.Decision != "", event{audit.DecisionMake, g.ID})
+		for _, id := range g.Evidence {
+			once(true, event{audit.SessionEvidenceAdd, id})
+		}
+		if g.Erased {
+			atLeast(1, event{audit.SubjectEraseRestrict, g.Subject})
+		}
+	}
+	for e, times := range c.accesses {
+		atLeast(times, e)
+	}
+	if c.tenant.creations > keys {
+		c.found(Twice, "%d keys made %d sessions in the log", keys, c.tenant.creations)
+	}
+}
+
+// checkData runs 'gatehouse data check' over a stopped node, and reports its findings with a prefix. It returns
+// the notes.
+func checkData(ctx context.Context, p process.Program, prefix string, found func(ViolationKind, string, ...any)) (notes []string, err error) {
+	r, err := p.Check(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range r.Findings {
+		found(Damage, "%sdata check: %v", prefix, f)
+	}
+	return r.Notes, nil
 }

@@ -4,16 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/client"
-	"gatehouse/cmd/chaos/history"
-	"gatehouse/cmd/chaos/localcluster"
 	"gatehouse/cmd/chaos/testbed"
+	"gatehouse/cmd/internal/process"
 )
 
 const (
@@ -27,106 +27,99 @@ const (
 
 // testCluster is one cluster in its own test bed, used until a violation is found.
 type testCluster struct {
-	dir     string
+	*checker
 	lab     *testbed.Bed
-	cluster *localcluster.Cluster
+	cluster *process.Cluster
 	nodes   []*node
 	spare   *testbed.Machine // a machine without a node; nil until needed
 	key     string           // a branch key that may do everything but administer
-	admins  []*client.Client // one per node
-	branch  []*client.Client
+	workers []*worker
 	team    *compliance
-	ops     *history.Log
 	leader  int // the last known leader
-	signers int // keys that sign each audit log: 1 or 2
+
+	report   *Report
+	result   *Result    // of the present round
+	resultMu sync.Mutex // guards its violations
 
 	keeping     context.CancelFunc
 	supervisors sync.WaitGroup
 }
 
-func (s *Runner) stand(ctx context.Context, dir string) (_ *testCluster, err error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+// newTestCluster forms a cluster in c.Dir, whose rounds go into report.
+func newTestCluster(ctx context.Context, c Config, report *Report) (_ *testCluster, err error) {
+	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, err
 	}
-	t := &testCluster{dir: dir, keeping: func() {}, signers: 1}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, t.close())
-		}
-	}()
-	if t.ops, err = history.NewLog(filepath.Join(dir, "history.jsonl")); err != nil {
+	t := &testCluster{report: report, keeping: func() {}}
+	// A conflict may come from an earlier try of the same call.
+	explained := func(status int) bool { return isBusy(status) || status >= 500 || status == http.StatusConflict }
+	if t.checker, err = newChecker(c, &report.Tally, t.violated, explained); err != nil {
 		return nil, err
 	}
-	if t.lab, err = testbed.Open(ctx, testbed.Config{Dir: filepath.Join(dir, "lab"), Seed: s.Seed}); err != nil {
-		return nil, err
+	if err := t.form(ctx); err != nil {
+		return nil, errors.Join(err, t.close())
 	}
-	var hosts []*host
-	t.cluster, err = localcluster.Form(ctx, localcluster.Config{Binary: s.Binary, Dir: dir, Nodes: 3, Flags: []string{"--reserve", reserve, "--workers", "1"},
-		Dial: t.lab.Dial, Tell: s.Tell, Host: func(string) (localcluster.Host, error) {
-			m, err := t.lab.AddMachine(ctx, diskSize)
-			h := &host{Machine: m}
-			hosts = append(hosts, h)
-			return h, err
-		}})
-	if err != nil {
-		return nil, err
-	}
-	for i, n := range t.cluster.Nodes {
-		t.nodes = append(t.nodes, &node{Node: n, host: hosts[i], tell: s.Tell, again: make(chan struct{}, 1)})
-	}
-	if err := t.clients(ctx); err != nil {
-		return nil, err
-	}
-	if err := t.hireCompliance(ctx, s.Specimen); err != nil {
-		return nil, err
-	}
-	keeping, stop := context.WithCancel(context.WithoutCancel(ctx))
-	t.keeping = stop
+	t.workers = t.hire(2, 1) // a verification costs a second of a core (make bench)
+	ctx, t.keeping = context.WithCancel(context.WithoutCancel(ctx))
 	for _, n := range t.nodes {
-		t.supervisors.Go(func() { n.supervise(keeping) })
+		t.supervisors.Go(func() { n.supervise(ctx) })
 	}
 	return t, nil
 }
 
-func (t *testCluster) clients(ctx context.Context) (err error) {
-	for _, n := range t.nodes {
-		c, err := t.cluster.Only(t.cluster.Admin, n.Node)
-		if err != nil {
-			return err
-		}
-		t.admins = append(t.admins, c)
+// form starts the nodes, and creates their clients.
+func (t *testCluster) form(ctx context.Context) (err error) {
+	if t.lab, err = testbed.Open(ctx, testbed.Config{Dir: filepath.Join(t.Dir, "lab"), Seed: t.Seed}); err != nil {
+		return err
 	}
-	made, err := t.admins[0].CreateClient(ctx,
-		"", api.ClientRequest{Name: "branch", Roles: []api.Role{api.RoleOperator, api.RoleReviewer, api.RoleCompliance, api.RoleAuditor}})
+	t.cluster, err = process.Form(ctx, process.Config{Binary: t.Binary, Dir: t.Dir, Nodes: 3, Flags: []string{"--reserve", reserve, "--workers", "1"},
+		Dial: t.lab.Dial, Tell: t.Tell, Place: func(member *process.Member) error {
+			m, err := t.lab.AddMachine(ctx, diskSize)
+			if err == nil {
+				m.Place(member)
+				t.nodes = append(t.nodes, &node{Member: member, host: m, tell: t.Tell, again: make(chan struct{}, 1)})
+			}
+			return err
+		}})
 	if err != nil {
 		return err
 	}
-	t.key = *made.Key
-	t.branch, err = t.nodeClients(t.key)
-	return err
+	if t.key, err = t.cluster.NewKey(ctx, "branch", api.RoleOperator, api.RoleReviewer, api.RoleCompliance, api.RoleAuditor); err != nil {
+		return err
+	}
+	branches, err1 := t.cluster.Each(t.key)
+	admins, err2 := t.cluster.Each(t.cluster.Admin)
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	for i, n := range t.nodes {
+		t.targets = append(t.targets, target{n.Name, branches[i], admins[i]})
+	}
+	if err := t.hireCompliance(ctx); err != nil {
+		return err
+	}
+	return t.trustKeys(ctx)
 }
 
-// nodeClients returns one client per node, each without failover.
-func (t *testCluster) nodeClients(key string) (cs []*client.Client, err error) {
-	for _, n := range t.nodes {
-		c, err := t.cluster.Only(key, n.Node)
-		if err != nil {
-			return nil, err
-		}
-		cs = append(cs, c)
+// violated adds a violation to the present round.
+func (t *testCluster) violated(kind ViolationKind, format string, args ...any) {
+	t.resultMu.Lock()
+	defer t.resultMu.Unlock()
+	if v := (Violation{kind, fmt.Sprintf(format, args...)}); !slices.Contains(t.result.Violations, v) {
+		t.result.Violations = append(t.result.Violations, v)
+		t.Tell("VIOLATION %v", v)
 	}
-	return cs, nil
 }
 
 // views returns each node's view of the cluster, with nil for a node that does not respond.
 func (t *testCluster) views(ctx context.Context) []*api.Cluster {
 	ctx, cancel := context.WithTimeout(ctx, statusTime)
 	defer cancel()
-	seen := make([]*api.Cluster, len(t.admins))
+	seen := make([]*api.Cluster, len(t.targets))
 	var all sync.WaitGroup
-	for i, c := range t.admins {
+	for i, n := range t.targets {
 		all.Go(func() {
-			if v, err := c.Cluster(ctx); err == nil {
+			if v, err := n.admin.Cluster(ctx); err == nil {
 				seen[i] = v
 			}
 		})
@@ -197,7 +190,7 @@ func (t *testCluster) end() error {
 	var errs []error
 	for _, n := range t.nodes {
 		if n.Runs() {
-			errs = append(errs, t.cluster.Stop(n.Node))
+			errs = append(errs, n.Stop())
 		}
 	}
 	return errors.Join(errs...)
@@ -210,12 +203,9 @@ func (t *testCluster) close() error {
 	if t.cluster != nil {
 		t.cluster.Close()
 	}
-	var err error
+	err := t.ops.Close()
 	if t.lab != nil {
-		err = t.lab.Close()
-	}
-	if t.ops != nil {
-		err = errors.Join(err, t.ops.Close())
+		err = errors.Join(err, t.lab.Close())
 	}
 	return err
 }

@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
+	"gatehouse/cmd/internal/process"
 )
 
 // watchlist is the name of the compliance team's screening list.
@@ -24,7 +25,6 @@ const watchlist = "watch"
 // no inference and have a face and a name each, so that one list can hit several customers.
 type compliance struct {
 	first, second []*client.Client // clients of two users, one per node
-	specimen      []byte
 	calls         int
 	entries       []string // rows of the list so far
 	done          []fact   // in the current round
@@ -37,23 +37,23 @@ type fact struct {
 	holds func(context.Context, *client.Client) (bool, error)
 }
 
-func (t *testCluster) hireCompliance(ctx context.Context, specimen []byte) error {
-	made, err := t.admins[0].CreateTenant(ctx, "", api.TenantRequest{Organisation: "Compliance", Name: "admin", Test: new(api.TenantTestSpecimens)})
+func (t *testCluster) hireCompliance(ctx context.Context) error {
+	made, err := t.targets[0].admin.CreateTenant(ctx, "", api.TenantRequest{Organisation: "Compliance", Name: "admin", Test: new(api.TenantTestSpecimens)})
 	if err != nil {
 		return err
 	}
-	admin, err := t.nodeClients(*made.Key)
+	admin, err := t.cluster.Each(*made.Key)
 	if err != nil {
 		return err
 	}
-	t.team = &compliance{specimen: specimen}
+	t.team = &compliance{}
 	for _, person := range []*[]*client.Client{&t.team.first, &t.team.second} {
 		c, err := admin[0].CreateClient(ctx,
 			"", api.ClientRequest{Name: "officer", Roles: []api.Role{api.RoleOperator, api.RoleReviewer, api.RoleCompliance, api.RoleTenantAdmin}})
 		if err != nil {
 			return err
 		}
-		if *person, err = t.nodeClients(*c.Key); err != nil {
+		if *person, err = t.cluster.Each(*c.Key); err != nil {
 			return err
 		}
 	}
@@ -70,7 +70,7 @@ func (o officer) run(ctx context.Context) {
 	o.done, o.decided = nil, 0
 	for n := 0; ctx.Err() == nil && !o.traffic.draining(); n++ {
 		if err := o.cycle(ctx, fmt.Sprintf("%sc%d", o.traffic.prefix, n)); err != nil {
-			o.traffic.unexpected("compliance: " + err.Error())
+			o.traffic.found(Refused, "compliance: %v", err)
 			return
 		}
 	}
@@ -87,7 +87,7 @@ func (o officer) retry(ctx context.Context, what string, person []*client.Client
 		if err == nil {
 			return nil
 		}
-		if errors.Is(err, errBroken) || !pause(ctx, 200*time.Millisecond) {
+		if errors.Is(err, errBroken) || !process.Sleep(ctx, 200*time.Millisecond) {
 			return fmt.Errorf("%s: %w", what, err)
 		}
 	}
@@ -114,13 +114,6 @@ func (o officer) ensure(ctx context.Context, person []*client.Client, f fact, ac
 	})
 }
 
-func status(err error) int {
-	if p := (*client.Problem)(nil); errors.As(err, &p) {
-		return p.Status
-	}
-	return 0
-}
-
 func inState(session string, states ...api.SessionState) fact {
 	return fact{fmt.Sprintf("%s is %v", session, states), func(ctx context.Context, c *client.Client) (bool, error) {
 		s, err := c.Session(ctx, session, 0)
@@ -131,7 +124,7 @@ func inState(session string, states ...api.SessionState) fact {
 func onHold(subject string, is bool) fact {
 	return fact{fmt.Sprintf("%s is on hold: %v", subject, is), func(ctx context.Context, c *client.Client) (bool, error) {
 		_, err := c.Hold(ctx, subject, api.PurposeReview)
-		if status(err) == http.StatusNotFound {
+		if Status(err) == http.StatusNotFound {
 			return !is, nil
 		}
 		return is, err
@@ -187,13 +180,8 @@ func (o officer) cycle(ctx context.Context, name string) error {
 // onboard verifies a customer, and adds the name to the next version of the list.
 func (o officer) onboard(ctx context.Context, key string) (s *api.Session, err error) {
 	err = o.retry(ctx, "verification "+key, o.first, func(ctx context.Context, c *client.Client) error {
-		document, err1 := picture(withComment(o.specimen, key+" document"))
-		selfie, err2 := picture(withComment(o.specimen, key+" selfie"))
-		if err := errors.Join(err1, err2); err != nil {
-			return err
-		}
-		if s, err = c.Verify(ctx, key, 5*time.Second,
-			client.Verification{Session: o.traffic.request(key), DocumentFront: document, Selfie: selfie}); err != nil {
+		document, selfie := withComment(o.traffic.Specimen, key+" document"), withComment(o.traffic.Specimen, key+" selfie")
+		if s, err = Verify(ctx, c, key, 5*time.Second, o.traffic.request(key), document, selfie); err != nil {
 			return err
 		}
 		r, err := c.Result(ctx, s.Id, api.PurposeReview)
@@ -216,7 +204,7 @@ func (o officer) publish(ctx context.Context, key string) error {
 	file := []byte("id,type,name,birth_date\n" + strings.Join(o.entries, ""))
 	active := fact{"the list " + key + " is active", func(ctx context.Context, c *client.Client) (bool, error) {
 		l, err := c.List(ctx, watchlist)
-		if status(err) == http.StatusNotFound {
+		if Status(err) == http.StatusNotFound {
 			return false, nil
 		}
 		return err == nil && l.Active != nil && l.Active.Entries == len(o.entries), err
@@ -279,7 +267,7 @@ func (o officer) erase(ctx context.Context, s *api.Session) error {
 		switch err := erase(ctx, c); {
 		case err == nil:
 			return errBroken
-		case status(err) != http.StatusConflict:
+		case Status(err) != http.StatusConflict:
 			return err
 		}
 		return nil
@@ -340,15 +328,17 @@ func (o officer) changeRetention(ctx context.Context, subject string) error {
 }
 
 // checkCompliance reports the compliance team's actions in this round that a node does not show.
-func (j *checker) checkCompliance(ctx context.Context, i int) error {
-	for _, f := range j.team.done {
-		holds, err := f.holds(ctx, j.team.first[i])
-		if err != nil {
-			return fmt.Errorf("%s: %s: %w", j.nodes[i].Name, f.what, err)
+func (t *testCluster) checkCompliance(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, checkTime)
+	defer cancel()
+	return t.onEach(func(n target) error {
+		for _, f := range t.team.done {
+			if holds, err := f.holds(ctx, t.team.first[slices.Index(t.targets, n)]); err != nil {
+				return fmt.Errorf("%s: %w", f.what, err)
+			} else if !holds {
+				t.found(Lost, "on %s: %s", n.name, f.what)
+			}
 		}
-		if !holds {
-			j.found(Lost, "on %s: %s", j.nodes[i].Name, f.what)
-		}
-	}
-	return nil
+		return nil
+	})
 }

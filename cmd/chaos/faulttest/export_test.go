@@ -12,9 +12,4 @@ func Search(path string, secrets ...string) (read, at int64, err error) {
 const Piece = chunkSize
 
 // Signers returns the hashes of the log's own keys that signed a checkpoint.
-func Signers(signed []byte) (hashes []uint32) {
-	for _, s := range signatures(signed) {
-		hashes = append(hashes, s.Hash)
-	}
-	return hashes
-}
+func Signers(signed []byte) []uint32 { return signers(signed) }

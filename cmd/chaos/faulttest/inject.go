@@ -7,10 +7,10 @@ import (
 	"os"
 	"os/exec"
 	"sync"
-	"syscall"
 	"time"
 
 	"gatehouse/cmd/chaos/testbed"
+	"gatehouse/cmd/internal/process"
 )
 
 // stopTime is the timeout for a graceful stop. The node gives requests ten seconds to finish, and may be
@@ -24,27 +24,27 @@ type injectedFault struct {
 }
 
 // injectAll injects the faults of a round and waits until all have ended.
-func (t *testCluster) injectAll(ctx context.Context, faults []Fault, tell func(string, ...any)) ([]injectedFault, error) {
+func (t *testCluster) injectAll(ctx context.Context, faults []Fault) ([]injectedFault, error) {
 	errs := make([]error, len(faults))
 	met := make([]injectedFault, len(faults))
 	var mu sync.Mutex // serialises leader lookups
 	var all sync.WaitGroup
 	for i, f := range faults {
 		all.Go(func() {
-			if !pause(ctx, f.After) {
+			if !process.Sleep(ctx, f.After) {
 				return
 			}
 			mu.Lock()
-			nodes := t.targets(ctx, f)
+			nodes := t.victims(ctx, f)
 			mu.Unlock()
 			met[i].Fault = f
 			for _, n := range nodes {
 				met[i].Nodes = append(met[i].Nodes, n.Name)
 			}
-			tell("%s %v for %.1f s", f.Kind, met[i].Nodes, f.For.Seconds())
+			t.Tell("%s %v for %.1f s", f.Kind, met[i].Nodes, f.For.Seconds())
 			errs[i] = t.inject(ctx, f, nodes)
 			if len(faults) > 1 && errors.Is(errs[i], errMissed) { // because of the other fault
-				tell("%v", errs[i])
+				t.Tell("%v", errs[i])
 				errs[i] = nil
 			}
 		})
@@ -53,7 +53,7 @@ func (t *testCluster) injectAll(ctx context.Context, faults []Fault, tell func(s
 	return met, errors.Join(errs...)
 }
 
-func (t *testCluster) targets(ctx context.Context, f Fault) []*node {
+func (t *testCluster) victims(ctx context.Context, f Fault) []*node {
 	if f.On == All {
 		return t.nodes
 	}
@@ -85,17 +85,17 @@ func (t *testCluster) inject(ctx context.Context, f Fault, nodes []*node) error 
 func (t *testCluster) injectNow(ctx context.Context, f Fault, nodes []*node) error {
 	switch f.Kind {
 	case Kill:
-		return t.takeDown(ctx, f.For, nodes, func(p *testbed.Process) error { return p.Kill() })
+		return t.takeDown(ctx, f.For, nodes, kill)
 	case Stop:
-		return t.takeDown(ctx, f.For, nodes, func(p *testbed.Process) error {
-			limit, cancel := context.WithTimeout(ctx, stopTime)
-			defer cancel()
-			err := p.Stop(limit)
+		return t.takeDown(ctx, f.For, nodes, func(p *process.Process) error {
+			err := p.StopWithin(stopTime)
+			if errors.Is(err, os.ErrProcessDone) { // the round's other fault has ended it
+				err = p.Err()
+			}
 			if err == nil || excused(err) {
 				return nil
 			}
-			_ = p.Kill()
-			return fmt.Errorf("asked to stop: %v", err) // does not wrap ErrStuck, so that the hang is reported
+			return errors.New(err.Error()) // does not wrap ErrRunning, so that the hang is reported
 		})
 	}
 	var faults []*testbed.Fault
@@ -113,7 +113,7 @@ func (t *testCluster) injectNow(ctx context.Context, f Fault, nodes []*node) err
 		}
 	}
 	if err == nil {
-		pause(ctx, f.For)
+		process.Sleep(ctx, f.For)
 	}
 	for _, one := range faults {
 		err = errors.Join(err, one.End())
@@ -128,7 +128,7 @@ func excused(err error) bool {
 }
 
 // takeDown stops nodes at once and lets them restart after d.
-func (t *testCluster) takeDown(ctx context.Context, d time.Duration, nodes []*node, how func(*testbed.Process) error) error {
+func (t *testCluster) takeDown(ctx context.Context, d time.Duration, nodes []*node, how func(*process.Process) error) error {
 	errs := make([]error, len(nodes))
 	var all sync.WaitGroup
 	for i, n := range nodes {
@@ -139,7 +139,7 @@ func (t *testCluster) takeDown(ctx context.Context, d time.Duration, nodes []*no
 		})
 	}
 	all.Wait()
-	pause(ctx, d)
+	process.Sleep(ctx, d)
 	for _, n := range nodes {
 		n.up()
 	}
@@ -147,7 +147,7 @@ func (t *testCluster) takeDown(ctx context.Context, d time.Duration, nodes []*no
 }
 
 func (t *testCluster) begin(ctx context.Context, f Fault, n *node) ([]*testbed.Fault, error) {
-	m := n.host.Machine
+	m := n.host
 	listed := func(one *testbed.Fault, err error) ([]*testbed.Fault, error) {
 		if err != nil {
 			return nil, err
@@ -156,8 +156,8 @@ func (t *testCluster) begin(ctx context.Context, f Fault, n *node) ([]*testbed.F
 	}
 	switch f.Kind {
 	case Pause:
-		one, err := n.host.running().Pause(ctx)
-		if errors.Is(err, os.ErrProcessDone) || errors.Is(err, syscall.ESRCH) { // another fault had ended it
+		one, err := m.Pause(ctx)
+		if errors.Is(err, os.ErrProcessDone) { // another fault had ended it
 			return nil, nil
 		}
 		return listed(one, err)
@@ -181,14 +181,13 @@ func (t *testCluster) begin(ctx context.Context, f Fault, n *node) ([]*testbed.F
 		}
 		return all, nil
 	case SlowLink:
-		return listed(t.lab.Slow(ctx, m, testbed.Link{BytesPerSecond: f.Rate}))
+		return listed(t.lab.Slow(ctx, m, f.Rate))
 	case Freeze:
 		return listed(t.lab.FreezeDisk(ctx, m))
 	case SlowDisk:
 		return listed(t.lab.SlowDisk(ctx, m, int(f.Rate)))
 	case Fill:
-		one, err := t.lab.FillDisk(ctx, m, f.Leave)
-		return listed(one, err)
+		return listed(t.lab.FillDisk(ctx, m, f.Leave))
 	case ClockStep:
 		return listed(m.ClockOffset(f.Offset))
 	}

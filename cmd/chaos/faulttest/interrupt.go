@@ -7,15 +7,14 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 	"sync"
 	"time"
-
-	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/chaos/testbed"
+	"gatehouse/cmd/internal/process"
 )
 
 const (
@@ -41,10 +40,10 @@ var errMissed = errors.New("missed")
 // killAtPoint makes a node exit at a kill point, and restarts it later. armed is called once the point is
 // set.
 func (t *testCluster) killAtPoint(ctx context.Context, f Fault, n *node, armed func()) error {
-	return t.takeDown(ctx, f.For, []*node{n}, func(p *testbed.Process) error {
+	return t.takeDown(ctx, f.For, []*node{n}, func(p *process.Process) error {
 		point, err := n.host.KillAt(f.At)
 		if errors.Is(err, testbed.ErrActive) { // caused by the round's other fault
-			return p.Kill()
+			return kill(p)
 		}
 		if err != nil {
 			return err
@@ -59,7 +58,7 @@ func (t *testCluster) killAtPoint(ctx context.Context, f Fault, n *node, armed f
 		}
 		passed := !n.host.Armed()
 		if err = point.End(); !passed && ctx.Err() == nil {
-			err = errors.Join(err, p.Kill(), fmt.Errorf("%s did not come to %q: %w", n.Name, f.At, errMissed))
+			err = errors.Join(err, kill(p), fmt.Errorf("%s did not come to %q: %w", n.Name, f.At, errMissed))
 		}
 		return err
 	})
@@ -74,7 +73,7 @@ func (t *testCluster) whileKeysChange(ctx context.Context, f Fault, n *node) (er
 		err = t.killAtPoint(ctx, f, n, begin)
 	} else {
 		begin()
-		pause(ctx, f.Into)
+		process.Sleep(ctx, f.Into)
 		err = t.injectNow(ctx, f, []*node{n})
 	}
 	change.Wait()
@@ -91,13 +90,13 @@ func (t *testCluster) changeKeys(ctx context.Context) error {
 			return c.RetireAuditKey(ctx, true)
 		}
 	}
-	first, end := rand.IntN(len(t.admins)), time.Now().Add(changeTime)
+	first, end := rand.IntN(len(t.targets)), time.Now().Add(changeTime)
 	for try := 0; ; try++ {
-		c := t.admins[(first+try)%len(t.admins)]
+		c := t.targets[(first+try)%len(t.targets)].admin
 		call, cancel := context.WithTimeout(ctx, 2*askTime) // the call waits for an unreachable member
 		_, err := change(c, call)
 		if err != nil { // an earlier try may have had an effect
-			if signed, unread := c.Checkpoint(call, api.LogSystem); unread == nil && len(signatures(signed)) == want {
+			if signed, unread := c.Checkpoint(call, api.LogSystem); unread == nil && len(signers(signed)) == want {
 				err = nil
 			}
 		}
@@ -108,24 +107,10 @@ func (t *testCluster) changeKeys(ctx context.Context) error {
 			return nil
 		case time.Now().After(end):
 			return fmt.Errorf("%d keys should sign after %v: %w", want, changeTime, err)
-		case !pause(ctx, look):
+		case !process.Sleep(ctx, look):
 			return ctx.Err()
 		}
 	}
-}
-
-// signatures returns the log's own signatures on a checkpoint, without verifying them.
-func signatures(signed []byte) (all []note.Signature) {
-	_, err := note.Open(signed, nil)
-	if n := (*note.UnverifiedNoteError)(nil); errors.As(err, &n) {
-		log, _, _ := strings.Cut(n.Note.Text, "\n")
-		for _, s := range n.Note.UnverifiedSigs {
-			if s.Name == log {
-				all = append(all, s)
-			}
-		}
-	}
-	return all
 }
 
 // whileInstalling injects a fault into a follower or the leader while the follower installs a snapshot.
@@ -134,13 +119,13 @@ func (t *testCluster) whileInstalling(ctx context.Context, f Fault, n *node) (er
 	if f.On == Leader {
 		behind = t.nodes[(t.leader+1+f.Which)%len(t.nodes)]
 	}
-	old := behind.host.running()
+	old := behind.Node()
 	if err := t.lag(ctx, behind); err != nil {
 		behind.up()
 		return err
 	}
 	if f.At == "" {
-		link, err := t.lab.Slow(ctx, behind.host.Machine, testbed.Link{BytesPerSecond: t.slowRate(n)})
+		link, err := t.lab.Slow(ctx, behind.host, t.slowRate(n))
 		if err != nil {
 			behind.up()
 			return err
@@ -148,8 +133,8 @@ func (t *testCluster) whileInstalling(ctx context.Context, f Fault, n *node) (er
 		defer func() { err = errors.Join(err, link.End()) }()
 	}
 	behind.up()
-	for behind.host.running() == old {
-		if !pause(ctx, 10*time.Millisecond) {
+	for behind.Node() == old {
+		if !process.Sleep(ctx, 10*time.Millisecond) {
 			return ctx.Err()
 		}
 	}
@@ -159,47 +144,30 @@ func (t *testCluster) whileInstalling(ctx context.Context, f Fault, n *node) (er
 	if err := waitForTransfer(ctx, behind); err != nil {
 		return err
 	}
-	pause(ctx, f.Into)
+	process.Sleep(ctx, f.Into)
 	return t.injectNow(ctx, f, []*node{n})
 }
 
 // lag keeps a node down until the others have compacted the entries that it needs.
 func (t *testCluster) lag(ctx context.Context, n *node) error {
-	has, err := t.admins[t.index(n)].Status(ctx)
+	has, err := t.targets[slices.Index(t.nodes, n)].admin.Status(ctx)
 	if err != nil {
 		return fmt.Errorf("%s: %w", n.Name, err)
 	}
-	if err := n.down((*testbed.Process).Kill); err != nil {
+	if err := n.down(kill); err != nil {
 		return err
 	}
-	for end := time.Now().Add(forgetTime); ; {
-		behind := true
-		for _, o := range t.nodes {
-			behind = behind && (o == n || snapshotIndex(o) > uint64(has.AppliedIndex)+leaves)
-		}
-		switch {
-		case behind:
-			return nil
-		case time.Now().After(end):
+	return process.Await(ctx, "the others to compact their logs", forgetTime, func(context.Context) error {
+		if slices.ContainsFunc(t.nodes, func(o *node) bool { return o != n && snapshotIndex(o) <= uint64(has.AppliedIndex)+leaves }) {
 			return fmt.Errorf("%s, at entry %d, would be sent entries still: %w", n.Name, has.AppliedIndex, errMissed)
-		case !pause(ctx, look):
-			return ctx.Err()
 		}
-	}
-}
-
-func (t *testCluster) index(n *node) int {
-	for i, o := range t.nodes {
-		if o == n {
-			return i
-		}
-	}
-	return -1
+		return nil
+	})
 }
 
 // snapshotIndex returns the index of a node's newest snapshot, whose folder is named TERM-INDEX-TIME.
 func snapshotIndex(n *node) (newest uint64) {
-	names, _ := filepath.Glob(filepath.Join(n.host.Data(), "raft", "snapshots", "*-*-*"))
+	names, _ := filepath.Glob(filepath.Join(n.Data, "raft", "snapshots", "*-*-*"))
 	for _, name := range names {
 		var term, index, at uint64
 		if k, _ := fmt.Sscanf(filepath.Base(name), "%d-%d-%d", &term, &index, &at); k == 3 {
@@ -212,7 +180,7 @@ func snapshotIndex(n *node) (newest uint64) {
 // slowRate returns the link rate at which sending a node's state takes sendTime.
 func (t *testCluster) slowRate(n *node) int64 {
 	size := int64(1 << 20)
-	if i, err := os.Stat(filepath.Join(n.host.Data(), "state.db")); err == nil {
+	if i, err := os.Stat(filepath.Join(n.Data, "state.db")); err == nil {
 		size = i.Size()
 	}
 	return max(16<<10, size/int64(sendTime/time.Second))
@@ -221,13 +189,13 @@ func (t *testCluster) slowRate(n *node) int64 {
 // waitForTransfer waits until a node has received part of a snapshot.
 func waitForTransfer(ctx context.Context, n *node) error {
 	for end := time.Now().Add(reachTime); ; {
-		i, err := os.Stat(filepath.Join(n.host.Data(), "state.db.coming"))
+		i, err := os.Stat(filepath.Join(n.Data, "state.db.coming"))
 		switch {
 		case err == nil && i.Size() > 0:
 			return nil
 		case time.Now().After(end):
 			return fmt.Errorf("%s is not sent the state: %w", n.Name, errMissed)
-		case !pause(ctx, 10*time.Millisecond):
+		case !process.Sleep(ctx, 10*time.Millisecond):
 			return ctx.Err()
 		}
 	}

@@ -4,16 +4,14 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/cmd/internal/process"
 )
 
 // healTime covers one scan for missing pictures. A node scans each minute, and reports the result of its last
@@ -22,63 +20,48 @@ const healTime = 75 * time.Second
 
 // finalChecks checks a cluster's galleries, then stops each node and runs 'data check'. Every picture must be
 // on every node.
-func (j *checker) finalChecks(ctx context.Context) {
-	j.Tell("the nodes are given %v to heal, and are then checked", healTime)
-	if !pause(ctx, healTime) {
+func (t *testCluster) finalChecks(ctx context.Context) {
+	t.Tell("the nodes are given %v to heal, and are then checked", healTime)
+	if !process.Sleep(ctx, healTime) {
 		return
 	}
-	away := slices.ContainsFunc(j.result.Violations, func(v Violation) bool { return v.What == NotRecovered })
-	for i, c := range j.branch {
-		if away { // already reported
-			break
-		}
-		switch r, err := c.VerifyGallery(ctx, ""); {
-		case err != nil:
-			j.found(Trouble, "the galleries of %s: %v", j.nodes[i].Name, err)
-		case !r.Ok:
-			j.found(Damage, "the galleries of %s: %+v", j.nodes[i].Name, *r)
+	if t.result.Violations.Count(NotRecovered) == 0 { // otherwise it is reported already
+		limit, cancel := context.WithTimeout(ctx, checkTime)
+		defer cancel()
+		if err := t.onEach(func(n target) error { return t.checkGallery(limit, n) }); err != nil {
+			t.found(Trouble, "the galleries of %v", err)
 		}
 	}
-	if err := j.end(); err != nil {
-		j.found(Trouble, "%v", err)
+	if err := t.end(); err != nil {
+		t.found(Trouble, "%v", err)
 	}
-	for _, n := range j.nodes {
-		r, err := crash.Program{Binary: j.Binary, Data: n.Host.Data()}.Check(ctx)
-		if ctx.Err() != nil {
-			return
-		}
-		if err != nil {
-			j.found(Damage, "%s: %v", n.Name, err)
-			continue
-		}
-		for _, f := range r.Findings {
-			j.found(Damage, "%s: %+v", n.Name, f)
+	for _, n := range t.nodes {
+		if _, err := checkData(ctx, n.Program, n.Name+": ", t.found); err != nil && ctx.Err() == nil {
+			t.found(Damage, "%s: %v", n.Name, err)
 		}
 	}
 }
 
 // scanDisks searches the disks for data that must never be stored in plain text: the bank's references for
 // persons, its pictures and its keys. It runs after the machines are removed.
-func (s *Runner) scanDisks(t *testCluster) error {
-	if t.cluster == nil || len(s.report.Rounds) == 0 {
+func (t *testCluster) scanDisks() error {
+	if len(t.report.Rounds) == 0 {
 		return nil
 	}
-	secrets := [][]byte{[]byte(s.canary), []byte(t.cluster.Admin), []byte(t.key)}
+	t.result = t.report.Rounds[len(t.report.Rounds)-1] // an interrupted round is not in the report
+	secrets := [][]byte{[]byte(t.canary), []byte(t.cluster.Admin), []byte(t.key)}
 	var files []string
 	for _, n := range t.nodes {
-		files = append(files, filepath.Join(n.host.Dir(), "disk.img"), filepath.Join(t.dir, n.Name+".log"))
+		files = append(files, filepath.Join(n.host.Dir(), "disk.img"), n.LogFile)
 	}
-	last := s.report.Rounds[len(s.report.Rounds)-1]
 	for _, path := range files {
 		n, at, err := search(path, secrets)
 		if err != nil {
 			return err
 		}
-		s.report.Scanned += n
+		t.report.Scanned += n
 		if at >= 0 {
-			v := Violation{Plain, fmt.Sprintf("%s has what must not be there, at %d", path, at)}
-			last.Violations = append(last.Violations, v)
-			s.Tell("VIOLATION %v", v)
+			t.found(Plain, "%s has what must not be there, at %d", path, at)
 		}
 	}
 	return nil

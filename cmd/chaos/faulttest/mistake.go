@@ -8,9 +8,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
-	"gatehouse/cmd/chaos/testbed"
+	"gatehouse/cmd/internal/process"
 )
 
 const (
@@ -22,12 +23,11 @@ const (
 
 // moveNode moves a lagging node to another address while another node is down.
 func (t *testCluster) moveNode(ctx context.Context, f Fault, n *node) error {
-	off := t.nodes[3-t.index(n)-t.leader]
-	kill := (*testbed.Process).Kill
+	off := t.nodes[3-slices.Index(t.nodes, n)-t.leader]
 	if err := n.down(kill); err != nil {
 		return err
 	}
-	pause(ctx, lagTime)
+	process.Sleep(ctx, lagTime)
 	if err := off.down(kill); err != nil {
 		return err
 	}
@@ -38,13 +38,13 @@ func (t *testCluster) moveNode(ctx context.Context, f Fault, n *node) error {
 	n.moved++
 	n.flags = []string{"--peer", fmt.Sprintf("%s:%d", host, 8444+n.moved)}
 	n.up()
-	err = t.waitFor(ctx, func() error {
-		if v := t.views(ctx)[t.index(n)]; v == nil || !v.Quorum {
+	err = process.Await(ctx, "a majority", recoveryTime, func(ctx context.Context) error {
+		if v := t.views(ctx)[slices.Index(t.nodes, n)]; v == nil || !v.Quorum {
 			return fmt.Errorf("%s at %s does not reach a majority while %s is off", n.Name, n.flags[1], off.Name)
 		}
 		return nil
 	})
-	pause(ctx, f.For)
+	process.Sleep(ctx, f.For)
 	off.up()
 	return err
 }
@@ -58,50 +58,34 @@ func (t *testCluster) cloneNode(ctx context.Context, f Fault, n *node) error {
 		}
 		t.spare = m
 	}
-	to := filepath.Join(t.spare.Data(), "node")
-	err := n.down((*testbed.Process).Kill)
+	clone := &process.Member{Program: process.Program{Binary: t.Binary, LogFile: filepath.Join(t.Dir, "copy.log")}}
+	t.spare.Place(clone)
+	err := n.down(kill)
 	if err == nil {
-		err = exec.CommandContext(ctx, "cp", "-a", n.host.Data(), to).Run()
+		err = exec.CommandContext(ctx, "cp", "-a", n.Data, clone.Data).Run()
 	}
 	n.up()
 	if err != nil {
 		return fmt.Errorf("copying the disk of %s: %w", n.Name, err)
 	}
-	defer os.RemoveAll(to)
-	if err := t.waitFor(ctx, func() error { return t.steady(ctx) }); err != nil {
+	defer os.RemoveAll(clone.Data)
+	if err := process.Await(ctx, "a whole cluster", recoveryTime, t.steady); err != nil {
 		return err
 	}
-	pause(ctx, f.For)
-	at := t.spare.Addr().String()
-	p, err := t.spare.Start(ctx,
-		testbed.Command{Argv: []string{t.cluster.Binary, "run", "--data", to, "--listen", at + ":8443", "--peer", at + ":8444", "--reserve", reserve}})
+	process.Sleep(ctx, f.For)
+	p, err := clone.Begin("--peer", clone.Peer, "--reserve", reserve)
 	if err != nil {
 		return err
 	}
-	late := time.NewTimer(recoveryTime)
-	defer late.Stop()
 	select {
 	case <-p.Ended():
 	case <-ctx.Done():
-		return errors.Join(ctx.Err(), p.Kill())
-	case <-late.C:
-		return errors.Join(fmt.Errorf("a copy of %s is still running beside it after %v", n.Name, recoveryTime), p.Kill())
+		return errors.Join(ctx.Err(), kill(p.Process))
+	case <-time.After(recoveryTime):
+		return errors.Join(fmt.Errorf("a copy of %s is still running beside it after %v", n.Name, recoveryTime), kill(p.Process))
 	}
 	if exit := (*exec.ExitError)(nil); !errors.As(p.Err(), &exit) || exit.ExitCode() != exitHistory {
 		return fmt.Errorf("a copy of %s that was started beside it ended with %v, not with exit code 12", n.Name, p.Err())
 	}
 	return nil
-}
-
-// waitFor polls the condition for as long as a cluster may take to recover.
-func (t *testCluster) waitFor(ctx context.Context, so func() error) error {
-	for end := time.Now().Add(recoveryTime); ; {
-		err := so()
-		if err == nil || time.Now().After(end) {
-			return err
-		}
-		if !pause(ctx, look) {
-			return ctx.Err()
-		}
-	}
 }

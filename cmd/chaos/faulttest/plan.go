@@ -1,6 +1,7 @@
 package faulttest
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -10,6 +11,9 @@ import (
 	"gatehouse/cmd/chaos/testbed"
 	"gatehouse/store/disk/killpoint"
 )
+
+// ErrNemesis means that no nemesis has this name, or that this machine cannot run it.
+var ErrNemesis = errors.New("no such nemesis")
 
 // Kind is the type of a fault.
 type Kind string

@@ -24,6 +24,7 @@ const (
 	Ended        ViolationKind = "ended by itself" // a node exited without a reason
 	Damage       ViolationKind = "damage"          // 'data check' found damage, or a gallery differs
 	Plain        ViolationKind = "plain text"      // plain text on a disk
+	Missed       ViolationKind = "missed"          // an enrolled face that a later decision did not find
 	Trouble      ViolationKind = "trouble"         // a fault, a stop or a check that went wrong
 )
 
@@ -34,6 +35,29 @@ type Violation struct {
 }
 
 func (v Violation) String() string { return fmt.Sprintf("%s: %s", v.What, v.Detail) }
+
+// Violations lists violations in the order in which they were found.
+type Violations []Violation
+
+// Count returns the number of violations of the given kinds, or of all if none is given.
+func (all Violations) Count(kinds ...ViolationKind) (n int) {
+	for _, v := range all {
+		if len(kinds) == 0 || slices.Contains(kinds, v.What) {
+			n++
+		}
+	}
+	return n
+}
+
+// Tally counts what the checker has compared.
+type Tally struct {
+	ReadBack    int // sessions, on each node
+	Pictures    int // compared byte by byte
+	Events      int // of both audit logs, read and hashed
+	Checkpoints int // verified against the events
+	Bundles     int // verified, each as the continuation of those before
+	Duplicates  int // decisions that found the face under another name
+}
 
 // Result is the result of a round.
 type Result struct {
@@ -46,7 +70,7 @@ type Result struct {
 	Verified   int             `json:"verified"`
 	Failed     int             `json:"failed"` // verifications without a decision
 	Exits      []Exit          `json:"exits,omitempty"`
-	Violations []Violation     `json:"violations,omitempty"`
+	Violations Violations      `json:"violations,omitempty"`
 }
 
 // Skip names a nemesis that this machine cannot run.
@@ -55,78 +79,49 @@ type Skip struct {
 	Why     error
 }
 
-// Report is the result of a run.
+// Report is the result of a run on three nodes.
 type Report struct {
+	Tally
 	Seed    uint64
 	Began   time.Time
 	Took    time.Duration
 	Rounds  []*Result
 	Skipped []Skip
-	Kept    []string // directories of clusters with violations
-	Events  int64    // audit events read and hashed
-	Shown   int      // pictures that a node showed, compared byte by byte
-	Cases   int      // cases that a list opened and compliance decided
-	Checked int      // sessions read back, on each node
-	Indexes int      // indexes at which all nodes' state hashes were compared
-	Scanned int64    // bytes of disks searched for plain text
+	Cases   int   // cases that a list opened and compliance decided
+	Scanned int64 // bytes of disks searched for plain text
 }
 
 // Violations returns the violations of all rounds.
-func (r *Report) Violations() (all []Violation) {
+func (r *Report) Violations() (all Violations) {
 	for _, one := range r.Rounds {
 		all = append(all, one.Violations...)
 	}
 	return all
 }
 
-// Count returns the number of violations of the given kinds, or of all if none is given.
-func (r *Report) Count(sorts ...ViolationKind) (n int) {
-	for _, v := range r.Violations() {
-		if len(sorts) == 0 || slices.Contains(sorts, v.What) {
-			n++
-		}
-	}
-	return n
-}
-
-// Row summarises the rounds of one nemesis.
+// Row summarises rounds.
 type Row struct {
-	Nemesis          string
 	Runs, Violations int
-	Failed           int // verifications without a decision
-	gaps, returns    []time.Duration
-	Exits            map[int]int // number of unrequested exits, by exit code
+	Writes, Verified int
+	Failed           int           // verifications without a decision
+	Gap, Return      time.Duration // the longest
+	Exits            map[int]int   // number of unrequested exits, by exit code
 }
 
-// Rows returns the rows in the order of Names.
-func (r *Report) Rows() (rows []*Row) {
-	for _, name := range Names() {
-		row := &Row{Nemesis: name, Exits: map[int]int{}}
-		for _, one := range r.Rounds {
-			if one.Nemesis != name {
-				continue
-			}
-			row.Runs++
-			row.Violations, row.Failed = row.Violations+len(one.Violations), row.Failed+one.Failed
-			row.gaps, row.returns = append(row.gaps, one.Gap), append(row.returns, one.Return)
-			for _, e := range one.Exits {
-				row.Exits[e.Code]++
-			}
+// Sum summarises the rounds of a nemesis, or all if its name is empty.
+func (r *Report) Sum(nemesis string) Row {
+	row := Row{Exits: map[int]int{}}
+	for _, one := range r.Rounds {
+		if nemesis != "" && one.Nemesis != nemesis {
+			continue
 		}
-		if row.Runs > 0 {
-			rows = append(rows, row)
+		row.Runs++
+		row.Violations += len(one.Violations)
+		row.Writes, row.Verified, row.Failed = row.Writes+one.Writes, row.Verified+one.Verified, row.Failed+one.Failed
+		row.Gap, row.Return = max(row.Gap, one.Gap), max(row.Return, one.Return)
+		for _, e := range one.Exits {
+			row.Exits[e.Code]++
 		}
 	}
-	return rows
-}
-
-// Gap returns a quantile of the runs' longest write outages.
-func (r *Row) Gap(share float64) time.Duration { return at(r.gaps, share) }
-
-// Recovery returns a quantile of the runs' recovery times after healing.
-func (r *Row) Recovery(share float64) time.Duration { return at(r.returns, share) }
-
-func at(all []time.Duration, share float64) time.Duration {
-	sorted := slices.Sorted(slices.Values(all))
-	return sorted[int(share*float64(len(sorted)-1)+0.5)]
+	return row
 }

@@ -1,8 +1,11 @@
+// Package faulttest injects faults into the real binary under load, and compares it with everything that it has
+// acknowledged. Crashes kills a single node at random moments. Run injects one fault after another into three
+// nodes, each on a test bed machine. Both use the same workers and the same checker. The package must never pass a
+// kill or a round that was not fully checked, nor break anything but its own processes and machines.
 package faulttest
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +16,7 @@ import (
 
 	"gatehouse/cmd/chaos/history"
 	"gatehouse/cmd/chaos/testbed"
+	"gatehouse/cmd/internal/process"
 )
 
 const (
@@ -27,29 +31,27 @@ const (
 // Config configures a run.
 type Config struct {
 	Binary           string
-	Dir              string // on a real disk
-	Document, Selfie []byte // JPEG
-	Specimen         []byte // JPEG that a test tenant approves
+	Dir              string // new or empty, and on a real disk; the caller removes it
+	Document, Selfie []byte // JPEG pictures of one person
 	Seed             uint64
-	Nemesis          string // comma-separated names; empty for all
-	Rounds           int    // at most; 0: as many as there is time for
-	Time             time.Duration
-	Tell             func(format string, args ...any)
-}
 
-// Runner holds the state of one run.
-type Runner struct {
-	Config
-	canary   string
-	report   *Report
-	clusters int // clusters so far
+	// For a single node.
+	Kills    int
+	Progress func(*CrashReport) // if not nil, it is called after each kill
+
+	// For three nodes.
+	Specimen []byte // JPEG that a test tenant approves
+	Nemesis  string // comma-separated names; empty for all
+	Rounds   int    // at most; 0: as many as there is time for
+	Time     time.Duration
+	Tell     func(format string, args ...any)
 }
 
 // Run runs rounds until there are enough or the time is up. A cluster with a violation is preserved under
 // Dir, and the next round gets a new one. Errors: ErrNemesis, those of the test bed, or a cluster that cannot
 // be formed.
 func Run(ctx context.Context, c Config) (*Report, error) {
-	s := &Runner{Config: c, canary: "CANARY" + rand.Text(), report: &Report{Seed: c.Seed, Began: time.Now()}}
+	report := &Report{Seed: c.Seed, Began: time.Now()}
 	able, err := testbed.Probe(ctx, filepath.Join(c.Dir, "probe"))
 	if err != nil {
 		return nil, err
@@ -59,7 +61,7 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 	}
 	for _, n := range nemeses() {
 		if err := able[n.needs]; err != nil {
-			s.report.Skipped = append(s.report.Skipped, Skip{n.name, err})
+			report.Skipped = append(report.Skipped, Skip{n.name, err})
 		}
 	}
 	plan, err := NewPlan(c.Seed, c.Nemesis, able)
@@ -68,140 +70,137 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 	}
 	end := time.Now().Add(c.Time)
 	more := func() bool {
-		n := len(s.report.Rounds)
+		n := len(report.Rounds)
 		return ctx.Err() == nil && time.Now().Before(end) && (c.Rounds == 0 || n < c.Rounds)
 	}
-	for err == nil && more() {
-		err = s.cluster(ctx, plan, more)
+	for number, dir := 1, c.Dir; err == nil && more(); number++ {
+		c.Dir = filepath.Join(dir, fmt.Sprint("cluster-", number))
+		err = runCluster(ctx, c, report, plan, more)
 	}
-	s.report.Took = time.Since(s.report.Began)
+	report.Took = time.Since(report.Began)
 	if ctx.Err() != nil {
 		err = nil // report what was measured so far
 	}
-	return s.report, err
+	return report, err
 }
 
-// cluster runs rounds on one cluster until it finds a violation.
-func (s *Runner) cluster(ctx context.Context, plan *Plan, more func() bool) (err error) {
-	s.clusters++
-	dir := filepath.Join(s.Dir, fmt.Sprintf("cluster-%d", s.clusters))
-	t, err := s.stand(ctx, dir)
+// runCluster runs rounds on one cluster until it finds a violation.
+func runCluster(ctx context.Context, c Config, report *Report, plan *Plan, more func() bool) (err error) {
+	t, err := newTestCluster(ctx, c, report)
 	if err != nil {
 		return err
 	}
-	found := len(s.report.Violations())
+	found := len(report.Violations())
 	defer func() {
-		err = errors.Join(err, t.close(), s.scanDisks(t))
-		if len(s.report.Violations()) > found {
-			s.report.Kept = append(s.report.Kept, dir)
-			s.Tell("kept in %s", dir)
+		err = errors.Join(err, t.close(), t.scanDisks())
+		if len(report.Violations()) > found {
+			c.Tell("kept in %s", c.Dir)
 		} else if err == nil {
-			err = os.RemoveAll(dir)
+			err = os.RemoveAll(c.Dir)
 		}
 	}()
-	logs, err := t.logs(ctx)
-	if err != nil {
-		return err
-	}
-	j := &checker{Runner: s, testCluster: t, logs: logs, hashes: map[uint64]string{}}
-	for again := true; again; again = more() && len(s.report.Violations()) == found {
-		if err := s.round(ctx, j, plan.Next()); err != nil {
+	for again := true; again; again = more() && len(report.Violations()) == found {
+		if err := t.round(ctx, plan.Next()); err != nil {
 			return err
 		}
 	}
-	if ctx.Err() != nil {
-		return nil
+	if ctx.Err() == nil {
+		t.finalChecks(ctx)
 	}
-	j.finalChecks(ctx)
 	return nil
 }
 
 // round runs one round: traffic, faults, healing and checks.
-func (s *Runner) round(ctx context.Context, j *checker, r Round) error {
+func (t *testCluster) round(ctx context.Context, r Round) (err error) {
 	out := &Result{Round: r, Began: time.Now()}
-	s.report.Rounds = append(s.report.Rounds, out)
-	j.result = out
-	s.Tell("round %d: %s: %v", r.Number, r.Nemesis, r.Faults)
-	t := &traffic{testCluster: j.testCluster, document: s.Document, selfie: s.Selfie, canary: s.canary, prefix: fmt.Sprintf("r%d-", r.Number),
-		pending: map[string]bool{}, sent: map[string]*verification{}}
-	before := len(j.ops.Ops())
-	if err := t.begin(ctx, s.Seed+uint64(r.Number)); err != nil {
+	t.result = out
+	t.Tell("round %d: %s: %v", r.Number, r.Nemesis, r.Faults)
+	load := &traffic{testCluster: t, prefix: fmt.Sprintf("r%d-", r.Number)}
+	if err := load.begin(ctx); err != nil {
 		return err
 	}
-	pause(ctx, calm)
-	var err error
-	if out.Struck, err = j.injectAll(ctx, r.Faults, s.Tell); err != nil && ctx.Err() == nil {
-		j.found(Trouble, "%v", err)
+	process.Sleep(ctx, calm)
+	if out.Struck, err = t.injectAll(ctx, r.Faults); err != nil && ctx.Err() == nil {
+		t.found(Trouble, "%v", err)
 	}
 	healed := time.Now()
-	steady := j.waitForRecovery(ctx)
+	unsteady := process.Await(ctx, "a whole cluster", recoveryTime, t.steady)
 	out.Return = time.Since(healed)
-	pause(ctx, calm)
-	left := t.finish()
-	ops := slices.Clone(j.ops.Ops()[before:])
+	process.Sleep(ctx, calm)
+	load.finish()
 	if ctx.Err() != nil {
-		s.report.Rounds = s.report.Rounds[:len(s.report.Rounds)-1] // an unchecked round is not counted
 		return nil
 	}
-	out.measure(ops, t)
-	s.report.Cases += j.team.decided
-	if steady {
-		for _, key := range left {
-			j.found(Unfinished, "verification %s is %s %v after everything was healed", key, t.sent[key].state, finishTime)
-		}
-		j.checkRound(ctx, t, ops)
+	t.measure()
+	if unsteady != nil {
+		t.found(NotRecovered, "%v after everything was healed: %v", recoveryTime, unsteady)
+	} else {
+		t.checkRound(ctx)
 	}
 	if ctx.Err() != nil {
-		s.report.Rounds = s.report.Rounds[:len(s.report.Rounds)-1]
-		return nil
+		return nil // an unchecked round is not counted
 	}
-	for _, what := range t.refused {
-		j.found(Refused, "%s", what)
-	}
-	j.checkExits(out.Struck)
-	s.Tell("round %d: no write for %.2f s at most, recovered after %.1f s, %d writes, %d verifications, %d violations",
+	t.checkExits(out.Struck)
+	t.report.Rounds = append(t.report.Rounds, out)
+	t.report.Cases += t.team.decided
+	t.Tell("round %d: no write for %.2f s at most, recovered after %.1f s, %d writes, %d verifications, %d violations",
 		r.Number, out.Gap.Seconds(), out.Return.Seconds(), out.Writes, out.Verified, len(out.Violations))
-	return j.note(out)
-}
-
-// note appends a round to the cluster's own list of rounds.
-func (t *testCluster) note(r *Result) error {
-	f, err := os.OpenFile(filepath.Join(t.dir, "rounds.jsonl"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	f, err := os.OpenFile(filepath.Join(t.Dir, "rounds.jsonl"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
-	return errors.Join(json.NewEncoder(f).Encode(r), f.Close())
+	return errors.Join(json.NewEncoder(f).Encode(out), f.Close())
 }
 
-// measure computes the figures that the clients observed.
-func (r *Result) measure(ops []history.Op, t *traffic) {
-	var writes []history.Op
-	for _, o := range ops {
-		if o.Client == writerClient {
-			writes = append(writes, o)
-			if o.Outcome == history.OK {
-				r.Writes++
-			}
+// measure computes the figures that the clients observed in the present round.
+func (t *testCluster) measure() {
+	r := t.result
+	writes := slices.DeleteFunc(t.ops.Ops()[t.checked:], func(o history.Op) bool { return o.Client != writerClient })
+	for _, o := range writes {
+		if o.Outcome == history.OK {
+			r.Writes++
 		}
 	}
 	r.Gap = history.Unavailable(writes, 0).At(1)
-	r.Verified, r.Failed = t.decided, t.failed
+	for _, w := range t.workers {
+		r.Verified, r.Failed = r.Verified+w.verified, r.Failed+w.failed
+	}
 }
 
-// waitForRecovery reports whether the cluster recovers in time.
-func (j *checker) waitForRecovery(ctx context.Context) bool {
-	end := time.Now().Add(recoveryTime)
-	for {
-		err := j.steady(ctx)
-		if err == nil {
-			return true
+// checkRound checks the healed cluster after its traffic has ended.
+func (t *testCluster) checkRound(ctx context.Context) {
+	for _, w := range t.workers {
+		for _, s := range w.unfinished() {
+			t.found(Unfinished, "verification %s is %s %v after everything was healed", s.key, s.state, finishTime)
 		}
-		if time.Now().After(end) {
-			j.found(NotRecovered, "%v after everything was healed: %v", recoveryTime, err)
-			return false
+	}
+	if err := errors.Join(t.checkCompliance(ctx), t.check(ctx, false)); err != nil {
+		t.found(Trouble, "%v", err)
+	}
+}
+
+// Exit codes of a node whose disk is full, or has failed or hangs
+// (gatehouse run --help).
+const (
+	exitFull = 10
+	exitDisk = 11
+)
+
+// checkExits reports unexplained exits. A node with a full, frozen or slow disk is meant to exit, with code
+// 10 or 11.
+func (t *testCluster) checkExits(met []injectedFault) {
+	disk := map[string]bool{}
+	for _, f := range met {
+		for _, name := range f.Nodes {
+			disk[name] = disk[name] || f.Kind.affectsDisk()
 		}
-		if !pause(ctx, look) {
-			return false
+	}
+	for _, n := range t.nodes {
+		for _, e := range n.takeExits() {
+			t.result.Exits = append(t.result.Exits, e)
+			if !disk[e.Node] || e.Code != exitFull && e.Code != exitDisk {
+				t.found(Ended, "%v", e)
+			}
 		}
 	}
 }

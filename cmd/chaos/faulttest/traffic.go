@@ -3,11 +3,12 @@ package faulttest
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"gatehouse/appliance/client"
-	"gatehouse/cmd/chaos/history"
+	"gatehouse/cmd/internal/process"
 )
 
 const (
@@ -17,58 +18,52 @@ const (
 	// maxInFlight limits the writers' concurrent calls to one node, so that a hanging node does not block
 	// calls to the others.
 	maxInFlight = 8
-	// writeTime and askTime are the clients' timeouts.
+	// writeTime is the writers' timeout.
 	writeTime = 10 * time.Second
-	askTime   = 20 * time.Second
-	workers   = 2 // a verification costs a second of a core (make bench)
 	// finishTime is how long a running verification may take after everything is healed.
 	finishTime = 90 * time.Second
 )
 
-// writerClient is the writers' client number in the history. Workers are numbered from 10.
-const writerClient = 0
+// traffic is the clients' load during one round. It stops between rounds, so that the nodes' state can be
+// compared with the responses.
+type traffic struct {
+	*testCluster
+	prefix string // of this round's keys
+
+	stop  context.CancelFunc
+	all   sync.WaitGroup
+	made  atomic.Int64  // sessions that the writers have begun
+	drain chan struct{} // once closed, nothing new is started
+}
 
 // begin starts the traffic.
-func (t *traffic) begin(ctx context.Context, seed uint64) error {
+func (t *traffic) begin(ctx context.Context) error {
 	ctx, t.stop = context.WithCancel(context.WithoutCancel(ctx))
 	t.drain = make(chan struct{})
-	for i := range t.nodes {
-		writer, err := t.cluster.Only(t.key, t.nodes[i].Node)
-		if err != nil {
-			return err
-		}
+	writers, err := t.cluster.Each(t.key)
+	if err != nil {
+		return err
+	}
+	for i, writer := range writers {
 		t.all.Go(func() { t.write(ctx, i, writer) })
 	}
-	for i := range workers {
-		clients, err := t.testCluster.nodeClients(t.key)
-		if err != nil {
+	for _, w := range t.workers {
+		if w.clients, err = t.cluster.Each(t.key); err != nil {
 			return err
 		}
-		w := &worker{traffic: t, clients: clients, number: 10 + i, random: rand.New(rand.NewPCG(seed, uint64(i)))}
-		t.all.Go(func() { w.run(ctx) })
+		w.verified, w.failed = 0, 0
+		t.all.Go(func() { w.run(ctx, t.draining) })
 	}
 	t.all.Go(func() { officer{t.team, t}.run(ctx) })
 	return nil
 }
 
-// finish ends the traffic. It waits up to finishTime for running verifications, and returns the unfinished
-// ones.
-func (t *traffic) finish() (left []string) {
+// finish ends the traffic. It waits up to finishTime for running verifications.
+func (t *traffic) finish() {
 	close(t.drain)
-	done := make(chan struct{})
-	go func() { t.all.Wait(); close(done) }()
-	select {
-	case <-done:
-	case <-time.After(finishTime):
-		t.mu.Lock()
-		for key := range t.pending {
-			left = append(left, key)
-		}
-		t.mu.Unlock()
-	}
-	t.stop()
-	<-done
-	return left
+	defer t.stop()
+	defer time.AfterFunc(finishTime, t.stop).Stop()
+	t.all.Wait()
 }
 
 func (t *traffic) draining() bool {
@@ -96,31 +91,24 @@ func (t *traffic) write(ctx context.Context, i int, c *client.Client) {
 		default: // all slots are waiting for this node
 			continue
 		}
-		t.mu.Lock()
-		t.made++
-		key := fmt.Sprintf("%sw%d", t.prefix, t.made)
-		t.mu.Unlock()
+		key := fmt.Sprintf("%sw%d", t.prefix, t.made.Add(1))
 		t.all.Go(func() {
-			t.create(ctx, i, c, key)
+			t.createAnywhere(ctx, i, c, key)
 			<-free
 		})
 	}
 }
 
-// create creates a session. If the outcome is unknown, it retries at the other nodes.
-func (t *traffic) create(ctx context.Context, at int, c *client.Client, key string) {
-	op := history.Op{Client: writerClient, Session: key, Kind: history.Create}
+// createAnywhere creates a session. If that fails, it retries at the other nodes.
+func (t *traffic) createAnywhere(ctx context.Context, at int, c *client.Client, key string) {
 	for try := range t.nodes {
 		if try > 0 {
-			c = t.branch[(at+try)%len(t.branch)]
+			c = t.targets[(at+try)%len(t.targets)].branch
 		}
-		if _, err := t.ask(ctx, writeTime, op, func(ctx context.Context) (history.Answer, error) {
-			s, err := c.CreateSession(ctx, key, t.request(key))
-			if err != nil {
-				return history.Answer{}, err
-			}
-			return history.Answer{ID: s.Id}, nil
-		}); err == nil || !pause(ctx, 100*time.Millisecond) {
+		limit, cancel := context.WithTimeout(ctx, writeTime)
+		_, err := t.create(limit, c, writerClient, key)
+		cancel()
+		if err == nil || t.isUnexplained("a writer", err) || !process.Sleep(ctx, 100*time.Millisecond) {
 			return
 		}
 	}

@@ -1,12 +1,7 @@
 package faulttest
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -15,208 +10,198 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/chaos/history"
+	"gatehouse/cmd/internal/process"
+	"gatehouse/store/audit"
 )
 
-// One in eraseOne persons is erased.
-const eraseOne = 6
+// askTime is a client's timeout.
+const askTime = 20 * time.Second
 
-// worker is a branch that verifies one person after another, each step at a random node.
+// The clients' numbers in the history. Workers are numbered from firstWorker.
+const (
+	writerClient = iota
+	checkerClient
+	firstWorker
+)
+
+// worker simulates a branch. It verifies one person after another, each step at a random node, and looks at
+// earlier sessions in between. What a fault interrupts, it resumes with the same key.
 type worker struct {
-	*traffic
-	clients []*client.Client
+	*checker
 	number  int
+	atOnce  int // sessions that it has open
 	random  *rand.Rand
-	made    int
+	clients []*client.Client // one for each node
+
+	sessions         []*session
+	verified, failed int // verifications that have settled; those of them without a decision
 }
 
-// verification holds what is known about one verification.
-type verification struct {
-	key, id, subject string
-	pictures         map[api.Slot][]byte
-	state            string
-	erased           bool
+// hire returns count workers, each of which keeps atOnce sessions open.
+func (c *checker) hire(count, atOnce int) (all []*worker) {
+	for number := firstWorker; number < firstWorker+count; number++ {
+		all = append(all, &worker{checker: c, number: number, atOnce: atOnce, random: rand.New(rand.NewPCG(c.Seed, uint64(10+number)))})
+	}
+	return all
 }
 
-func (w *worker) run(ctx context.Context) {
-	for ctx.Err() == nil && !w.draining() {
-		w.made++
-		v := &verification{key: fmt.Sprintf("%sv%d-%d", w.prefix, w.number, w.made), pictures: map[api.Slot][]byte{}}
-		v.pictures[api.SlotDocumentFront] = withComment(w.document, w.canary+" document "+v.key)
-		v.pictures[api.SlotSelfie] = withComment(w.selfie, w.canary+" selfie "+v.key)
-		w.mu.Lock()
-		w.pending[v.key], w.sent[v.key] = true, v
-		w.mu.Unlock()
-		settled := w.verify(ctx, v)
-		w.mu.Lock()
-		if settled {
-			delete(w.pending, v.key)
-			w.decided++
-			if v.state == string(api.SessionStateFailed) || v.state == string(api.SessionStateExpired) {
+// run sends requests until ctx ends or one is refused without a reason. While draining is true, it only
+// finishes its open sessions, and then returns.
+func (w *worker) run(ctx context.Context, draining func() bool) {
+	for failures, at := 0, 0; ctx.Err() == nil; at++ {
+		open, last := w.unfinished(), draining()
+		if last && len(open) == 0 {
+			return
+		}
+		if failures == 0 { // otherwise the next node is tried
+			at = w.random.IntN(len(w.clients))
+		}
+		limit, cancel := context.WithTimeout(ctx, askTime)
+		err := w.step(limit, w.clients[at%len(w.clients)], open, last)
+		cancel()
+		if err == nil {
+			failures = 0
+			continue
+		}
+		if w.isUnexplained(fmt.Sprint("branch ", w.number), err) {
+			return
+		}
+		failures++
+		process.Sleep(ctx, min(time.Duration(failures)*200*time.Millisecond, 2*time.Second))
+	}
+}
+
+// unfinished returns the sessions that need another step.
+func (w *worker) unfinished() (open []*session) {
+	for _, s := range w.sessions {
+		if !Settled(s.state) || s.unsure || s.erasing && !s.erased {
+			open = append(open, s)
+		}
+	}
+	return open
+}
+
+// step advances an open session. Unless last is set, it may look at an earlier session or begin a new one instead.
+func (w *worker) step(ctx context.Context, n *client.Client, open []*session, last bool) error {
+	if !last && len(w.sessions) > 0 && w.random.IntN(3) == 0 {
+		if s := w.sessions[w.random.IntN(len(w.sessions))]; Settled(s.state) && s.erasing == s.erased {
+			return w.inspect(ctx, n, s)
+		}
+	}
+	if !last && len(open) < w.atOnce && (len(open) == 0 || w.random.IntN(2) == 0) {
+		s := &session{key: fmt.Sprintf("v%d-%d", w.number, len(w.sessions)+1), single: w.random.IntN(3) == 0,
+			state: api.SessionStateCreated, evidence: map[api.Slot]string{}}
+		w.sessions, open = append(w.sessions, s), []*session{s}
+	}
+	s := open[w.random.IntN(len(open))]
+	err := w.advance(ctx, n, s)
+	// A conflict means that an earlier try succeeded or that the session has expired. The session shows which.
+	if Status(err) == http.StatusConflict && s.id != "" {
+		s.unsure = true
+	}
+	return err
+}
+
+// advance takes the next step with a session.
+func (w *worker) advance(ctx context.Context, n *client.Client, s *session) error {
+	wait := time.Duration(w.random.IntN(300)) * time.Millisecond
+	op := history.Op{Client: w.number, Session: s.key, Pictures: map[string]string{}}
+	switch {
+	case s.erasing && !s.erased && !s.unsure:
+		return w.erase(ctx, n, s)
+	case s.unsure || !isOpen(s.state):
+		return w.learn(s)(w.read(ctx, n, w.number, s.key, s.id, wait))
+	case s.single:
+		op.Kind = history.Verify
+		for _, slot := range slots() {
+			op.Pictures[string(slot)] = s.key // each session has its own picture for a slot
+		}
+		return w.learn(s)(w.record(op, func() (history.Answer, error) {
+			return answer(Verify(ctx, n, s.key, wait, w.request(s.key), w.picture(s.key, api.SlotDocumentFront), w.picture(s.key, api.SlotSelfie)))
+		}))
+	case s.id == "":
+		return w.learn(s)(w.create(ctx, n, w.number, s.key))
+	}
+	for _, slot := range slots() {
+		if s.evidence[slot] != "" {
+			continue
+		}
+		op.Kind, op.Pictures[string(slot)] = history.Evidence, s.key
+		return w.learn(s)(w.record(op, func() (history.Answer, error) {
+			e, err := Upload(ctx, n, s.id, slot, w.picture(s.key, slot))
+			if err != nil {
+				return history.Answer{}, err
+			}
+			return history.Answer{ID: s.id, Evidence: map[string]string{string(e.Slot): e.Id}}, nil
+		}))
+	}
+	op.Kind, op.Key = history.Submit, "submit "+s.key
+	return w.learn(s)(w.record(op, func() (history.Answer, error) { return answer(n.Submit(ctx, op.Key, s.id, wait)) }))
+}
+
+// learn returns a function that takes what a response says into s.
+func (w *worker) learn(s *session) func(history.Answer, error) error {
+	return func(a history.Answer, err error) error {
+		if err != nil {
+			return err
+		}
+		if s.id == "" {
+			s.id, s.subject = a.ID, a.Subject
+		}
+		for slot, id := range a.Evidence {
+			s.evidence[api.Slot(slot)] = id
+		}
+		if a.State == "" {
+			return nil
+		}
+		state := api.SessionState(a.State)
+		if Settled(state) && !Settled(s.state) {
+			w.verified++
+			if a.Decision == "" {
 				w.failed++
 			}
 		}
-		w.mu.Unlock()
+		s.state, s.decided, s.unsure = state, a.Decision != "", false
+		return nil
 	}
 }
 
-// verify runs one verification to its end. It returns false if ctx ends first.
-func (w *worker) verify(ctx context.Context, v *verification) bool {
-	if w.random.IntN(4) == 0 {
-		if !w.verifyInOneCall(ctx, v) {
-			return false
-		}
-	} else if !w.steps(ctx, v) {
-		return false
+// inspect reads an earlier session or the log, and occasionally erases a person.
+func (w *worker) inspect(ctx context.Context, n *client.Client, s *session) error {
+	switch choice := w.random.IntN(12); {
+	case s.erased || s.state == api.SessionStateExpired:
+		return w.learn(s)(w.read(ctx, n, w.number, s.key, s.id, 0))
+	case choice == 0:
+		return w.erase(ctx, n, s)
+	case choice < 4:
+		slot := slots()[w.random.IntN(2)]
+		return w.comparePicture(ctx, n, s.key, s.id, slot, s.evidence[slot])
+	case choice < 6 && s.decided:
+		_, err := n.Result(ctx, s.id, api.PurposeReview)
+		return w.accessed(audit.AccessResult, s.id, err)
+	case choice < 8:
+		_, err := n.Subject(ctx, s.subject, api.PurposeCompliance)
+		return w.accessed(audit.AccessSubject, s.subject, err)
+	case choice < 10 && !s.single:
+		_, err := w.create(ctx, n, w.number, s.key)
+		return err
 	}
-	for !settled(v.state) { // an expired session is settled without being submitted
-		if _, ok := w.retry(ctx, v, history.Op{Kind: history.Read}, func(ctx context.Context, c *client.Client) (*api.Session, error) {
-			return c.Session(ctx, v.id, 5*time.Second)
-		}); !ok {
-			return false
-		}
+	signed, err := n.Checkpoint(ctx, api.LogTenant)
+	if err == nil {
+		w.locked(func() { w.tenant.received = append(w.tenant.received, signed) })
 	}
-	if v.state == "approved" || v.state == "rejected" || v.state == "review" {
-		limit, cancel := context.WithTimeout(ctx, askTime)
-		_, _ = w.clients[w.random.IntN(len(w.clients))].Result(limit, v.id, api.PurposeReview) // readability is checked after the round
-		cancel()
-	}
-	if w.random.IntN(eraseOne) > 0 {
-		return true
-	}
-	asked := false
-	if _, ok := w.retry(ctx, v, history.Op{Kind: history.Erase}, func(ctx context.Context, c *client.Client) (*api.Session, error) {
-		_, err := c.EraseSubject(ctx, v.subject, api.ErasureReasonSubjectRequest)
-		// Nobody else erases this person, so an earlier try did, and its response was lost.
-		if p := (*client.Problem)(nil); asked && errors.As(err, &p) && p.Status == http.StatusGone {
+	return err
+}
+
+// erase erases a person. It is repeated if the response was lost.
+func (w *worker) erase(ctx context.Context, n *client.Client, s *session) error {
+	_, err := w.record(history.Op{Client: w.number, Session: s.key, Kind: history.Erase}, func() (history.Answer, error) {
+		_, err := n.EraseSubject(ctx, s.subject, api.ErasureReasonSubjectRequest)
+		if s.erasing && Status(err) == http.StatusGone { // nobody else erases this person, so an earlier try did
 			err = nil
 		}
-		asked = true
-		return nil, err
-	}); !ok {
-		return false
-	}
-	v.erased = true
-	_, ok := w.retry(ctx, v, history.Op{Kind: history.Read}, func(ctx context.Context, c *client.Client) (*api.Session, error) {
-		return c.Session(ctx, v.id, 0)
+		return history.Answer{}, err
 	})
-	return ok
-}
-
-// verifyInOneCall runs a whole verification in one request.
-func (w *worker) verifyInOneCall(ctx context.Context, v *verification) bool {
-	form := client.Verification{Session: w.request(v.key)}
-	sums := map[string]string{}
-	for slot, to := range map[api.Slot]**client.Picture{api.SlotDocumentFront: &form.DocumentFront, api.SlotSelfie: &form.Selfie} {
-		p, err := picture(v.pictures[slot])
-		if err != nil {
-			w.unexpected(err.Error())
-			return false
-		}
-		*to, sums[string(slot)] = p, sum(v.pictures[slot])
-	}
-	_, ok := w.retry(ctx, v, history.Op{Kind: history.Verify, Pictures: sums}, func(ctx context.Context, c *client.Client) (*api.Session, error) {
-		return c.Verify(ctx, v.key, time.Second, form)
-	})
-	return ok
-}
-
-func (w *worker) steps(ctx context.Context, v *verification) bool {
-	if _, ok := w.retry(ctx, v, history.Op{Kind: history.Create}, func(ctx context.Context, c *client.Client) (*api.Session, error) {
-		return c.CreateSession(ctx, v.key, w.request(v.key))
-	}); !ok {
-		return false
-	}
-	for _, slot := range []api.Slot{api.SlotDocumentFront, api.SlotSelfie} {
-		p, err := picture(v.pictures[slot])
-		if err != nil {
-			w.unexpected(err.Error())
-			return false
-		}
-		if settled(v.state) {
-			return true
-		}
-		if _, ok := w.retry(ctx, v, history.Op{Kind: history.Evidence, Pictures: map[string]string{string(slot): sum(v.pictures[slot])}},
-			func(ctx context.Context, c *client.Client) (*api.Session, error) {
-				e, err := c.PutEvidence(ctx, v.id, slot, p)
-				if err != nil {
-					return nil, err
-				}
-				return &api.Session{Id: v.id, Evidence: []api.Evidence{*e}}, nil
-			}); !ok {
-			return false
-		}
-	}
-	if settled(v.state) {
-		return true
-	}
-	_, ok := w.retry(ctx, v, history.Op{Kind: history.Submit, Key: "submit " + v.key}, func(ctx context.Context, c *client.Client) (*api.Session, error) {
-		return c.Submit(ctx, "submit "+v.key, v.id, time.Duration(w.random.IntN(1000))*time.Millisecond)
-	})
-	return ok
-}
-
-// retry repeats a request until it gets a response: at a random node first, then at the next.
-func (w *worker) retry(ctx context.Context, v *verification, op history.Op,
-	do func(context.Context, *client.Client) (*api.Session, error)) (history.Answer, bool) {
-	op.Client, op.Session = w.number, v.key
-	first := w.random.IntN(len(w.clients))
-	for try := 0; ; try++ {
-		c := w.clients[(first+try)%len(w.clients)]
-		a, err := w.ask(ctx, askTime, op, func(ctx context.Context) (history.Answer, error) {
-			s, err := do(ctx, c)
-			if err != nil || s == nil {
-				return history.Answer{}, err
-			}
-			if op.Kind == history.Create || op.Kind == history.Verify {
-				v.id, v.subject = s.Id, s.Subject
-			}
-			a, err := answer(s, nil)
-			if op.Kind == history.Create {
-				a = history.Answer{ID: s.Id}
-			}
-			return a, err
-		})
-		if err == nil {
-			if a.State != "" {
-				v.state = a.State
-			}
-			return a, true
-		}
-		// A conflict means that an earlier try succeeded or that the session has expired. The session shows
-		// which.
-		if p := (*client.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusConflict && op.Kind != history.Read && v.id != "" {
-			if a, ok := w.retry(ctx, v, history.Op{Kind: history.Read}, func(ctx context.Context, c *client.Client) (*api.Session, error) {
-				return c.Session(ctx, v.id, 0)
-			}); ok && settled(a.State) {
-				return a, true
-			}
-		}
-		if !pause(ctx, min(time.Duration(try+1)*200*time.Millisecond, 2*time.Second)) {
-			return a, false
-		}
-	}
-}
-
-func settled(state string) bool {
-	switch state {
-	case "approved", "rejected", "review", "failed", "expired", "erased":
-		return true
-	}
-	return false
-}
-
-func picture(b []byte) (*client.Picture, error) {
-	return client.NewPicture(bytes.NewReader(b), int64(len(b)))
-}
-
-func sum(b []byte) string {
-	s := sha256.Sum256(b)
-	return hex.EncodeToString(s[:])
-}
-
-// withComment adds a comment to a JPEG, so that no two have the same bytes.
-func withComment(jpeg []byte, text string) []byte {
-	// After SOI: COM, whose length counts itself (ISO/IEC 10918-1, B.2.4.5).
-	segment := append([]byte{0xff, 0xfe}, binary.BigEndian.AppendUint16(nil, uint16(2+len(text)))...)
-	return bytes.Join([][]byte{jpeg[:2], segment, []byte(text), jpeg[2:]}, nil)
+	s.erasing, s.erased, s.unsure = true, err == nil, err == nil
+	return err
 }

@@ -16,6 +16,15 @@ import (
 // picturesMax limits how many failed sessions are visualised.
 const picturesMax = 20
 
+var (
+	// ErrHistory means that the file was not written by a Log, or is incomplete.
+	ErrHistory = errors.New("the history cannot be read")
+	// ErrIllegal means that no order of the operations explains the responses.
+	ErrIllegal = errors.New("not linearizable")
+	// ErrUndecided means that the check timed out before an order was found or ruled out.
+	ErrUndecided = errors.New("linearizability is not decided")
+)
+
 // Report is the result of a check.
 type Report struct {
 	Operations, Acknowledged, Unknown, Failed int

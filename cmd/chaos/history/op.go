@@ -49,6 +49,7 @@ type Op struct {
 // Answer is a client's view of a session. Empty fields were not reported, and are not checked.
 type Answer struct {
 	ID       string `json:"id,omitempty"`
+	Subject  string `json:"subject,omitempty"`
 	Missing  bool   `json:"missing,omitempty"` // there is no such session
 	State    string `json:"state,omitempty"`   // as the API names it
 	Revision uint64 `json:"revision,omitempty"`

@@ -4,11 +4,27 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
 	"sync"
+
+	"gatehouse/cmd/internal/process"
+)
+
+var (
+	// ErrRoot means that the caller is not root, which namespaces and mounts require.
+	ErrRoot = errors.New("the test bed needs root")
+	// ErrAbsent is wrapped with the name of a missing capability.
+	ErrAbsent = errors.New("this machine cannot do it")
+	// ErrConfig means that a value is out of range.
+	ErrConfig = errors.New("invalid test bed configuration")
+	// ErrActive means that the machine already has this fault, or already runs a process.
+	ErrActive = errors.New("under way already")
+	// ErrClosed means that the test bed is closed.
+	ErrClosed = errors.New("the test bed is closed")
+	// ErrCommand means that a system program failed. It is wrapped with the program's output.
+	ErrCommand = errors.New("a command failed")
 )
 
 // Config configures a test bed.
@@ -18,7 +34,6 @@ type Config struct {
 	Dir string
 	// Seed is recorded at the start of the timeline. The test bed itself uses no randomness.
 	Seed uint64
-	Log  *slog.Logger // may be nil
 }
 
 // Bed is a test bed: a set of machines and clients. It is safe for concurrent use.
@@ -68,9 +83,6 @@ func Open(ctx context.Context, c Config) (*Bed, error) {
 }
 
 func open(ctx context.Context, c Config, able Abilities) (*Bed, error) {
-	if c.Log == nil {
-		c.Log = slog.New(slog.DiscardHandler)
-	}
 	var err error
 	if c.Dir, err = filepath.Abs(c.Dir); err != nil {
 		return nil, err
@@ -105,7 +117,7 @@ func open(ctx context.Context, c Config, able Abilities) (*Bed, error) {
 	return l, nil
 }
 
-// Dial connects from the first client, as Place.Dial does.
+// Dial connects from the first client, as Endpoint.Dial does.
 func (l *Bed) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	l.mu.Lock()
 	first := l.clients[0]
@@ -141,7 +153,7 @@ func (l *Bed) close() error {
 		err = errors.Join(err, faults[i].End())
 	}
 	for _, p := range l.running() {
-		err = errors.Join(err, p.Kill())
+		err = errors.Join(err, p.KillWithin(process.KillTime))
 	}
 	err = errors.Join(err, teardown(context.Background(), l.prefix, l.config.Dir))
 	l.starter.close()

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gatehouse/cmd/chaos/testbed"
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testwait"
 )
 
@@ -29,7 +30,7 @@ func TestFreezeDisk(t *testing.T) {
 
 	// A process that is killed meanwhile exits when the disk thaws.
 	killed := make(chan error, 1)
-	go func() { killed <- w.p[0].Kill() }()
+	go func() { killed <- w.p[0].KillWithin(process.KillTime) }()
 	select {
 	case err := <-killed:
 		t.Errorf("a process that hangs in a write was killed: %v", err)

@@ -9,13 +9,12 @@
 //
 // How each fault is produced:
 //
-//	Kill           SIGKILL to the process group; Restart runs the same command
+//	Kill           SIGKILL to the process group
 //	Pause          SIGSTOP, then SIGCONT
-//	Cut, Split,    'ip rule ... blackhole' in the router, for packets from one
+//	Cut,           'ip rule ... blackhole' in the router, for packets from one
 //	CutOneWay      endpoint to another. They are dropped silently, as in a
 //	               broken switch; open connections stay open and stall
-//	Slow           'tc tbf' on both ends of the machine's link; for latency,
-//	               'tc netem', which some kernels lack
+//	Slow           'tc tbf' on both ends of the machine's link
 //	FreezeDisk     fsfreeze: every write and fsync hangs until the fault ends.
 //	               A process that is killed meanwhile dies only then
 //	SlowDisk       a cgroup limit on the block device's operations per second

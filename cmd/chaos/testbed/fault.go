@@ -1,9 +1,7 @@
 package testbed
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -96,17 +94,6 @@ func (f *Fault) End() error {
 	return nil
 }
 
-// Hold waits for d or until ctx ends, and then ends the fault.
-func (f *Fault) Hold(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
-	return errors.Join(f.End(), ctx.Err())
-}
-
 // record appends an event to the timeline.
 func (l *Bed) record(e Event) {
 	l.mu.Lock()
@@ -116,7 +103,6 @@ func (l *Bed) record(e Event) {
 	if b, err := json.Marshal(e); err == nil {
 		_, _ = l.timeline.Write(append(b, '\n')) // the timeline is best effort
 	}
-	l.config.Log.Debug("lab: "+e.What, "number", e.Number, "fault", e.Fault, "where", e.Where, "detail", e.Detail)
 }
 
 // Timeline returns the events so far. They are also in DIR/timeline.jsonl.

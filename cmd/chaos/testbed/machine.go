@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/disk/killpoint"
 )
 
@@ -27,8 +28,7 @@ type Machine struct {
 	device string // of its disk, MAJOR:MINOR
 
 	// Guarded by the test bed's lock.
-	process *Process
-	last    Command
+	process *process.Process
 	busy    bool
 }
 

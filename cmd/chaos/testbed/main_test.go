@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -18,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gatehouse/cmd/chaos/testbed"
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/disk/killpoint"
 	"gatehouse/store/testwait"
 )
@@ -113,7 +115,7 @@ type world struct {
 	*testbed.Bed
 	dir string
 	m   []*testbed.Machine
-	p   []*testbed.Process
+	p   []*process.Process
 }
 
 // open creates a world, or skips the test if this machine lacks a needed feature.
@@ -143,10 +145,17 @@ func open(t *testing.T, machines int, needs ...testbed.Ability) *world {
 
 func at(p *testbed.Endpoint) string { return netip.AddrPortFrom(p.Addr(), 9000).String() }
 
+// server returns the command that serves on a machine.
+func server(m *testbed.Machine) *exec.Cmd {
+	c := exec.Command(os.Args[0], at(m.Endpoint), m.Data())
+	c.Env = append(os.Environ(), role+"=server")
+	return c
+}
+
 func (w *world) start(t *testing.T, i int) {
 	t.Helper()
 	m := w.m[i]
-	p, err := m.Start(t.Context(), testbed.Command{Argv: []string{os.Args[0], at(m.Endpoint), m.Data()}, Env: []string{role + "=server"}})
+	p, err := m.Launch(server(m))
 	ok(t, err)
 	w.p[i] = p
 	w.up(t, i)

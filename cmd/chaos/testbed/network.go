@@ -62,57 +62,30 @@ type route struct{ from, to *Endpoint }
 
 func (w route) String() string { return w.from.Name + ">" + w.to.Name }
 
-// bothDirections returns the routes in both directions between each of a and each of b.
-func bothDirections(a, b []*Endpoint) (ways []route) {
-	for _, x := range a {
-		for _, y := range b {
-			if x != y {
-				ways = append(ways, route{x, y}, route{y, x})
-			}
-		}
-	}
-	return ways
-}
-
 // Cut isolates a machine from all others in both directions and, if clients is set, from the clients too.
 // Machines and clients added later are not affected.
 func (l *Bed) Cut(ctx context.Context, m *Machine, clients bool) (*Fault, error) {
 	l.mu.Lock()
-	others := places(l.machines)
+	var others []*Endpoint
+	for _, other := range l.machines {
+		others = append(others, other.Endpoint)
+	}
 	if clients {
 		others = append(others, l.clients...)
 	}
 	l.mu.Unlock()
-	return l.cut(ctx, "cut", m.Name, bothDirections([]*Endpoint{m.Endpoint}, others))
+	var ways []route
+	for _, other := range others {
+		if other != m.Endpoint {
+			ways = append(ways, route{m.Endpoint, other}, route{other, m.Endpoint})
+		}
+	}
+	return l.cut(ctx, "cut", m.Name, ways)
 }
 
 // CutOneWay drops the packets from one endpoint to the other. The reverse direction still works.
 func (l *Bed) CutOneWay(ctx context.Context, from, to *Endpoint) (*Fault, error) {
 	return l.cut(ctx, "cut one way", route{from, to}.String(), []route{{from, to}})
-}
-
-// Split partitions groups of machines from each other. Clients reach all of them.
-func (l *Bed) Split(ctx context.Context, groups ...[]*Machine) (*Fault, error) {
-	var ways []route
-	var names []string
-	for i, g := range groups {
-		for _, other := range groups[i+1:] {
-			ways = append(ways, bothDirections(places(g), places(other))...)
-		}
-		var name []string
-		for _, m := range g {
-			name = append(name, m.Name)
-		}
-		names = append(names, strings.Join(name, ","))
-	}
-	return l.cut(ctx, "split", strings.Join(names, " | "), ways)
-}
-
-func places(ms []*Machine) (ps []*Endpoint) {
-	for _, m := range ms {
-		ps = append(ps, m.Endpoint)
-	}
-	return ps
 }
 
 // cut drops the packets on the given routes. Each cut has its own rule number, so cuts may overlap.

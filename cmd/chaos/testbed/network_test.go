@@ -51,7 +51,7 @@ func TestCutOneWay(t *testing.T) {
 	ok(t, cut.End())
 }
 
-func TestCutAndSplit(t *testing.T) {
+func TestCut(t *testing.T) {
 	t.Parallel()
 	w := open(t, 3, testbed.Partition)
 	other, err := w.AddClient(t.Context())
@@ -72,12 +72,12 @@ func TestCutAndSplit(t *testing.T) {
 	look("cut", [3]bool{false, false, true}, true)
 
 	// Partitions can overlap, and heal independently.
-	split, err := w.Split(t.Context(), w.m[:2], w.m[2:])
+	third, err := w.Cut(t.Context(), w.m[2], false)
 	ok(t, err)
-	look("cut and split", [3]bool{false, false, false}, true)
+	look("two cuts", [3]bool{false, false, false}, true)
 	ok(t, cut.End())
-	look("split", [3]bool{true, false, false}, true)
-	ok(t, split.End())
+	look("the other cut", [3]bool{true, false, false}, true)
+	ok(t, third.End())
 	cut, err = w.Cut(t.Context(), w.m[0], true)
 	ok(t, err)
 	look("cut from clients", [3]bool{false, false, true}, false)
@@ -104,9 +104,9 @@ func TestSlowLink(t *testing.T) {
 	if took := load(size); took > time.Second {
 		t.Skipf("SKIPPED: this machine is too busy: %v before it was slow", took)
 	}
-	slow, err := w.Slow(t.Context(), w.m[0], testbed.Link{BytesPerSecond: rate})
+	slow, err := w.Slow(t.Context(), w.m[0], rate)
 	ok(t, err)
-	_, err = w.Slow(t.Context(), w.m[0], testbed.Link{BytesPerSecond: rate})
+	_, err = w.Slow(t.Context(), w.m[0], rate)
 	is(t, err, testbed.ErrActive)
 	if took := load(size); took < 1700*time.Millisecond {
 		t.Errorf("%d bytes came in %v at %d a second", size, took, rate)
@@ -115,26 +115,6 @@ func TestSlowLink(t *testing.T) {
 	if took := load(size); took > 1700*time.Millisecond {
 		t.Errorf("after the end, %d bytes took %v", size, took)
 	}
-}
-
-func TestLatency(t *testing.T) {
-	t.Parallel()
-	w := open(t, 1)
-	const more = 150 * time.Millisecond
-	slow, err := w.Slow(t.Context(), w.m[0], testbed.Link{Latency: more})
-	if !w.Has(testbed.Latency) {
-		is(t, err, testbed.ErrAbsent) // a slow link must not be silently faked
-		if len(w.Abilities()[testbed.Latency].Error()) < 30 {
-			t.Error("it does not say why:", w.Abilities()[testbed.Latency])
-		}
-		return
-	}
-	ok(t, err)
-	began := time.Now()
-	if w.must(t, 0); time.Since(began) < 3*more { // a handshake and a request
-		t.Errorf("an answer after %v", time.Since(began))
-	}
-	ok(t, slow.End())
 }
 
 // A thread that dials from another network namespace is restored afterwards.

@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"time"
+
+	"gatehouse/cmd/internal/process"
 )
 
 // Ability is something that a kernel may lack.
@@ -14,9 +17,8 @@ type Ability string
 
 const (
 	Machines   Ability = "machines"  // namespaces, virtual links, ext4 in a file; Kill, KillAt, Pause, FillDisk and ClockOffset need no more
-	Partition  Ability = "partition" // Cut, CutOneWay, Split
+	Partition  Ability = "partition" // Cut, CutOneWay
 	SlowLink   Ability = "slow link"
-	Latency    Ability = "latency" // of a slow link
 	Freeze     Ability = "frozen disk"
 	SlowDevice Ability = "slow disk"
 )
@@ -76,7 +78,7 @@ func probe(ctx context.Context, dir string) (able Abilities, err error) {
 	}
 	if err != nil {
 		able = Abilities{}
-		for _, a := range []Ability{Machines, Partition, SlowLink, Latency, Freeze, SlowDevice} {
+		for _, a := range []Ability{Machines, Partition, SlowLink, Freeze, SlowDevice} {
 			able[a] = absent(err)
 		}
 	}
@@ -97,8 +99,7 @@ func (l *Bed) probe(ctx context.Context) (Abilities, error) {
 	return Abilities{
 		Machines:   nil,
 		Partition:  tried(l.CutOneWay(ctx, m.Endpoint, l.clients[0])),
-		SlowLink:   tried(l.Slow(ctx, m, Link{BytesPerSecond: 1 << 20})),
-		Latency:    tried(l.Slow(ctx, m, Link{Latency: time.Millisecond})),
+		SlowLink:   tried(l.Slow(ctx, m, 1<<20)),
 		Freeze:     tried(l.FreezeDisk(ctx, m)),
 		SlowDevice: absent(l.probeSlow(ctx, m)),
 	}, nil
@@ -110,8 +111,8 @@ func (l *Bed) probeSlow(ctx context.Context, m *Machine) error {
 	if err != nil {
 		return err
 	}
-	p, err := m.Start(ctx, Command{Argv: []string{"/usr/bin/dd", "if=/dev/zero", "of=" + filepath.Join(m.Data(), "probe"),
-		"bs=4096", fmt.Sprintf("count=%d", probeWrites), "oflag=dsync"}})
+	p, err := m.Launch(exec.Command("/usr/bin/dd", "if=/dev/zero", "of="+filepath.Join(m.Data(), "probe"),
+		"bs=4096", fmt.Sprintf("count=%d", probeWrites), "oflag=dsync"))
 	if err != nil {
 		return errors.Join(err, f.End())
 	}
@@ -119,9 +120,9 @@ func (l *Bed) probeSlow(ctx context.Context, m *Machine) error {
 	case <-p.Ended():
 		err = p.Err()
 	case <-time.After(commandTime):
-		err = p.Kill()
+		err = p.KillWithin(process.KillTime)
 	}
-	if took := time.Since(p.Began()); err == nil && took < probeTime {
+	if took := time.Since(p.Began); err == nil && took < probeTime {
 		err = fmt.Errorf("%w: %d writes took %v at %d a second", ErrAbsent, probeWrites, took, probeRate)
 	}
 	return errors.Join(err, f.End())

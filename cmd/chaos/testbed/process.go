@@ -16,37 +16,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gatehouse/cmd/internal/process"
 	"gatehouse/store/disk/killpoint"
 )
 
-// killTime is the timeout for a kill. A killed process exits within milliseconds unless its disk hangs.
-const killTime = 10 * time.Second
-
-// Command is what a machine runs.
-type Command struct {
-	Argv []string // the program first, as a path
-	Env  []string // in addition to the harness's environment; later ones win
-	// If Stdout or Stderr is nil, the output is appended to the machine's file stdout or stderr.
-	Stdout, Stderr io.Writer
-}
-
-// Process is a process on a machine. It ends with the harness, however that ends.
-type Process struct {
-	machine *Machine
-	cmd     *exec.Cmd
-	began   time.Time
-	ended   chan struct{} // err is set once this is closed
-	err     error
-}
-
-// Start runs a program on the machine, which must be idle. The process does not end with ctx.
-func (m *Machine) Start(ctx context.Context, c Command) (*Process, error) {
-	if len(c.Argv) == 0 {
-		return nil, fmt.Errorf("%w: no program", ErrConfig)
-	}
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
+// Launch starts a command on the machine, which must be idle. It is a process.Launcher. Output that has no
+// destination is appended to the machine's file stdout or stderr. The process ends with the harness, however
+// that ends.
+func (m *Machine) Launch(cmd *exec.Cmd) (*process.Process, error) {
 	l := m.lab
 	l.mu.Lock()
 	switch {
@@ -61,178 +38,102 @@ func (m *Machine) Start(ctx context.Context, c Command) (*Process, error) {
 	l.beginning.Add(1)
 	l.mu.Unlock()
 	defer l.beginning.Done()
-	p, err := m.start(c)
+
+	err := m.start(cmd)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	m.busy = err == nil
-	if err == nil {
-		m.process, m.last = p, c
-		go p.wait()
+	if m.busy = err == nil; err != nil {
+		return nil, err
 	}
-	return p, err
+	m.process = process.Watch(cmd, func(what string) {
+		e := Event{What: what, Where: m.Name}
+		if what == "exit" {
+			e.Detail = cmd.ProcessState.String()
+			l.mu.Lock()
+			m.process, m.busy = nil, false
+			l.mu.Unlock()
+		}
+		l.record(e)
+	})
+	return m.process, nil
 }
 
-// Restart runs the command of the last Start again.
-func (m *Machine) Restart(ctx context.Context) (*Process, error) {
-	m.lab.mu.Lock()
-	c := m.last
-	m.lab.mu.Unlock()
-	return m.Start(ctx, c)
+// Place makes a node run on the machine. It gets the product's default ports, because the machine has its own
+// IP address.
+func (m *Machine) Place(n *process.Member) {
+	n.Listen, n.Peer = m.Addr().String()+":8443", m.Addr().String()+":8444"
+	n.Data, n.Launch = filepath.Join(m.Data(), "node"), m.Launch
 }
 
-func (m *Machine) start(c Command) (*Process, error) {
-	cmd := exec.Command(c.Argv[0], c.Argv[1:]...)
-	cmd.Env = append(append(os.Environ(), c.Env...), clockVariable+"="+m.offset(), killpoint.Variable+"="+m.point())
+func (m *Machine) start(cmd *exec.Cmd) error {
+	cmd.Env = append(cmd.Environ(), clockVariable+"="+m.offset(), killpoint.Variable+"="+m.point())
 	cmd.Dir = m.dir
 	cmd.WaitDelay = time.Second
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	for _, out := range []struct {
-		name string
-		of   io.Writer
-		to   *io.Writer
-	}{{"stdout", c.Stdout, &cmd.Stdout}, {"stderr", c.Stderr, &cmd.Stderr}} {
-		if *out.to = out.of; out.of == nil {
-			f, err := os.OpenFile(filepath.Join(m.dir, out.name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	for name, to := range map[string]*io.Writer{"stdout": &cmd.Stdout, "stderr": &cmd.Stderr} {
+		if *to == nil {
+			f, err := os.OpenFile(filepath.Join(m.dir, name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 			if err != nil {
-				return nil, err
+				return err
 			}
 			defer f.Close() // the process has its own descriptor
-			*out.to = f
+			*to = f
 		}
 	}
 	if group := m.lab.groups.groupPath(m.namespace); group != "" {
 		f, err := os.Open(group)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		defer f.Close()
 		cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(f.Fd())
 	}
-	p := &Process{machine: m, cmd: cmd, began: time.Now(), ended: make(chan struct{})}
 	if err := m.lab.starter.start(m.namespace, cmd); err != nil {
-		return nil, err
+		return err
 	}
-	m.lab.record(Event{What: "start", Where: m.Name, Detail: fmt.Sprintf("%q, process %d", c.Argv, cmd.Process.Pid)})
-	return p, nil
-}
-
-func (p *Process) wait() {
-	p.err = p.cmd.Wait()
-	l := p.machine.lab
-	l.mu.Lock()
-	p.machine.process, p.machine.busy = nil, false
-	l.mu.Unlock()
-	l.record(Event{What: "exit", Where: p.machine.Name, Detail: p.cmd.ProcessState.String()})
-	close(p.ended)
-}
-
-// PID returns the ID of the process and of its group.
-func (p *Process) PID() int { return p.cmd.Process.Pid }
-
-// Began returns the process's start time.
-func (p *Process) Began() time.Time { return p.began }
-
-// Ended returns a channel that is closed when the process has exited.
-func (p *Process) Ended() <-chan struct{} { return p.ended }
-
-// Err waits for the process, and returns nil for exit code 0, otherwise an *exec.ExitError.
-func (p *Process) Err() error {
-	<-p.ended
-	return p.err
-}
-
-// signal sends s to the process and its children.
-func (p *Process) signal(s syscall.Signal) error {
-	select {
-	case <-p.ended: // the PID may have been reused
-		return nil
-	default:
-	}
-	if err := syscall.Kill(-p.PID(), s); err != nil && !errors.Is(err, syscall.ESRCH) {
-		return os.NewSyscallError("kill", err)
-	}
+	m.lab.record(Event{What: "start", Where: m.Name, Detail: fmt.Sprintf("%q, process %d", cmd.Args, cmd.Process.Pid)})
 	return nil
 }
 
-// Kill ends the process at once, like a crash. It returns ErrStuck if the disk hangs; the process then dies
-// when the disk recovers.
-func (p *Process) Kill() error {
-	p.machine.lab.record(Event{What: "kill", Where: p.machine.Name})
-	return p.await(syscall.SIGKILL, killTime)
-}
-
-// Stop asks the process to exit and waits. It returns ErrStuck if ctx ends first.
-func (p *Process) Stop(ctx context.Context) error {
-	p.machine.lab.record(Event{What: "stop", Where: p.machine.Name})
-	if err := p.signal(syscall.SIGTERM); err != nil {
-		return err
-	}
-	select {
-	case <-p.ended:
-		return p.err
-	case <-ctx.Done():
-		return fmt.Errorf("%w: asked to stop, process %d of %s runs on: %w", ErrStuck, p.PID(), p.machine.Name, ctx.Err())
-	}
-}
-
-func (p *Process) await(s syscall.Signal, limit time.Duration) error {
-	if err := p.signal(s); err != nil {
-		return err
-	}
-	select {
-	case <-p.ended:
-		return nil
-	case <-time.After(limit):
-		return fmt.Errorf("%w: process %d of %s, %v after %v", ErrStuck, p.PID(), p.machine.Name, limit, s)
-	}
-}
-
-// Pause suspends the process until the fault ends. It returns os.ErrProcessDone if the process has exited. A
+// Pause suspends the machine's process until the fault ends. It returns os.ErrProcessDone if none runs. A
 // restarted process is not paused.
-func (p *Process) Pause(ctx context.Context) (*Fault, error) {
-	m := p.machine
+func (m *Machine) Pause(ctx context.Context) (*Fault, error) {
+	m.lab.mu.Lock()
+	p := m.process
+	m.lab.mu.Unlock()
+	resume := func() error {
+		if err := p.Signal(syscall.SIGCONT); !errors.Is(err, os.ErrProcessDone) {
+			return err
+		}
+		return nil
+	}
 	return m.lab.begin("pause", m.Name, "", Machines, "pause "+m.Name, func() (func() error, error) {
-		select {
-		case <-p.ended:
+		if p == nil {
 			return nil, os.ErrProcessDone
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		default:
 		}
-		err := p.signal(syscall.SIGSTOP)
-		if err == nil {
-			err = p.waitStopped(ctx)
+		if err := p.Signal(syscall.SIGSTOP); err != nil {
+			return nil, err
 		}
-		if err != nil {
-			return nil, errors.Join(err, p.signal(syscall.SIGCONT))
+		if err := waitStopped(ctx, p.PID()); err != nil {
+			return nil, errors.Join(err, resume())
 		}
-		return func() error { return p.signal(syscall.SIGCONT) }, nil
+		return resume, nil
 	})
 }
 
 // waitStopped waits until no thread runs, since the kernel stops them one by one. A thread in disk wait (D)
 // stops before it does anything else.
-func (p *Process) waitStopped(ctx context.Context) error {
-	for end := time.Now().Add(killTime); ; time.Sleep(time.Millisecond) {
-		running := false
-		threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", p.PID()))
-		if err != nil {
-			return err
-		}
+func waitStopped(ctx context.Context, pid int) error {
+	return process.Await(ctx, "SIGSTOP to take effect", process.KillTime, func(context.Context) error {
+		threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
 		for _, path := range threads {
-			b, err := os.ReadFile(path) // proc_pid_stat(5): id (name) state ...
-			i := bytes.LastIndexByte(b, ')')
-			running = running || err == nil && i+2 < len(b) && (b[i+2] == 'R' || b[i+2] == 'S')
+			b, _ := os.ReadFile(path) // proc_pid_stat(5): id (name) state ...; the thread may have ended
+			if i := bytes.LastIndexByte(b, ')'); i+2 < len(b) && (b[i+2] == 'R' || b[i+2] == 'S') {
+				return fmt.Errorf("process %d runs on", pid)
+			}
 		}
-		switch {
-		case !running:
-			return nil
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case time.Now().After(end):
-			return fmt.Errorf("%w: process %d of %s runs %v after SIGSTOP", ErrStuck, p.PID(), p.machine.Name, killTime)
-		}
-	}
+		return err
+	})
 }
 
 // starter starts all processes on one thread, which lives as long as the test bed. The kernel kills a process
@@ -279,7 +180,7 @@ func (s *starter) close() {
 }
 
 // running returns the test bed's running processes.
-func (l *Bed) running() (ps []*Process) {
+func (l *Bed) running() (ps []*process.Process) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, m := range l.machines {

@@ -1,7 +1,6 @@
 package testbed_test
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"os"
@@ -20,9 +19,9 @@ import (
 func TestKillAndRestart(t *testing.T) {
 	t.Parallel()
 	w := open(t, 1)
-	_, err := w.m[0].Restart(t.Context())
+	_, err := w.m[0].Launch(server(w.m[0]))
 	is(t, err, testbed.ErrActive)
-	ok(t, w.p[0].Kill())
+	w.p[0].Kill()
 	var exit *exec.ExitError
 	if err := w.p[0].Err(); !errors.As(err, &exit) || exit.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
 		t.Errorf("it ended with %v", err)
@@ -30,13 +29,8 @@ func TestKillAndRestart(t *testing.T) {
 	if _, err := w.state(0, time.Second); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("a killed server: %v", err)
 	}
-	if w.p[0], err = w.m[0].Restart(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	w.up(t, 0)
-	limit, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-	defer cancel()
-	if err := w.p[0].Stop(limit); !errors.As(err, &exit) || exit.Sys().(syscall.WaitStatus).Signal() != syscall.SIGTERM {
+	w.start(t, 0)
+	if err := w.p[0].Stop(); !errors.As(err, &exit) || exit.Sys().(syscall.WaitStatus).Signal() != syscall.SIGTERM {
 		t.Errorf("stopped, it ended with %v", err)
 	}
 }
@@ -44,20 +38,20 @@ func TestKillAndRestart(t *testing.T) {
 func TestPause(t *testing.T) {
 	t.Parallel()
 	w := open(t, 1)
-	paused, err := w.p[0].Pause(t.Context())
+	paused, err := w.m[0].Pause(t.Context())
 	ok(t, err)
 	if _, err := w.state(0, short); err == nil {
 		t.Error("a paused process answers")
 	}
-	ok(t, paused.Hold(t.Context(), 10*time.Millisecond))
+	ok(t, paused.End())
 	before := w.must(t, 0).Writes
 	testwait.For(t, "it goes on", func() bool { return w.must(t, 0).Writes > before })
-	if paused, err = w.p[0].Pause(t.Context()); err != nil {
+	if paused, err = w.m[0].Pause(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	ok(t, w.p[0].Kill())
+	w.p[0].Kill()
 	ok(t, paused.End())
-	_, err = w.p[0].Pause(t.Context())
+	_, err = w.m[0].Pause(t.Context())
 	is(t, err, os.ErrProcessDone)
 }
 
@@ -108,7 +102,7 @@ func TestTimeline(t *testing.T) {
 	full, err := w.FillDisk(t.Context(), w.m[0], 0)
 	ok(t, err)
 	ok(t, full.End())
-	ok(t, w.p[0].Kill())
+	w.p[0].Kill()
 	ok(t, w.Close())
 	b, err := os.ReadFile(filepath.Join(w.dir, "timeline.jsonl"))
 	ok(t, err)
@@ -140,7 +134,7 @@ func TestClosed(t *testing.T) {
 	ok(t, w.Close())
 	_, err := w.FillDisk(t.Context(), w.m[0], 0)
 	is(t, err, testbed.ErrClosed)
-	_, err = w.m[0].Restart(t.Context())
+	_, err = w.m[0].Launch(server(w.m[0]))
 	is(t, err, testbed.ErrClosed)
 	_, err = w.AddMachine(t.Context(), 0)
 	is(t, err, testbed.ErrClosed)
@@ -153,24 +147,22 @@ func TestBadValues(t *testing.T) {
 	w := open(t, 1)
 	_, err := w.AddMachine(t.Context(), 1<<20)
 	is(t, err, testbed.ErrConfig)
-	_, err = w.Slow(t.Context(), w.m[0], testbed.Link{})
+	_, err = w.Slow(t.Context(), w.m[0], 0)
 	is(t, err, testbed.ErrConfig)
-	_, err = w.Slow(t.Context(), w.m[0], testbed.Link{BytesPerSecond: 1})
+	_, err = w.Slow(t.Context(), w.m[0], 1)
 	is(t, err, testbed.ErrConfig)
 	_, err = w.SlowDisk(t.Context(), w.m[0], 0)
 	is(t, err, testbed.ErrConfig)
 	_, err = w.FillDisk(t.Context(), w.m[0], -1)
 	is(t, err, testbed.ErrConfig)
-	_, err = w.Split(t.Context(), w.m)
+	_, err = w.Cut(t.Context(), w.m[0], false) // from no other machine
 	is(t, err, testbed.ErrConfig)
 	_, err = w.Dial(t.Context(), "tcp", "localhost:9000")
 	is(t, err, testbed.ErrConfig)
-	ok(t, w.p[0].Kill())
-	_, err = w.m[0].Start(t.Context(), testbed.Command{})
-	is(t, err, testbed.ErrConfig)
+	w.p[0].Kill()
 	_, err = testbed.Open(t.Context(), testbed.Config{Dir: w.dir})
 	is(t, err, testbed.ErrConfig)
-	if _, err = w.m[0].Start(t.Context(), testbed.Command{Argv: []string{"/does/not/exist"}}); !errors.Is(err, os.ErrNotExist) {
+	if _, err = w.m[0].Launch(exec.Command("/does/not/exist")); !errors.Is(err, os.ErrNotExist) {
 		t.Error(err)
 	}
 	w.start(t, 0) // the failed start does not block this one

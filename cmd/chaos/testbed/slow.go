@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"time"
 )
 
@@ -16,27 +15,16 @@ const (
 	burstMin = 8 << 10
 	// queue is the longest queueing delay before packets are dropped, as in a small switch.
 	queue = 400 * time.Millisecond
-	// packets is netem's queue limit: what a fast link sends during a long latency.
-	packets = 10000
-	longest = time.Minute
 )
 
-// Link describes a machine's network link.
-type Link struct {
-	BytesPerSecond int64         // each way, at least 1,024; 0: not limited
-	Latency        time.Duration // added each way, up to a minute; needs Latency
-}
-
-// Slow makes the link of a machine slow, in both directions.
-func (l *Bed) Slow(ctx context.Context, m *Machine, to Link) (*Fault, error) {
-	if to.BytesPerSecond != 0 && to.BytesPerSecond < slowest || to.Latency < 0 || to.Latency > longest || to == (Link{}) {
-		return nil, fmt.Errorf("%w: a link of %d bytes a second and %v", ErrConfig, to.BytesPerSecond, to.Latency)
+// Slow limits the link of a machine to rate bytes a second, at least 1,024, in both directions.
+func (l *Bed) Slow(ctx context.Context, m *Machine, rate int64) (*Fault, error) {
+	if rate < slowest {
+		return nil, fmt.Errorf("%w: a link of %d bytes a second", ErrConfig, rate)
 	}
-	needs := SlowLink
-	if to.Latency > 0 {
-		needs = Latency
-	}
-	what := fmt.Sprintf("%d B/s, %v more", to.BytesPerSecond, to.Latency)
+	burst := max(burstMin, rate/100)
+	limit := burst + int64(float64(rate)*queue.Seconds())
+	shape := []string{"tbf", "rate", fmt.Sprint(rate*8, "bit"), "burst", fmt.Sprint(burst), "limit", fmt.Sprint(limit)}
 	ends := [][]string{{"-n", l.router, "qdisc", "", "dev", m.Name, "root"}, {"-n", m.namespace, "qdisc", "", "dev", "eth0", "root"}}
 	tc := func(ctx context.Context, do string, end int, more ...string) error {
 		args := append([]string(nil), ends[end]...)
@@ -44,8 +32,7 @@ func (l *Bed) Slow(ctx context.Context, m *Machine, to Link) (*Fault, error) {
 		_, err := command(ctx, "", "tc", append(args, more...)...)
 		return err
 	}
-	return l.begin("slow link", m.Name, what, needs, "link "+m.Name, func() (func() error, error) {
-		shape := to.shape()
+	return l.begin("slow link", m.Name, fmt.Sprint(rate, " B/s"), SlowLink, "link "+m.Name, func() (func() error, error) {
 		if err := tc(ctx, "add", 0, shape...); err != nil {
 			return nil, err
 		}
@@ -64,18 +51,4 @@ func (l *Bed) Slow(ctx context.Context, m *Machine, to Link) (*Fault, error) {
 			return errors.Join(errs[:]...)
 		}, nil
 	})
-}
-
-func (to Link) shape() []string {
-	rate := strconv.FormatInt(to.BytesPerSecond*8, 10) + "bit"
-	if to.Latency == 0 {
-		burst := max(burstMin, to.BytesPerSecond/100)
-		limit := burst + int64(float64(to.BytesPerSecond)*queue.Seconds())
-		return []string{"tbf", "rate", rate, "burst", strconv.FormatInt(burst, 10), "limit", strconv.FormatInt(limit, 10)}
-	}
-	s := []string{"netem", "limit", strconv.Itoa(packets), "delay", strconv.FormatInt(to.Latency.Microseconds(), 10) + "us"}
-	if to.BytesPerSecond > 0 {
-		s = append(s, "rate", rate)
-	}
-	return s
 }

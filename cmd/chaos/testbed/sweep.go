@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gatehouse/cmd/internal/process"
 )
 
 // markers is the directory in which each run records what it creates. Like those resources, it does not
@@ -166,7 +168,7 @@ func disksIn(dir string) (found []mount, err error) {
 
 // killIn kills all processes in a namespace, and waits until they have exited.
 func killIn(ctx context.Context, namespace string) error {
-	for end := time.Now().Add(killTime); ; time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(process.KillTime); ; time.Sleep(20 * time.Millisecond) {
 		out, err := command(ctx, "", "ip", "netns", "pids", namespace)
 		if err != nil {
 			return err
@@ -176,7 +178,7 @@ func killIn(ctx context.Context, namespace string) error {
 			return nil
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("%w: processes %v of %s", ErrStuck, pids, namespace)
+			return fmt.Errorf("%w: processes %v of %s", process.ErrRunning, pids, namespace)
 		}
 		for _, text := range pids {
 			if pid, err := strconv.Atoi(text); err == nil && pid > 1 && pid != os.Getpid() {

@@ -31,7 +31,7 @@ func dyingHarness(dir string, freeze bool) {
 	check(err)
 	m, err := l.AddMachine(ctx, 32<<20)
 	check(err)
-	p, err := m.Start(ctx, testbed.Command{Argv: []string{os.Args[0], at(m.Endpoint), m.Data()}, Env: []string{role + "=server"}})
+	p, err := m.Launch(server(m))
 	check(err)
 	if freeze && l.Has(testbed.Freeze) {
 		_, err = l.FreezeDisk(ctx, m)

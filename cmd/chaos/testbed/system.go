@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"gatehouse/cmd/internal/process"
 )
 
 // bootTime is the boot timeout. Debian takes five seconds on an idle core.
@@ -20,8 +22,9 @@ const bootTime = 3 * time.Minute
 // System is an operating system booted from a machine's disk. It has its own init, users and packages, and
 // uses this host's kernel and clock. Killing it ends everything in it at once.
 type System struct {
-	*Process
-	init string // the host PID of its first process
+	*process.Process
+	machine *Machine
+	init    string // the host PID of its first process
 }
 
 // Share is a directory of this host that a system mounts at Path. Several systems may mount it, as they would a
@@ -52,11 +55,13 @@ func (m *Machine) Boot(ctx context.Context, shares ...Share) (*System, error) {
 	for _, share := range shares {
 		argv = append(argv, "--bind="+share.Dir+":"+share.Path)
 	}
-	p, err := m.Start(ctx, Command{Argv: argv, Env: []string{"GROUPS=" + strings.Join(groups, " ")}})
+	cmd := exec.Command(argv[0], argv[1:]...)
+	cmd.Env = append(os.Environ(), "GROUPS="+strings.Join(groups, " "))
+	p, err := m.Launch(cmd)
 	if err != nil {
 		return nil, err
 	}
-	s := &System{Process: p}
+	s := &System{Process: p, machine: m}
 	ctx, cancel := context.WithTimeout(ctx, bootTime)
 	defer cancel()
 	for {
@@ -71,7 +76,7 @@ func (m *Machine) Boot(ctx context.Context, shares ...Share) (*System, error) {
 		case <-p.Ended():
 			return nil, fmt.Errorf("%w: the system of %s does not boot, see %s: %w", ErrCommand, m.Name, m.Dir(), p.Err())
 		case <-ctx.Done():
-			return nil, errors.Join(fmt.Errorf("%w: the system of %s does not boot, see %s", ctx.Err(), m.Name, m.Dir()), p.Kill())
+			return nil, errors.Join(fmt.Errorf("%w: the system of %s does not boot, see %s", ctx.Err(), m.Name, m.Dir()), p.KillWithin(process.KillTime))
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
@@ -90,10 +95,8 @@ func child(process string) string {
 // Run runs a program in the system as root, and returns its output. On failure the error wraps an
 // *exec.ExitError and includes the program's messages.
 func (s *System) Run(ctx context.Context, args ...string) (string, error) {
-	select {
-	case <-s.Ended(): // another process may have its PID by now
+	if !s.Runs() { // another process may have its PID by now
 		return "", fmt.Errorf("%w: the system of %s is off", ErrCommand, s.machine.Name)
-	default:
 	}
 	nsenter, err := find("nsenter")
 	if err != nil {
@@ -135,7 +138,7 @@ func removeSystemGroups(prefix string) error {
 		err = errors.Join(err, bad)
 		for _, dir := range found {
 			gone := removeGroup(dir)
-			for end := time.Now().Add(killTime); gone != nil && time.Now().Before(end); gone = removeGroup(dir) {
+			for end := time.Now().Add(process.KillTime); gone != nil && time.Now().Before(end); gone = removeGroup(dir) {
 				time.Sleep(50 * time.Millisecond) // a killed process is still exiting
 			}
 			err = errors.Join(err, gone)
