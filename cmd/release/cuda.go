@@ -11,35 +11,25 @@ import (
 	"gatehouse/installer/bundle"
 )
 
-// cudaPack builds the CUDA pack from the files that 'go run ./cmd/assets --cuda' has written.
+// cudaPack fetches the CUDA libraries into dir, and packs them.
 func cudaPack(dir, name string) error {
+	if err := call(nil, "go", "run", "./cmd/assets", "--cuda", dir); err != nil {
+		return err
+	}
 	known, err := assets.CUDAPack.Open()
 	if err != nil {
 		return err
 	}
-	entries, err := os.ReadDir(dir) // sorted by name, like the list
-	if err != nil {
+	files, err := filepath.Glob(filepath.Join(dir, "*"))
+	if err := errors.Join(err, os.MkdirAll(filepath.Dir(name), 0o755)); err != nil {
 		return err
-	}
-	var sources []bundle.Source
-	for _, e := range entries {
-		f, err := os.Open(filepath.Join(dir, e.Name()))
-		if err != nil {
-			return err
-		}
-		defer f.Close()
-		st, err := f.Stat()
-		if err != nil {
-			return err
-		}
-		sources = append(sources, bundle.Source{Name: e.Name(), Bytes: st.Size(), From: f})
 	}
 	var list bundle.Manifest
 	if err := json.Unmarshal(known, &list); err != nil {
 		return err
 	}
 	err = replace(name, func(to *os.File) error {
-		if err := bundle.Write(to, list.Version, sources); err != nil {
+		if err := writeBundle(to, list.Version, files); err != nil {
 			return err
 		}
 		st, err := to.Stat()

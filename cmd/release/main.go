@@ -1,10 +1,11 @@
-// Command release makes the bundle of a release, and the keys that sign it: 'make
+// Command release builds a release and its bundle, and makes the keys that sign it: 'make
 // release'. It must never sign what it has not verified, nor print a secret key.
 package main
 
 import (
 	"crypto/rand"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -17,8 +18,11 @@ import (
 
 const usage = `usage:
   go run ./cmd/release keygen NAME FILE       make a release key: FILE, and the public one in FILE.pub
+  go run ./cmd/release build [FLAGS]          build a release; the flags are --out DIR, --keys FILE and --version V
+  go run ./cmd/release reproduce [FLAGS]      build it twice, and compare the programs
+  go run ./cmd/release field before|now|next  build a release for 'make field'
   go run ./cmd/release bundle PROGRAM FILE…   make build/release/gatehouse-VERSION.bundle, unsigned
-  go run ./cmd/release cuda DIR FILE          make the CUDA pack from the files in DIR
+  go run ./cmd/release cuda DIR FILE          fetch the CUDA libraries into DIR, and pack them
   go run ./cmd/release sign KEY BUNDLE        add a signature to a bundle`
 
 func main() {
@@ -37,9 +41,33 @@ func run(args []string) error {
 	case len(args) == 3 && args[0] == "cuda":
 		return cudaPack(args[1], args[2])
 	case len(args) >= 2 && args[0] == "bundle":
-		return pack(args[1], args[2:])
+		info, err := inspect(args[1])
+		if err == nil {
+			_, err = pack(args[1], info, args[2:])
+		}
+		return err
+	case len(args) == 2 && args[0] == "field":
+		return buildForField(args[1])
+	case len(args) >= 1 && (args[0] == "build" || args[0] == "reproduce"):
+		return runBuild(args[0], args[1:])
 	}
 	return errors.New(usage)
+}
+
+func runBuild(command string, args []string) error {
+	var r release
+	flags := flag.NewFlagSet(command, flag.ContinueOnError)
+	flags.StringVar(&r.out, "out", "build/release", "replace this `DIR` with the release")
+	flags.StringVar(&r.keys, "keys", "", "the `FILE` of release keys that the program trusts")
+	flags.StringVar(&r.version, "version", "", "override the `VERSION` in cmd/gatehouse/main.go")
+	if err := flags.Parse(args); err != nil || flags.NArg() > 0 {
+		return errors.New(usage)
+	}
+	if command == "reproduce" {
+		return r.reproduce()
+	}
+	_, err := r.build()
+	return err
 }
 
 func keygen(name, file string) error {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,33 +25,40 @@ const (
 // buildInfo is what the program reports about its build.
 type buildInfo struct {
 	Version string            `json:"version"`
+	Libc    string            `json:"libc_min"` // the oldest glibc that it runs on
 	Files   map[string]string `json:"libc_files"`
 	Keys    []string          `json:"release_keys"`
 }
 
-// pack bundles the program, its build information and other files.
-func pack(program string, files []string) error {
-	p, err := inspect(program)
-	if err != nil {
-		return err
-	}
+// pack bundles the program, its list of components and other files beside the program. It returns the bundle's name.
+func pack(program string, p *buildInfo, files []string) (string, error) {
 	if len(p.Keys) == 0 {
 		fmt.Println("This program trusts no release keys: whoever runs it cannot upgrade it. KEYS= names the file that has them.")
 	}
 	info, err := buildinfo.ReadFile(program)
 	if err != nil {
-		return err
+		return "", err
 	}
 	sbom, err := assets.SBOM(info, p.Version)
 	if err != nil {
-		return err
+		return "", err
 	}
 	list := filepath.Join(filepath.Dir(program), sbomName)
 	if err := os.WriteFile(list, sbom, 0o644); err != nil {
-		return err
+		return "", err
 	}
+	name := filepath.Join(filepath.Dir(program), "gatehouse-"+p.Version+".bundle")
+	if err := replace(name, func(to *os.File) error { return writeBundle(to, p.Version, append(files, program, list)) }); err != nil {
+		return "", err
+	}
+	fmt.Printf("%s: unsigned; each holder of a release key runs 'go run ./cmd/release sign KEY %s'\n", name, name)
+	return name, nil
+}
+
+// writeBundle writes an unsigned bundle of files, sorted by their names.
+func writeBundle(to *os.File, version string, files []string) error {
 	var sources []bundle.Source
-	for _, path := range append([]string{program, list}, files...) {
+	for _, path := range files {
 		f, err := os.Open(path)
 		if err != nil {
 			return err
@@ -65,12 +71,7 @@ func pack(program string, files []string) error {
 		sources = append(sources, bundle.Source{Name: filepath.Base(path), Bytes: st.Size(), From: f})
 	}
 	slices.SortFunc(sources, func(a, b bundle.Source) int { return strings.Compare(a.Name, b.Name) })
-	name := filepath.Join(filepath.Dir(program), "gatehouse-"+p.Version+".bundle")
-	err = replace(name, func(to *os.File) error { return bundle.Write(to, p.Version, sources) })
-	if err == nil {
-		fmt.Printf("%s: unsigned; each holder of a release key runs 'go run ./cmd/release sign KEY %s'\n", name, name)
-	}
-	return err
+	return bundle.Write(to, version, sources)
 }
 
 // inspect reads the program's build information, and refuses a program that old servers could not run.
@@ -79,9 +80,9 @@ func inspect(program string) (*buildInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, err := exec.Command(path, "version", "--json").Output()
+	out, err := output(path, "version", "--json")
 	if err != nil {
-		return nil, fmt.Errorf("%s version: %w", program, err)
+		return nil, err
 	}
 	p := new(buildInfo)
 	if err := json.Unmarshal(out, p); err != nil {
