@@ -135,3 +135,31 @@ func TestUnavailable(t *testing.T) {
 		t.Errorf("%v %v %v", g.At(0), g.At(0.5), g.At(1))
 	}
 }
+
+func TestOneKeyHasOneSubject(t *testing.T) {
+	t.Parallel()
+	created := func(subject string) history.Op {
+		return history.Op{Session: "k", Kind: history.Create, Outcome: history.OK, Answer: history.Answer{ID: "ses", Subject: subject}}
+	}
+	for second, want := range map[string]int{"sub_1": 0, "sub_2": 1} {
+		if found := history.Twice([]history.Op{created("sub_1"), created(second)}); len(found) != want {
+			t.Errorf("sub_1, then %s: %v", second, found)
+		}
+	}
+}
+
+func TestIsBehind(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		acknowledged, listed string
+		behind               bool
+	}{
+		{"collecting", "created", true}, {"submitted", "collecting", true}, {"failed", "submitted", true}, {"erased", "approved", true},
+		{"processing", "submitted", false}, {"submitted", "review", false}, {"approved", "erased", false},
+	} {
+		read := history.Op{Session: "k", Kind: history.Read, Outcome: history.OK, Answer: history.Answer{ID: "ses", State: c.acknowledged}}
+		if history.Acknowledged([]history.Op{read})["k"].IsBehind(c.listed) != c.behind {
+			t.Errorf("%+v", c)
+		}
+	}
+}
