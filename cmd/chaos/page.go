@@ -57,7 +57,8 @@ func threeSection(r *faulttest.Report) []byte {
 	say("|---|---:|---:|---:|---:|---:|---|")
 	for _, nemesis := range faulttest.Names() {
 		if row := r.Sum(nemesis); row.Runs > 0 {
-			say("| %s | %d | %d | %.2f | %.1f | %d | %s |", nemesis, row.Runs, row.Violations, row.Gap.Seconds(), row.Return.Seconds(), row.Failed, codes(row.Exits))
+			say("| %s | %d | %d | %.2f | %.1f | %d | %s |", nemesis, row.Runs, row.Violations,
+				row.Gap.Seconds(), row.Return.Seconds(), row.Failed, codes(row.Exits))
 		}
 	}
 	say("\nWrite outage: the longest time in a round without an acknowledged write at any node. Recovery: the time from the end of the fault " +

@@ -134,7 +134,8 @@ func (t *trial) clearOwnListHit(b *bank) {
 	t.run(b.compliance("lists import --name own own.csv"), b.compliance("lists activate own"))
 	c := t.claimAlert(b)
 	// Release 0.3.0 has no command for this.
-	_, err := t.client(t.key(b.profile("compliance")), t.office).JudgeHit(t.ctx, "", c.Id, api.HitJudgement{List: "own", Entry: "p-1", Judgement: api.JudgementOther})
+	_, err := t.client(t.key(b.profile("compliance")), t.office).JudgeHit(t.ctx, "", c.Id,
+		api.HitJudgement{List: "own", Entry: "p-1", Judgement: api.JudgementOther})
 	must(err)
 	t.run(b.compliance("case decide %s --outcome approved --reason not_listed", c.Id))
 	t.awaitState(b, b.customer.Id, api.SessionStateApproved)

@@ -23,7 +23,8 @@ const crashSeed = "GATEHOUSE_CRASH_SEED"
 // 'make chaos' runs more kills.
 func TestKilledAtRandomMoments(t *testing.T) {
 	t.Parallel()
-	c := faulttest.Config{Binary: binary, Dir: onDisk(t), Document: specimenJPEG(t), Selfie: readFile(t, obama2), Kills: 10, Seed: uint64(time.Now().UnixNano())}
+	c := faulttest.Config{Binary: binary, Dir: onDisk(t), Document: specimenJPEG(t), Selfie: readFile(t, obama2),
+		Kills: 10, Seed: uint64(time.Now().UnixNano())}
 	if testing.Short() {
 		c.Kills = 5
 	}
