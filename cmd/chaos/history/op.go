@@ -1,3 +1,14 @@
+// Package history records clients' requests to a cluster and the responses, and checks whether a single node
+// that never fails could have responded that way. It checks the linearizability of each session with
+// porcupine, and a few simple rules that need no search.
+//
+// Each session is one partition, named by the idempotency key that creates it. Its model (model.go) knows
+// only the contract: states move forward, a revision never decreases, a decision never changes, and one key
+// has one response. What the cluster does by itself, such as deciding and expiring, may have happened at any
+// time before it is observed.
+//
+// A call without a response may have taken effect at any time after it was made, or never. The package must
+// never treat such a call as refused, nor pass a history that it could not search completely.
 package history
 
 import (
@@ -49,6 +60,7 @@ type Op struct {
 // Answer is a client's view of a session. Empty fields were not reported, and are not checked.
 type Answer struct {
 	ID       string `json:"id,omitempty"`
+	Subject  string `json:"subject,omitempty"`
 	Missing  bool   `json:"missing,omitempty"` // there is no such session
 	State    string `json:"state,omitempty"`   // as the API names it
 	Revision uint64 `json:"revision,omitempty"`
