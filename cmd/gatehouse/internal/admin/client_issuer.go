@@ -3,8 +3,6 @@ package admin
 import (
 	"context"
 	"flag"
-	"fmt"
-	"strings"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -15,21 +13,20 @@ import (
 )
 
 func tokenIssuerCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "client issuer", Online: true, Summary: "show whose OAuth2 access tokens are accepted",
-			Manual: `
+	var o tokenIssuerOptions
+	return []cli.Command{{
+		Name: "client issuer", Online: true, Summary: "show whose OAuth2 access tokens are accepted",
+		Manual: `
 Prints the identity provider whose access tokens authenticate this tenant's API clients,
 and the mapping of a claim's values to roles.
 
 Example:
   gatehouse client issuer`,
-			Flags: simpleAction(func(ctx context.Context, n *client.Client) (*api.TokenIssuerStatus, error) { return n.TokenIssuer(ctx) }, describeTokenIssuer),
-		},
-		{
-			Name: "client issuer set", Args: "--issuer URL --audience NAME --map VALUE=ROLE [--map VALUE=ROLE…]", Online: true,
-			Summary: "accept the OAuth2 access tokens (JWT) of an identity provider",
-			Manual: `
+		Run: cli.Method((*client.Client).TokenIssuer, describeTokenIssuer),
+	}, {
+		Name: "client issuer set", Args: "--issuer URL --audience NAME --map VALUE=ROLE [--map VALUE=ROLE…]", Online: true,
+		Summary: "accept the OAuth2 access tokens (JWT) of an identity provider",
+		Manual: `
 Lets API clients send an access token instead of an API key. A token must be signed with
 a key of the issuer, be for the audience, and not have expired. It gets the roles that
 --map gives the values of its claim --claim. API keys and certificates keep working.
@@ -42,44 +39,41 @@ this command whenever its keys change. The command replaces all earlier settings
 Example:
   gatehouse client issuer set --issuer https://login.bank.example/realms/systems \
     --audience gatehouse-api --claim realm_access.roles --map kyc-verify=operator`,
-			Flags: defineTokenIssuerFlags,
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.issuer.Issuer, "issuer", "", "the issuer's `URL`, exactly as in the claim iss")
+			fs.StringVar(&o.issuer.Audience, "audience", "", "`NAME` that the claim aud must contain")
+			fs.Func("map", "give a role to tokens with a value in their claim, as `VALUE=ROLE`; may be repeated", appendMapping(&o.issuer.Roles))
+			fs.StringVar(&o.claim, "claim", "", "`CLAIM` whose values are mapped, such as scope or realm_access.roles (default: roles)")
+			fs.StringVar(&o.keysUrl, "keys-url", "", "`URL` of the issuer's JSON Web Key Set (default: from discovery)")
+			fs.StringVar(&o.keys, "keys", "", "`FILE` with the issuer's JSON Web Key Set")
+			fs.StringVar(&o.authority, "authority", "", "PEM `FILE` with additional CAs to trust for the issuer")
 		},
-		{
-			Name: "client issuer remove", Online: true, Summary: "stop accepting access tokens",
-			Manual: `
+		Requires: "--issuer URL, --audience NAME and --map VALUE=ROLE", Run: o.runIssuerSet,
+	}, {
+		Name: "client issuer remove", Online: true, Summary: "stop accepting access tokens",
+		Manual: `
 All access tokens are refused from now on, even those that have not expired.
 
 Example:
   gatehouse client issuer remove`,
-			Flags: simpleAction(func(ctx context.Context, n *client.Client) (*api.TokenIssuerStatus, error) {
-				return n.RemoveTokenIssuer(ctx)
-			}, describeTokenIssuer),
-		},
-	}
+		Run: cli.Method((*client.Client).RemoveTokenIssuer, describeTokenIssuer),
+	}}
 }
 
-func defineTokenIssuerFlags(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-	var p api.TokenIssuer
-	fs.StringVar(&p.Issuer, "issuer", "", "the issuer's `URL`, exactly as in the claim iss")
-	fs.StringVar(&p.Audience, "audience", "", "`NAME` that the claim aud must contain")
-	fs.Func("map", "give a role to tokens with a value in their claim, as `VALUE=ROLE`; may be repeated", appendMapping(&p.Roles))
-	claim := fs.String("claim", "", "`CLAIM` whose values are mapped, such as scope or realm_access.roles (default: roles)")
-	keysURL := fs.String("keys-url", "", "`URL` of the issuer's JSON Web Key Set (default: from discovery)")
-	keys := fs.String("keys", "", "`FILE` with the issuer's JSON Web Key Set")
-	authority := fs.String("authority", "", "PEM `FILE` with additional CAs to trust for the issuer")
-	return func(ctx context.Context, c *cli.Call, args []string) (err error) {
-		if len(args) > 0 || p.Issuer == "" || p.Audience == "" || len(p.Roles) == 0 {
-			return fmt.Errorf("%w: requires --issuer URL, --audience NAME and --map VALUE=ROLE", cli.ErrUsage)
-		}
-		p.Claim, p.KeysUrl = nilIfEmpty(*claim), nilIfEmpty(*keysURL)
-		if p.Keys, err = readOptionalText(*keys); err != nil {
-			return err
-		}
-		if p.Authority, err = readOptionalText(*authority); err != nil {
-			return err
-		}
-		return cli.CallAndPrint(c, func(n *client.Client) (*api.TokenIssuerStatus, error) { return n.SetTokenIssuer(ctx, p) }, describeTokenIssuer)
+type tokenIssuerOptions struct {
+	issuer                          api.TokenIssuer
+	claim, keysUrl, keys, authority string
+}
+
+func (o *tokenIssuerOptions) runIssuerSet(ctx context.Context, c *cli.Call, _ []string) (err error) {
+	o.issuer.Claim, o.issuer.KeysUrl = cli.NonZero(o.claim), cli.NonZero(o.keysUrl)
+	if o.issuer.Keys, err = readOptionalText(o.keys); err != nil {
+		return err
 	}
+	if o.issuer.Authority, err = readOptionalText(o.authority); err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.TokenIssuerStatus, error) { return n.SetTokenIssuer(ctx, o.issuer) }, describeTokenIssuer)
 }
 
 // readOptionalText returns the content of a small file, or nil if no file is named.
@@ -100,13 +94,13 @@ func describeTokenIssuer(s *api.TokenIssuerStatus) string {
 	if p == nil {
 		return "No access tokens are accepted. See 'gatehouse help client issuer set'.\n"
 	}
-	var w strings.Builder
-	fmt.Fprintf(&w, "Issuer %s\n", p.Issuer)
-	cli.WriteField(&w, "audience", p.Audience)
-	cli.WriteField(&w, "keys", cli.ValueOr(p.KeysUrl, "stored with these settings"))
-	cli.WriteField(&w, "claim", cli.ValueOr(p.Claim, ""))
+	var w cli.Text
+	w.Printf("Issuer %s\n", p.Issuer)
+	w.Field("audience", p.Audience)
+	w.Field("keys", cli.ValueOr(p.KeysUrl, "stored with these settings"))
+	w.Field("claim", cli.ValueOr(p.Claim, ""))
 	for _, m := range p.Roles {
-		cli.WriteField(&w, string(m.Role), m.Name)
+		w.Field(string(m.Role), m.Name)
 	}
 	return w.String()
 }

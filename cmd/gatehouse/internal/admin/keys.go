@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"strings"
@@ -13,10 +14,10 @@ import (
 )
 
 func KeysCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "keys status", Online: true, Summary: "show how old the cluster's keys are",
-			Manual: `
+	var o keysOptions
+	return []cli.Command{{
+		Name: "keys status", Online: true, Summary: "show how old the cluster's keys are",
+		Manual: `
 For each level of keys, prints the creation time of the oldest key and the number of
 keys that still need to be replaced. During a rotation, it also prints the current step,
 or the reason for a pause and when the pause ends. It names the nodes that may still
@@ -28,18 +29,10 @@ cluster).
 
 Example:
   gatehouse keys status`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Keys, error) { return n.Keys(ctx) }, describeKeyLevels)
-				}
-			},
-		},
-		{
-			Name: "keys rotate", Online: true, Summary: "rotate all data encryption keys",
-			Manual: `
+		Run: cli.Method((*client.Client).Keys, describeKeyLevels),
+	}, {
+		Name: "keys rotate", Online: true, Summary: "rotate all data encryption keys",
+		Manual: `
 Replaces the keys of the key-ring, of the tenants and of all persons. Pictures are not
 re-encrypted, and verifications continue. The rotation runs in the background and
 survives the failure of a node. A tenant's old key is destroyed after a day.
@@ -61,38 +54,31 @@ interrupted.
 
 Example:
   gatehouse keys rotate --wait`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				wait := fs.Bool("wait", false, "wait until all keys are replaced")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return rotateKeys(c, ctx, *wait)
-				}
-			},
-		},
-	}
+		Flags: func(fs *flag.FlagSet) { fs.BoolVar(&o.wait, "wait", false, "wait until all keys are replaced") },
+		Run:   o.runRotate,
+	}}
 }
 
-func rotateKeys(c *cli.Call, ctx context.Context, wait bool) error {
+type keysOptions struct{ wait bool }
+
+func (o *keysOptions) runRotate(ctx context.Context, c *cli.Call, _ []string) error {
 	node, err := c.Node.Client()
 	if err != nil {
 		return err
 	}
-	k, err := node.RotateKeys(ctx)
-	for said := ""; err == nil && wait && (countOldKeys(k) > 0 || k.PendingNodes != nil); {
-		if now := describeProgress(k); now != said {
+	said := ""
+	k, err := cli.Wait(ctx, node.RotateKeys, node.Keys, func(k *api.Keys) (time.Duration, bool) {
+		again := o.wait && (countOldKeys(k) > 0 || k.PendingNodes != nil)
+		if now := describeProgress(k); again && now != said {
 			said = now
 			fmt.Fprintln(c.Err, now)
 		}
-		select {
-		case <-ctx.Done():
-			c.Exit = cli.ExitFailure
-			fmt.Fprintln(c.Err, "gatehouse: the rotation continues in the background; 'gatehouse keys status' shows the progress")
-			return nil
-		case <-time.After(cli.ProgressInterval):
-			k, err = node.Keys(ctx)
-		}
+		return cli.ProgressInterval, again
+	})
+	if errors.Is(err, cli.ErrStoppedWaiting) {
+		c.Exit = cli.ExitFailure
+		fmt.Fprintln(c.Err, "gatehouse: the rotation continues in the background; 'gatehouse keys status' shows the progress")
+		return nil
 	}
 	if err != nil {
 		return err
@@ -115,7 +101,7 @@ func describeKeyLevels(k *api.Keys) string {
 	if len(k.Levels) == 0 {
 		return "Only the tenant that runs the cluster sees its keys.\n"
 	}
-	var w strings.Builder
+	var w cli.Text
 	for _, l := range k.Levels {
 		text := cli.Plural(l.Keys, "key")
 		if l.Since != nil {
@@ -124,10 +110,10 @@ func describeKeyLevels(k *api.Keys) string {
 		if l.Old > 0 {
 			text += fmt.Sprintf("; %d to replace", l.Old)
 		}
-		cli.WriteField(&w, string(l.Name), text)
+		w.Field(string(l.Name), text)
 	}
 	if progress := describeProgress(k); progress != "" {
-		fmt.Fprintf(&w, "\n%s\n", progress)
+		w.Printf("\n%s\n", progress)
 	}
 	return w.String()
 }

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"slices"
-	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -15,10 +14,11 @@ import (
 )
 
 func SealCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "seal", Online: true, Summary: "seal a node: wipe all keys from its memory",
-			Manual: `
+	var o sealOptions
+	var add sealAddOptions
+	return []cli.Command{{
+		Name: "seal", Online: true, Summary: "seal a node: wipe all keys from its memory",
+		Manual: `
 Seals every server that the profile names, or only those given with --server. A sealed
 node runs no verifications and reads no data. It answers only liveness probes,
 seal status requests and unseal requests. A node with an HSM slot stays sealed, also
@@ -34,44 +34,20 @@ or refuses the request, the other servers are still sealed, and the exit code is
 Example:
   gatehouse seal
   gatehouse seal --server https://server-1:8443,https://server-2:8443,https://server-3:8443`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					servers, err := c.Node.NamedServers()
-					if err != nil {
-						return err
-					}
-					return seal(c, ctx, servers)
-				}
-			},
-		},
-		{
-			Name: "seal status", Online: true, Summary: "show whether the nodes are sealed, and how to unseal them",
-			Manual: `
+		Run: runSeal,
+	}, {
+		Name: "seal status", Online: true, Summary: "show whether the nodes are sealed, and how to unseal them",
+		Manual: `
 Prints whether a node is sealed, which slots can unseal it, and how many shares have
 been entered. It asks every server in the profile, or only the servers given with
 --server. It also works on a sealed node.
 
 Example:
   gatehouse seal status --json`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					servers, err := c.Node.NamedServers()
-					if err != nil {
-						return err
-					}
-					return callSealOnServers(c, ctx, servers, sealStatus)
-				}
-			},
-		},
-		{
-			Name: "seal add", Args: "file|passphrase|shamir|hsm", Online: true, Summary: "add another way to unseal the node",
-			Manual: `
+		Run: runSealStatus,
+	}, {
+		Name: "seal add", Args: "file|passphrase|shamir|hsm", Online: true, Summary: "add another way to unseal the node",
+		Manual: `
 Adds a slot: a key file, a passphrase, a set of shares or an HSM key that unseals the
 node. Any one slot is enough to unseal it. Each node has its own slots. If the profile
 names several servers, run the command once for each server, with --server.
@@ -87,46 +63,26 @@ names several servers, run the command once for each server, with --server.
 
 Example:
   gatehouse seal add shamir --threshold 2 --shares 3`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				var s sealAddFlags
-				fs.StringVar(&s.path, "path", "", "`PATH` of the key file on the server")
-				fs.StringVar(&s.passphrase, "passphrase-file", "", "read the passphrase from this `FILE` (- is stdin)")
-				fs.IntVar(&s.threshold, "threshold", 0, "number `K` of holders needed to unseal")
-				fs.IntVar(&s.shares, "shares", 0, "total number `N` of holders")
-				fs.StringVar(&s.hsmKey, "hsm-key", "", "use the existing AES key with this `LABEL` instead of generating one")
-				return s.add
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&add.path, "path", "", "`PATH` of the key file on the server")
+			fs.StringVar(&add.passphrase, "passphrase-file", "", "read the passphrase from this `FILE` (- is stdin)")
+			fs.IntVar(&add.threshold, "threshold", 0, "number `K` of holders needed to unseal")
+			fs.IntVar(&add.shares, "shares", 0, "total number `N` of holders")
+			fs.StringVar(&add.hsmKey, "hsm-key", "", "use the existing AES key with this `LABEL` instead of generating one")
 		},
-		{
-			Name: "seal remove", Args: "SLOT", Online: true, Summary: "remove a way to unseal the node",
-			Manual: `
+		OwnArgs: true, Run: add.run,
+	}, {
+		Name: "seal remove", Args: "SLOT", Online: true, Summary: "remove a way to unseal the node",
+		Manual: `
 Removes a slot, so that its key file, passphrase or shares no longer unseal the node.
 'seal status' prints the slots' ids. The last slot cannot be removed.
 
 Example:
   gatehouse seal remove 2f6c0d1e9a3b4c57`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "SLOT"); err != nil {
-						return err
-					}
-					servers, err := c.Node.NamedServers()
-					if err != nil {
-						return err
-					}
-					if len(servers) > 1 {
-						if servers, err = findSlotServer(ctx, servers, args[0]); err != nil {
-							return err
-						}
-					}
-					return callSealOnServers(c, ctx, servers,
-						func(ctx context.Context, n *client.Client) (*api.Seal, error) { return n.RemoveSlot(ctx, args[0]) })
-				}
-			},
-		},
-		{
-			Name: "seal reset-pin", Online: true, Summary: "allow HSM logins again after wrong PINs",
-			Manual: `
+		Run: runSealRemove,
+	}, {
+		Name: "seal reset-pin", Online: true, Summary: "allow HSM logins again after wrong PINs",
+		Manual: `
 After two failed logins to an HSM token, no node tries another, because a third could
 lock the token. First check the PIN with the vendor's tool, and write it to the PIN file
 of every node, even where it is already right. Then run this command once for the
@@ -134,20 +90,10 @@ cluster. It also works on a sealed node. A PIN that was rejected twice is not tr
 
 Example:
   gatehouse seal reset-pin`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Seal, error) { return n.ResetHSMLogins(ctx) }, func(*api.Seal) string {
-						return "HSM logins are allowed again. Nodes whose PIN file was written after the last wrong PIN try within a minute.\n"
-					})
-				}
-			},
-		},
-		{
-			Name: "unseal", Args: "--file | --hsm | --passphrase-file FILE | --share-file FILE", Online: true, Summary: "unseal the nodes",
-			Manual: `
+		Run: cli.Method((*client.Client).ResetHSMLogins, describePINReset),
+	}, {
+		Name: "unseal", Args: "--file | --hsm | --passphrase-file FILE | --share-file FILE", Online: true, Summary: "unseal the nodes",
+		Manual: `
 Unseals every sealed server that the profile names, or only those given with --server.
 Use one of the node's slots: the key files on the server, its HSM, a passphrase, or
 shares. Each holder of a share runs this command once, until enough shares have been
@@ -162,45 +108,108 @@ Exits with 3 if the secret is wrong. The node counts and slows down failed attem
 
 Example:
   gatehouse unseal --share-file -`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				file := fs.Bool("file", false, "let the node try its key files")
-				hsm := fs.Bool("hsm", false, "let the node ask its HSM")
-				passphrase := fs.String("passphrase-file", "", "read the passphrase from this `FILE` (- is stdin)")
-				share := fs.String("share-file", "", "read the share from this `FILE` (- is stdin)")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return unseal(ctx, c, *file, *hsm, *passphrase, *share)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.BoolVar(&o.file, "file", false, "let the node try its key files")
+			fs.BoolVar(&o.hsm, "hsm", false, "let the node ask its HSM")
+			fs.StringVar(&o.passphraseFile, "passphrase-file", "", "read the passphrase from this `FILE` (- is stdin)")
+			fs.StringVar(&o.shareFile, "share-file", "", "read the share from this `FILE` (- is stdin)")
 		},
+		Run: o.runUnseal,
+	}}
+}
+
+type sealOptions struct {
+	file, hsm                 bool
+	passphraseFile, shareFile string
+}
+
+func runSeal(ctx context.Context, c *cli.Call, _ []string) error {
+	servers, err := c.Node.NamedServers()
+	if err != nil {
+		return err
 	}
+	return seal(ctx, c, servers)
+}
+
+func runSealStatus(ctx context.Context, c *cli.Call, _ []string) error {
+	servers, err := c.Node.NamedServers()
+	if err != nil {
+		return err
+	}
+	return callSealOnServers(ctx, c, servers, (*client.Client).SealStatus)
+}
+
+func runSealRemove(ctx context.Context, c *cli.Call, args []string) error {
+	servers, err := c.Node.NamedServers()
+	if err != nil {
+		return err
+	}
+	if len(servers) > 1 {
+		if servers, err = findSlotServer(ctx, servers, args[0]); err != nil {
+			return err
+		}
+	}
+	return callSealOnServers(ctx, c, servers,
+		func(n *client.Client, ctx context.Context) (*api.Seal, error) { return n.RemoveSlot(ctx, args[0]) })
+}
+
+func describePINReset(*api.Seal) string {
+	return "HSM logins are allowed again. Nodes whose PIN file was written after the last wrong PIN try within a minute.\n"
+}
+
+func (o *sealOptions) runUnseal(ctx context.Context, c *cli.Call, _ []string) error {
+	given := 0
+	for _, one := range []bool{o.file, o.hsm, o.passphraseFile != "", o.shareFile != ""} {
+		if one {
+			given++
+		}
+	}
+	if given != 1 {
+		return cli.Usagef("requires one of --file, --hsm, --passphrase-file FILE and --share-file FILE")
+	}
+	servers, err := c.Node.NamedServers()
+	if err != nil {
+		return err
+	}
+	r := api.UnsealRequest{File: cli.NonZero(o.file), Hsm: cli.NonZero(o.hsm)}
+	if !o.file && !o.hsm {
+		name, what, to := o.passphraseFile, "passphrase", &r.Passphrase
+		if o.shareFile != "" {
+			name, what, to = o.shareFile, "share", &r.Share
+		}
+		text, err := cli.ReadSecret(ctx, c, name, what, false)
+		if err != nil {
+			return err
+		}
+		*to = &text
+	}
+	if r.Share != nil && len(servers) > 1 {
+		slot, err := keys.ShareSlot(*r.Share)
+		if err != nil {
+			return &cli.InputError{File: o.shareFile, Err: err}
+		}
+		if servers, err = findSlotServer(ctx, servers, slot); err != nil {
+			return err
+		}
+	}
+	return changeSeal(ctx, c, servers, false, func(n *client.Client, ctx context.Context) (*api.Seal, error) { return n.Unseal(ctx, r) })
 }
 
 func describeSeal(s *api.Seal) string {
-	var w strings.Builder
+	var w cli.Text
 	w.WriteString(map[bool]string{true: "Sealed", false: "Open"}[s.Sealed] + "\n")
 	if s.Sealed && s.SharesNeeded != nil {
-		cli.WriteField(&w, "shares", fmt.Sprintf("%d of %d given", cli.ValueOr(s.SharesGiven, 0), *s.SharesNeeded))
+		w.Fieldf("shares", "%d of %d given", cli.ValueOr(s.SharesGiven, 0), *s.SharesNeeded)
 	}
 	for _, slot := range s.Slots {
-		cli.WriteField(&w, "slot", describeSlot(slot))
+		w.Field("slot", describeSlot(slot))
 	}
-	if cli.ValueOr(s.Manual, false) {
-		cli.WriteField(&w, "note", "an operator sealed the node, so it waits for 'gatehouse unseal --hsm'")
-	}
+	w.FieldIf(cli.ValueOr(s.Manual, false), "note", "an operator sealed the node, so it waits for 'gatehouse unseal --hsm'")
 	if h := s.Hsm; h != nil {
-		if h.Token != "" {
-			cli.WriteField(&w, "HSM", fmt.Sprintf("token %q, %s", h.Token, cli.Plural(h.FailedLogins, "failed login")))
-		}
-		if h.Problem != nil {
-			cli.WriteField(&w, "problem", *h.Problem)
-		}
+		w.FieldIf(h.Token != "", "HSM", "token %q, %s", h.Token, cli.Plural(h.FailedLogins, "failed login"))
+		w.Optional("problem", h.Problem)
 	}
-	if s.Warning != nil {
-		cli.WriteField(&w, "warning", *s.Warning)
-	}
+	w.Optional("warning", s.Warning)
 	return w.String()
 }
 
@@ -218,12 +227,12 @@ func describeSlot(s api.SealSlot) string {
 	return text
 }
 
-type sealAddFlags struct {
+type sealAddOptions struct {
 	path, passphrase, hsmKey string
 	threshold, shares        int
 }
 
-func (s *sealAddFlags) add(ctx context.Context, c *cli.Call, args []string) error {
+func (s *sealAddOptions) run(ctx context.Context, c *cli.Call, args []string) error {
 	if err := cli.CheckArgs(args, "KIND: file, passphrase, shamir or hsm"); err != nil {
 		return err
 	}
@@ -231,20 +240,17 @@ func (s *sealAddFlags) add(ctx context.Context, c *cli.Call, args []string) erro
 	file, passphrase, shamir := s.path != "", s.passphrase != "", s.threshold != 0 || s.shares != 0
 	switch {
 	case !kind.Valid():
-		return fmt.Errorf("%w: unknown kind of slot %q; use file, passphrase, shamir or hsm", cli.ErrUsage, args[0])
+		return cli.Usagef("unknown kind of slot %q; use file, passphrase, shamir or hsm", args[0])
 	case kind == api.SealSlotKindHsm && (file || passphrase || shamir), kind != api.SealSlotKindHsm && s.hsmKey != "":
-		return fmt.Errorf("%w: hsm takes --hsm-key LABEL and nothing else, and no other kind takes that flag", cli.ErrUsage)
+		return cli.Usagef("hsm takes --hsm-key LABEL and nothing else, and no other kind takes that flag")
 	case kind == api.SealSlotKindFile && (!file || passphrase || shamir):
-		return fmt.Errorf("%w: file needs --path PATH and nothing else", cli.ErrUsage)
+		return cli.Usagef("file needs --path PATH and nothing else")
 	case kind == api.SealSlotKindPassphrase && (file || shamir):
-		return fmt.Errorf("%w: passphrase takes --passphrase-file FILE and nothing else", cli.ErrUsage)
+		return cli.Usagef("passphrase takes --passphrase-file FILE and nothing else")
 	case kind == api.SealSlotKindShamir && (file || passphrase || s.threshold < 2 || s.shares < s.threshold):
-		return fmt.Errorf("%w: shamir needs --threshold K and --shares N, with 2 ≤ K ≤ N, and nothing else", cli.ErrUsage)
+		return cli.Usagef("shamir needs --threshold K and --shares N, with 2 ≤ K ≤ N, and nothing else")
 	}
-	r := api.SlotRequest{Kind: kind}
-	if s.hsmKey != "" {
-		r.HsmKey = &s.hsmKey
-	}
+	r := api.SlotRequest{Kind: kind, HsmKey: cli.NonZero(s.hsmKey)}
 	switch kind {
 	case api.SealSlotKindFile:
 		r.Path = &s.path
@@ -285,56 +291,12 @@ func adviseOnHSMSlot(slots []api.SealSlot) (advice string) {
 }
 
 func describeAddedSlot(a *api.SlotAdded, host string) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Slot added to %s\n", host)
-	cli.WriteField(&w, "slot", describeSlot(a.Slot))
-	for _, share := range cli.ValueOr(a.Shares, nil) {
-		cli.WriteField(&w, "share", share)
-	}
+	var w cli.Text
+	w.Printf("Slot added to %s\n", host)
+	w.Field("slot", describeSlot(a.Slot))
+	w.Each("share", cli.ValueOr(a.Shares, nil))
 	if a.Shares != nil {
 		w.WriteString("\nThe shares are shown only once. Give one to each holder.\n")
 	}
 	return w.String()
-}
-
-func unseal(ctx context.Context, c *cli.Call, file, hsm bool, passphrase, share string) error {
-	given := 0
-	for _, one := range []bool{file, hsm, passphrase != "", share != ""} {
-		if one {
-			given++
-		}
-	}
-	if given != 1 {
-		return fmt.Errorf("%w: requires one of --file, --hsm, --passphrase-file FILE and --share-file FILE", cli.ErrUsage)
-	}
-	servers, err := c.Node.NamedServers()
-	if err != nil {
-		return err
-	}
-	var r api.UnsealRequest
-	if file {
-		r.File = &file
-	} else if hsm {
-		r.Hsm = &hsm
-	} else {
-		name, what, to := passphrase, "passphrase", &r.Passphrase
-		if share != "" {
-			name, what, to = share, "share", &r.Share
-		}
-		text, err := cli.ReadSecret(ctx, c, name, what, false)
-		if err != nil {
-			return err
-		}
-		*to = &text
-	}
-	if r.Share != nil && len(servers) > 1 {
-		slot, err := keys.ShareSlot(*r.Share)
-		if err != nil {
-			return &cli.InputError{File: share, Err: err}
-		}
-		if servers, err = findSlotServer(ctx, servers, slot); err != nil {
-			return err
-		}
-	}
-	return changeSeal(c, ctx, servers, false, func(ctx context.Context, n *client.Client) (*api.Seal, error) { return n.Unseal(ctx, r) })
 }

@@ -16,20 +16,18 @@ import (
 )
 
 // sealCall is an API call that reads or changes one node's seal.
-type sealCall func(context.Context, *client.Client) (*api.Seal, error)
-
-func sealStatus(ctx context.Context, n *client.Client) (*api.Seal, error) { return n.SealStatus(ctx) }
+type sealCall func(*client.Client, context.Context) (*api.Seal, error)
 
 // identifyTimeout bounds the status requests before sealing, which may be urgent.
 const identifyTimeout = time.Second
 
 // seal seals the servers, and warns if other nodes of their cluster remain unsealed.
-func seal(c *cli.Call, ctx context.Context, servers []cli.Server) error {
+func seal(ctx context.Context, c *cli.Call, servers []cli.Server) error {
 	cluster, named := identifyNodes(ctx, servers) // before sealing, because a sealed node does not respond
 	if cluster != nil {
 		c.SaveNodes(cluster) // so that --server can name the other nodes
 	}
-	err := changeSeal(c, ctx, servers, true, func(ctx context.Context, n *client.Client) (*api.Seal, error) { return n.Seal(ctx) })
+	err := changeSeal(ctx, c, servers, true, (*client.Client).Seal)
 	if err != nil || cluster == nil {
 		return err
 	}
@@ -75,15 +73,15 @@ func identifyNodes(ctx context.Context, servers []cli.Server) (cluster *api.Clus
 }
 
 // changeSeal seals or unseals each server. If there are several, it skips those already in that state.
-func changeSeal(c *cli.Call, ctx context.Context, servers []cli.Server, sealed bool, do sealCall) error {
+func changeSeal(ctx context.Context, c *cli.Call, servers []cli.Server, sealed bool, do sealCall) error {
 	if len(servers) == 1 {
-		return callSealOnServers(c, ctx, servers, do)
+		return callSealOnServers(ctx, c, servers, do)
 	}
-	return callSealOnServers(c, ctx, servers, func(ctx context.Context, n *client.Client) (*api.Seal, error) {
+	return callSealOnServers(ctx, c, servers, func(n *client.Client, ctx context.Context) (*api.Seal, error) {
 		if s, err := n.SealStatus(ctx); err != nil || s.Sealed == sealed {
 			return s, err
 		}
-		return do(ctx, n)
+		return do(n, ctx)
 	})
 }
 
@@ -103,9 +101,9 @@ type sealResults struct {
 }
 
 // callSealOnServers calls all servers concurrently, so that one that hangs cannot delay sealing the others.
-func callSealOnServers(c *cli.Call, ctx context.Context, servers []cli.Server, do sealCall) error {
+func callSealOnServers(ctx context.Context, c *cli.Call, servers []cli.Server, do sealCall) error {
 	if len(servers) == 1 {
-		s, err := do(ctx, servers[0].Client)
+		s, err := do(servers[0].Client, ctx)
 		if err == nil {
 			cli.Show(c, s, func(s *api.Seal) string { return describeSeal(s) + otherNodesHint(&c.Node, servers[0]) })
 		}
@@ -117,7 +115,7 @@ func callSealOnServers(c *cli.Call, ctx context.Context, servers []cli.Server, d
 	for i, s := range servers {
 		calls.Go(func() {
 			all.Servers[i].Server = s.Address
-			all.Servers[i].Seal, errs[i] = do(ctx, s.Client)
+			all.Servers[i].Seal, errs[i] = do(s.Client, ctx)
 		})
 	}
 	calls.Wait()

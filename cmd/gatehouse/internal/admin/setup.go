@@ -1,11 +1,11 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"flag"
 	"fmt"
-	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -13,6 +13,7 @@ import (
 )
 
 func SetupCommand() cli.Command {
+	var o setupOptions
 	return cli.Command{
 		Name: "setup", Args: "--server URL --ca FILE --code CODE", Online: true, Summary: "create the first administrator with a new node's setup code",
 		Manual: `
@@ -28,28 +29,25 @@ hours to get the key again.
 
 Example:
   gatehouse setup --server https://127.0.0.1:8443 --ca ca.pem --code AAAA-BBBB-CCCC-DDDD-EEEE-FFFF-GG --organisation "First Bank"`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var s api.SetupRequest
-			var force bool
-			fs.StringVar(&s.Code, "code", "", "the setup `CODE` printed by the node")
-			fs.StringVar(&s.Organisation, "organisation", "default", "`NAME` of the first tenant")
-			fs.StringVar(&s.Name, "name", "administrator", "`NAME` of the administrator's credential")
-			fs.BoolVar(&force, "force", false, "overwrite an existing profile")
-			key := cli.DefineIdempotencyKey(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				switch {
-				case len(args) > 0 || c.Node.Server == "" || c.Node.CA == "" || s.Code == "":
-					return fmt.Errorf("%w: requires --server URL, --ca FILE and --code CODE", cli.ErrUsage)
-				case c.Node.KeyFile != "":
-					return fmt.Errorf("%w: --key-file cannot be used here, because the node creates the key", cli.ErrUsage)
-				}
-				return setup(ctx, c, s, *key, force)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.request.Code, "code", "", "the setup `CODE` printed by the node")
+			fs.StringVar(&o.request.Organisation, "organisation", "default", "`NAME` of the first tenant")
+			fs.StringVar(&o.request.Name, "name", "administrator", "`NAME` of the administrator's credential")
+			fs.BoolVar(&o.force, "force", false, "overwrite an existing profile")
 		},
+		Idempotent: true, Requires: "--server URL, --ca FILE and --code CODE", Run: o.run,
 	}
 }
 
-func setup(ctx context.Context, c *cli.Call, s api.SetupRequest, key string, force bool) error {
+type setupOptions struct {
+	request api.SetupRequest
+	force   bool
+}
+
+func (o *setupOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
+	if c.Node.KeyFile != "" {
+		return cli.Usagef("--key-file cannot be used here, because the node creates the key")
+	}
 	path, _, err := c.Node.Path()
 	if err != nil {
 		return err
@@ -59,9 +57,8 @@ func setup(ctx context.Context, c *cli.Call, s api.SetupRequest, key string, for
 		return err
 	}
 	p := cli.Profile{Server: c.Node.Server, CA: string(ca)} // ignore any existing profile
-	return createCredential(ctx, c, p, key, path, force, func(ctx context.Context, node *client.Client, key string) (*api.Enrolled, error) {
-		return node.Setup(ctx, key, s)
-	})
+	out := profileOut{path, o.force}
+	return out.enrolWith(c, p, func(n *client.Client) (*api.Enrolled, error) { return n.Setup(ctx, c.Key, o.request) })
 }
 
 // enrolResult is the output for a new client: its key, or the profile that holds the key.
@@ -73,40 +70,55 @@ type enrolResult struct {
 }
 
 func (e *enrolResult) describe() string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Client %s: %s\n", e.Client.Id, cli.OneLine(e.Client.Name))
-	cli.WriteField(&w, "tenant", e.Tenant)
-	cli.WriteField(&w, "roles", cli.JoinCommas(e.Client.Roles))
-	cli.WriteField(&w, "credential", string(e.Client.Credential))
-	if e.Profile != "" {
-		cli.WriteField(&w, "profile", e.Profile)
-	}
+	var w cli.Text
+	w.Printf("Client %s: %s\n", e.Client.Id, cli.OneLine(e.Client.Name))
+	w.Field("tenant", e.Tenant)
+	w.Field("roles", cli.JoinCommas(e.Client.Roles))
+	w.Field("credential", string(e.Client.Credential))
+	w.NonEmpty("profile", e.Profile)
 	if e.Key != "" {
-		cli.WriteField(&w, "key", e.Key)
+		w.Field("key", e.Key)
 		w.WriteString("\nThe key is shown only once; the node stores only its hash.\n")
 	}
 	return w.String()
 }
 
-// createCredential calls do to create a credential. It writes the key to the profile out, or prints it if out
-// is empty.
-func createCredential(ctx context.Context, c *cli.Call, p cli.Profile, key, out string, force bool,
-	do func(context.Context, *client.Client, string) (*api.Enrolled, error)) error {
+// profileOut holds the flags that say where the key of a new credential goes.
+type profileOut struct {
+	path  string
+	force bool
+}
+
+func (o *profileOut) define(fs *flag.FlagSet) {
+	fs.StringVar(&o.path, "out", "", "write the new key to this profile `FILE` instead of printing it")
+	fs.BoolVar(&o.force, "force", false, "overwrite an existing file")
+}
+
+// enrol is enrolWith for the caller's own profile.
+func (o *profileOut) enrol(c *cli.Call, do func(*client.Client) (*api.Enrolled, error)) error {
+	p, err := c.Node.LoadProfile()
+	if err != nil {
+		return err
+	}
+	return o.enrolWith(c, p, do)
+}
+
+// enrolWith calls do, which must use c.Key, to create a credential. It writes p with the new key to the
+// file, or prints the key if there is no file.
+func (o *profileOut) enrolWith(c *cli.Call, p cli.Profile, do func(*client.Client) (*api.Enrolled, error)) error {
 	node, err := p.Client()
 	if err != nil {
 		return err
 	}
 	var file *cli.PrivateFile
-	if out != "" {
-		if file, err = cli.NewPrivateFile(out, force); err != nil {
+	if o.path != "" {
+		if file, err = cli.NewPrivateFile(o.path, o.force); err != nil {
 			return err
 		}
 		defer file.Discard()
 	}
-	if key == "" {
-		key = rand.Text()
-	}
-	made, err := do(ctx, node, key)
+	c.Key = cmp.Or(c.Key, rand.Text()) // chosen here, because an error below names it
+	made, err := do(node)
 	if err != nil {
 		return err
 	}
@@ -114,9 +126,9 @@ func createCredential(ctx context.Context, c *cli.Call, p cli.Profile, key, out 
 	if file != nil {
 		p.Key = e.Key
 		if err := file.CommitProfile(p); err != nil {
-			return fmt.Errorf("client %s has a new key, but %w; run the same command with --idempotency-key %s to get its key again", made.Client.Id, err, key)
+			return fmt.Errorf("client %s has a new key, but %w; run the same command with --idempotency-key %s to get its key again", made.Client.Id, err, c.Key)
 		}
-		e.Key, e.Profile = "", out
+		e.Key, e.Profile = "", o.path
 	}
 	cli.Show(c, e, (*enrolResult).describe)
 	return nil

@@ -1,11 +1,8 @@
 package admin
 
 import (
-	"context"
-	"flag"
 	"fmt"
 	"strconv"
-	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/manual"
@@ -31,20 +28,13 @@ also works on a sealed node.
 
 Example:
   gatehouse status --json`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Status, error) { return n.Status(ctx) }, describeStatus)
-			}
-		},
+		Run: cli.Method((*client.Client).Status, describeStatus),
 	}
 }
 
 func describeStatus(s *api.Status) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Node %s: %s", cli.OneLine(s.Node), cli.OneLine(s.Role))
+	var w cli.Text
+	w.Printf("Node %s: %s", cli.OneLine(s.Node), cli.OneLine(s.Role))
 	if s.Sealed {
 		w.WriteString(", SEALED")
 	}
@@ -52,30 +42,28 @@ func describeStatus(s *api.Status) string {
 		w.WriteString(", not set up")
 	}
 	w.WriteString("\n")
-	cli.WriteField(&w, "version", s.Version)
-	cli.WriteField(&w, "cluster", s.Cluster)
-	cli.WriteField(&w, "applied index", strconv.FormatInt(s.AppliedIndex, 10))
-	cli.WriteField(&w, "state hash", s.StateHash)
+	w.Field("version", s.Version)
+	w.Field("cluster", s.Cluster)
+	w.Field("applied index", strconv.FormatInt(s.AppliedIndex, 10))
+	w.Field("state hash", s.StateHash)
 	reserved := ""
 	if s.Jobs.ReservedPercent != nil {
 		reserved = fmt.Sprintf(", %d %% reserved", *s.Jobs.ReservedPercent)
 	}
-	cli.WriteField(&w, "jobs", fmt.Sprintf("%d waiting, %d running, at most %d at a time%s, %.0f ms each", s.Jobs.Waiting, s.Jobs.Running,
-		s.Jobs.Workers, reserved, s.Jobs.ServiceMs))
-	cli.WriteField(&w, "disk", fmt.Sprintf("%s of %s free, state %s", cli.GiB(s.Disk.FreeBytes), cli.GiB(s.Disk.TotalBytes), cli.GiB(s.Disk.StateBytes)))
-	if s.Devices != nil {
-		for _, d := range *s.Devices {
-			cli.WriteField(&w, d.Device, describeDevice(d))
-		}
+	w.Fieldf("jobs", "%d waiting, %d running, at most %d at a time%s, %.0f ms each", s.Jobs.Waiting, s.Jobs.Running,
+		s.Jobs.Workers, reserved, s.Jobs.ServiceMs)
+	w.Fieldf("disk", "%s of %s free, state %s", cli.GiB(s.Disk.FreeBytes), cli.GiB(s.Disk.TotalBytes), cli.GiB(s.Disk.StateBytes))
+	for _, d := range cli.ValueOr(s.Devices, nil) {
+		w.Field(d.Device, describeDevice(d))
 	}
 	if r := s.Retention; r != nil {
-		cli.WriteField(&w, "retention", kyc.RetentionSummary(r))
+		w.Field("retention", kyc.RetentionSummary(r))
 	}
 	if s.NotScreened != nil {
-		cli.WriteField(&w, "screening", "customers are not screened: "+*s.NotScreened)
+		w.Field("screening", "customers are not screened: "+*s.NotScreened)
 	}
 	for _, l := range s.Audit {
-		cli.WriteField(&w, "audit", cli.FormatLogHead(&l))
+		w.Field("audit", cli.FormatLogHead(&l))
 	}
 	for _, f := range s.Forwarding {
 		text := f.Sink + ", up to date"
@@ -91,7 +79,7 @@ func describeStatus(s *api.Status) string {
 		if f.Alarm {
 			text = manual.Cite(text, "docs/runbook.md#audit-events-are-not-forwarded")
 		}
-		cli.WriteField(&w, "forwarding", text)
+		w.Field("forwarding", text)
 	}
 	if h := s.Webhooks; h != nil && h.Webhooks > 0 {
 		text := fmt.Sprintf("%s, up to date", cli.Plural(h.Webhooks, "webhook"))
@@ -104,16 +92,14 @@ func describeStatus(s *api.Status) string {
 		if h.Alarm {
 			text = manual.Cite(text+", ALARM", "docs/runbook.md#webhooks")
 		}
-		cli.WriteField(&w, "webhooks", text)
+		w.Field("webhooks", text)
 	}
-	for _, note := range cli.ValueOr(s.Notes, nil) {
-		cli.WriteField(&w, "note", note)
-	}
+	w.Each("note", cli.ValueOr(s.Notes, nil))
 	for _, warning := range cli.ValueOr(s.Warnings, nil) {
-		cli.WriteField(&w, "WARNING", manual.Cite(warning, "docs/runbook.md#status-shows-a-warning"))
+		w.Field("WARNING", manual.Cite(warning, "docs/runbook.md#status-shows-a-warning"))
 	}
 	for _, a := range cli.ValueOr(s.Alarms, nil) {
-		cli.WriteField(&w, "ALARM", fmt.Sprintf("%s: %s. %s", a.Alarm, a.Detail, a.Next))
+		w.Fieldf("ALARM", "%s: %s. %s", a.Alarm, a.Detail, a.Next)
 	}
 	if s.Placements != nil {
 		w.WriteString("\n")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 
 // TariffCommand returns the command that shows and sets the prices for cost reports.
 func TariffCommand() cli.Command {
+	var o tariffOptions
 	return cli.Command{
 		Name: "report tariff", Online: true, Summary: "show or set the prices from which costs are estimated",
 		Manual: `
@@ -27,33 +27,31 @@ or a decimal comma. The tariff also applies to reports about the past.
 Example:
   gatehouse report tariff --currency EUR --compute-hour 0.40 --storage-gb-month 0.05 \
     --storage-months 60 --review-hour 45 --price-per-check 1.20`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			changes := defineTariffFlags(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.TariffStatus, error) {
-					now, err := n.Tariff(ctx)
-					if err != nil || len(changes) == 0 {
-						return now, err
-					}
-					next, err := changes.apply(now.Tariff)
-					if err != nil {
-						return nil, err
-					}
-					return n.SetTariff(ctx, next)
-				}, describeTariff)
-			}
-		},
+		Flags: o.changes.define,
+		Run:   cli.Online(o.run, describeTariff),
 	}
+}
+
+type tariffOptions struct{ changes tariffChanges }
+
+func (o *tariffOptions) run(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*api.TariffStatus, error) {
+	now, err := n.Tariff(ctx)
+	if err != nil || len(o.changes) == 0 {
+		return now, err
+	}
+	next, err := o.changes.apply(now.Tariff)
+	if err != nil {
+		return nil, err
+	}
+	return n.SetTariff(ctx, next)
 }
 
 // tariffChanges holds the effect of each flag that was given, by the flag's name.
 type tariffChanges map[string]func(*api.Tariff)
 
-func defineTariffFlags(fs *flag.FlagSet) tariffChanges {
+func (c *tariffChanges) define(fs *flag.FlagSet) {
 	changes := tariffChanges{}
+	*c = changes
 	price := func(name, usage string, field func(*api.Tariff) *float64) {
 		fs.Func(name, usage, func(text string) error {
 			v, bad := statistics.ParsePrice(text)
@@ -80,7 +78,6 @@ func defineTariffFlags(fs *flag.FlagSet) tariffChanges {
 	price("storage-gb-month", "the `PRICE` of a GB of evidence for a month, with its copies", func(t *api.Tariff) *float64 { return &t.StorageGbMonth })
 	price("review-hour", "the `PRICE` of an hour of a reviewer", func(t *api.Tariff) *float64 { return &t.ReviewHour })
 	price("price-per-check", "a `PRICE` to compare with, or 0 for none", func(t *api.Tariff) *float64 { return &t.PricePerCheck })
-	return changes
 }
 
 // apply returns the changed tariff. now is nil if there is none yet.
@@ -94,7 +91,7 @@ func (c tariffChanges) apply(now *api.Tariff) (next api.Tariff, err error) {
 	if now != nil {
 		next = *now
 	} else if len(missing) > 0 {
-		return next, fmt.Errorf("%w: the first tariff also requires %s", cli.ErrUsage, strings.Join(missing, ", "))
+		return next, cli.Usagef("the first tariff also requires %s", strings.Join(missing, ", "))
 	}
 	for _, change := range c {
 		change(&next)
@@ -107,13 +104,13 @@ func describeTariff(s *api.TariffStatus) string {
 	if t == nil {
 		return "There is no tariff, so reports have no cost. See 'gatehouse report tariff --help'.\n"
 	}
-	var w strings.Builder
+	var w cli.Text
 	price := func(v float64) string { return statistics.FormatPrice(v) + " " + t.Currency }
-	cli.WriteField(&w, "compute", price(t.ComputeHour)+" an hour")
-	cli.WriteField(&w, "storage", fmt.Sprintf("%s per GB and month, for %s", price(t.StorageGbMonth), cli.Plural(int(t.StorageMonths), "month")))
-	cli.WriteField(&w, "review", price(t.ReviewHour)+" an hour")
+	w.Field("compute", price(t.ComputeHour)+" an hour")
+	w.Fieldf("storage", "%s per GB and month, for %s", price(t.StorageGbMonth), cli.Plural(int(t.StorageMonths), "month"))
+	w.Field("review", price(t.ReviewHour)+" an hour")
 	if t.PricePerCheck > 0 {
-		cli.WriteField(&w, "compared with", price(t.PricePerCheck)+" per check")
+		w.Field("compared with", price(t.PricePerCheck)+" per check")
 	}
 	return w.String()
 }

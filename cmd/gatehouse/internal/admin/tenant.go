@@ -4,7 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"strings"
+	"slices"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -12,10 +12,10 @@ import (
 )
 
 func TenantCommands() []cli.Command {
-	return append([]cli.Command{
-		{
-			Name: "tenant create", Args: "--organisation NAME", Online: true, Summary: "create a tenant with its first administrator",
-			Manual: `
+	var o tenantOptions
+	return append([]cli.Command{{
+		Name: "tenant create", Args: "--organisation NAME", Online: true, Summary: "create a tenant with its first administrator",
+		Manual: `
 Creates a tenant with its own, isolated sessions, people, clients and audit log. Prints
 the administrator's key once. With --out, the key is written to a profile (mode 0600)
 instead.
@@ -31,66 +31,24 @@ A tenant's type cannot be changed later.
 Example:
   gatehouse tenant create --organisation "Second Bank" --out second.json
   gatehouse tenant create --organisation "Branch developers" --test --out test.json`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				var t api.TenantRequest
-				fs.StringVar(&t.Organisation, "organisation", "", "`NAME` of the tenant")
-				fs.StringVar(&t.Name, "name", "administrator", "`NAME` of its administrator's credential")
-				test := fs.Bool("test", false, "create a test tenant, which accepts only specimens")
-				load := fs.Bool("load-test", false, "create a tenant for load tests, which keeps nothing longer than a day")
-				out, force := defineProfileOutFlags(fs)
-				key := cli.DefineIdempotencyKey(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					switch specimens, loads := api.TenantTestSpecimens, api.TenantTestLoad; {
-					case len(args) > 0 || t.Organisation == "":
-						return fmt.Errorf("%w: requires --organisation NAME", cli.ErrUsage)
-					case *test && *load:
-						return fmt.Errorf("%w: --test and --load-test cannot be combined", cli.ErrUsage)
-					case *test:
-						t.Test = &specimens
-					case *load:
-						t.Test = &loads
-					}
-					p, err := c.Node.LoadProfile()
-					if err != nil {
-						return err
-					}
-					return createCredential(ctx, c, p, *key, *out, *force, func(ctx context.Context, node *client.Client, key string) (*api.Enrolled, error) {
-						return node.CreateTenant(ctx, key, t)
-					})
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.request.Organisation, "organisation", "", "`NAME` of the tenant")
+			fs.StringVar(&o.request.Name, "name", "administrator", "`NAME` of its administrator's credential")
+			fs.BoolVar(&o.test, "test", false, "create a test tenant, which accepts only specimens")
+			fs.BoolVar(&o.loadTest, "load-test", false, "create a tenant for load tests, which keeps nothing longer than a day")
+			o.out.define(fs)
 		},
-		{
-			Name: "tenant list", Online: true, Summary: "list the tenants",
-			Manual: `
+		Idempotent: true, Requires: "--organisation NAME", Run: o.runCreate,
+	}, {
+		Name: "tenant list", Online: true, Summary: "list the tenants",
+		Manual: `
 Prints the id, creation time and organisation of every tenant, and whether it is for
 tests, suspended or deleted. Open requests to delete or export it are listed below it.
 
 Example:
   gatehouse tenant list --json`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Tenants, error) { return n.Tenants(ctx) }, func(all *api.Tenants) string {
-						var w strings.Builder
-						for _, t := range append(all.Tenants, cli.ValueOr(all.Deleted, nil)...) {
-							w.WriteString(describeTenant(&t))
-						}
-						return w.String()
-					})
-				}
-			},
-		},
-		quotaCommand(),
-		usageCommand(),
-	}, tenantLifeCommands()...)
-}
-
-// quotaCommand returns the command that sets a tenant's limits.
-func quotaCommand() cli.Command {
-	return cli.Command{
+		Run: cli.Method((*client.Client).Tenants, describeTenants),
+	}, {
 		Name: "tenant quota", Args: "TENANT", Online: true, Summary: "set a tenant's limits and reserved workers",
 		Manual: `
 Replaces all limits of the tenant. A limit that you omit is removed. A tenant that
@@ -102,36 +60,14 @@ use those workers. All tenants together can reserve at most 80 % of the workers.
 
 Example:
   gatehouse tenant quota ten_06c2t0e6o1qk5f3b2a1s9d8f7g --verifications-per-minute 60 --faces 1000000`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			perMinute := fs.Int64("verifications-per-minute", 0, "at most `N` verifications in a minute")
-			bytes := fs.Int64("bytes", 0, "at most `N` bytes of stored evidence")
-			faces := fs.Int64("faces", 0, "at most `N` customers in the face gallery")
-			reserved := fs.Int64("reserved-percent", 0, "reserve `N` percent of each node's workers")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "TENANT"); err != nil {
-					return err
-				}
-				q := api.Quota{}
-				for _, l := range []struct {
-					given *int64
-					to    **int64
-				}{{perMinute, &q.VerificationsPerMinute}, {bytes, &q.Bytes}, {faces, &q.Faces}, {reserved, &q.ReservedPercent}} {
-					switch {
-					case *l.given < 0:
-						return fmt.Errorf("%w: limits and --reserved-percent must be at least 1", cli.ErrUsage)
-					case *l.given > 0:
-						*l.to = l.given
-					}
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Usage, error) { return n.SetQuota(ctx, args[0], q) }, describeUsage)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.Int64Var(&o.perMinute, "verifications-per-minute", 0, "at most `N` verifications in a minute")
+			fs.Int64Var(&o.bytes, "bytes", 0, "at most `N` bytes of stored evidence")
+			fs.Int64Var(&o.faces, "faces", 0, "at most `N` customers in the face gallery")
+			fs.Int64Var(&o.reservedPercent, "reserved-percent", 0, "reserve `N` percent of each node's workers")
 		},
-	}
-}
-
-// usageCommand returns the command that shows a tenant's usage.
-func usageCommand() cli.Command {
-	return cli.Command{
+		Run: o.runQuota,
+	}, {
 		Name: "tenant usage", Online: true, Summary: "show your tenant's usage and limits",
 		Manual: `
 Prints the verifications of the last minute, the size of the stored evidence and the number
@@ -139,19 +75,44 @@ of customers in the face gallery, each with its limit.
 
 Example:
   gatehouse tenant usage`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Usage, error) { return n.Usage(ctx) }, describeUsage)
-			}
-		},
+		Run: cli.Method((*client.Client).Usage, describeUsage),
+	}}, tenantLifeCommands()...)
+}
+
+type tenantOptions struct {
+	request                                  api.TenantRequest
+	test, loadTest                           bool
+	out                                      profileOut
+	perMinute, bytes, faces, reservedPercent int64
+}
+
+func (o *tenantOptions) runCreate(ctx context.Context, c *cli.Call, _ []string) error {
+	switch {
+	case o.test && o.loadTest:
+		return cli.Usagef("--test and --load-test cannot be combined")
+	case o.test:
+		o.request.Test = new(api.TenantTestSpecimens)
+	case o.loadTest:
+		o.request.Test = new(api.TenantTestLoad)
 	}
+	return o.out.enrol(c, func(n *client.Client) (*api.Enrolled, error) { return n.CreateTenant(ctx, c.Key, o.request) })
+}
+
+func describeTenants(all *api.Tenants) string {
+	return cli.DescribeEach(append(all.Tenants, cli.ValueOr(all.Deleted, nil)...), describeTenant)
+}
+
+func (o *tenantOptions) runQuota(ctx context.Context, c *cli.Call, args []string) error {
+	if min(o.perMinute, o.bytes, o.faces, o.reservedPercent) < 0 {
+		return cli.Usagef("limits and --reserved-percent must be at least 1")
+	}
+	q := api.Quota{VerificationsPerMinute: cli.NonZero(o.perMinute), Bytes: cli.NonZero(o.bytes), Faces: cli.NonZero(o.faces),
+		ReservedPercent: cli.NonZero(o.reservedPercent)}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Usage, error) { return n.SetQuota(ctx, args[0], q) }, describeUsage)
 }
 
 func describeUsage(u *api.Usage) string {
-	var w strings.Builder
+	var w cli.Text
 	most := func(n *int64) string {
 		if n == nil {
 			return ", no limit"
@@ -162,16 +123,133 @@ func describeUsage(u *api.Usage) string {
 	if u.Faces != nil {
 		faces = fmt.Sprint(*u.Faces)
 	}
-	cli.WriteField(&w, "last minute", fmt.Sprintf("%d%s verifications", u.VerificationsLastMinute, most(u.Quota.VerificationsPerMinute)))
-	cli.WriteField(&w, "evidence", fmt.Sprintf("%d%s bytes", u.Bytes, most(u.Quota.Bytes)))
-	cli.WriteField(&w, "faces", faces+most(u.Quota.Faces))
+	w.Fieldf("last minute", "%d%s verifications", u.VerificationsLastMinute, most(u.Quota.VerificationsPerMinute))
+	w.Fieldf("evidence", "%d%s bytes", u.Bytes, most(u.Quota.Bytes))
+	w.Field("faces", faces+most(u.Quota.Faces))
 	if u.Quota.ReservedPercent != nil {
-		cli.WriteField(&w, "reserved", fmt.Sprintf("%d %% of the workers", *u.Quota.ReservedPercent))
+		w.Fieldf("reserved", "%d %% of the workers", *u.Quota.ReservedPercent)
 	}
 	return w.String()
 }
 
-// defineProfileOutFlags defines the flags of commands that write a new client's profile.
-func defineProfileOutFlags(fs *flag.FlagSet) (out *string, force *bool) {
-	return fs.String("out", "", "write the new key to this profile `FILE` instead of printing it"), fs.Bool("force", false, "overwrite an existing file")
+// tenantLifeCommands returns the commands that suspend and delete a tenant, and those that settle a request.
+func tenantLifeCommands() []cli.Command {
+	var o tenantLifeOptions
+	return []cli.Command{{
+		Name: "tenant suspend", Args: "TENANT", Online: true, Summary: "stop a tenant from taking new work",
+		Manual: `
+Refuses the tenant's new verifications, uploads, capture links, reviews and changes of
+its configuration. Running verifications finish. Its staff can still sign in, read
+records, erase people, manage holds and retention, and export the audit log. The tenant
+of the platform administrators cannot be suspended.
+
+Example:
+  gatehouse tenant suspend ten_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+		Run: cli.MethodOnArg((*client.Client).SuspendTenant, describeTenant),
+	}, {
+		Name: "tenant resume", Args: "TENANT", Online: true, Summary: "end a tenant's suspension",
+		Manual: `
+Lets a suspended tenant work again. A request to delete it is dropped.
+
+Example:
+  gatehouse tenant resume ten_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+		Run: cli.MethodOnArg((*client.Client).ResumeTenant, describeTenant),
+	}, {
+		Name: "tenant delete", Args: "TENANT", Online: true, Summary: "request the deletion of a suspended tenant",
+		Manual: `
+Requests that the tenant's data and keys be destroyed. Nothing is deleted until another
+platform administrator runs 'tenant approve', within 72 hours. The tenant must be
+suspended, and have no legal hold and no export that awaits approval or download. If it
+has retention periods, even proposed ones, nobody may be left under them. Only its audit
+log stays.
+
+Example:
+  gatehouse tenant delete ten_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+		Run: cli.Online(runTenantDelete, describeTenant),
+	}, {
+		Name: "tenant approve", Args: "TENANT REQUEST", Online: true, Summary: "approve another person's request to delete or export a tenant",
+		Manual: `
+Approves a request that 'tenant list' shows. You must be a platform administrator other
+than the requester, with a credential that is older than the request. Neither of you may
+have created or reset the other's credential within the cooling-off period.
+
+A deletion takes effect at once and cannot be undone, so it requires --yes. Before you
+approve an export, confirm its recipients with their owners.
+
+Example:
+  gatehouse tenant approve ten_06c2t0e6o1qk5f3b2a1s9d8f7g req_06c2t0e6o1qk5f3b2a1s9d8f7h --yes`,
+		Flags: func(fs *flag.FlagSet) { fs.BoolVar(&o.yes, "yes", false, "confirm the permanent deletion") },
+		Run:   cli.Online(o.runApprove, describeTenant),
+	}, {
+		Name: "tenant withdraw", Args: "TENANT REQUEST", Online: true, Summary: "drop a request to delete or export a tenant",
+		Manual: `
+Drops a request, your own or another person's. An approved export can be withdrawn too.
+
+Example:
+  gatehouse tenant withdraw ten_06c2t0e6o1qk5f3b2a1s9d8f7g req_06c2t0e6o1qk5f3b2a1s9d8f7h`,
+		Run: cli.Online(runTenantWithdraw, describeTenant),
+	}}
+}
+
+type tenantLifeOptions struct{ yes bool }
+
+func runTenantDelete(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.Tenant, error) {
+	return n.RequestTenantAction(ctx, "", args[0], api.TenantActionRequest{Action: api.TenantActionDelete})
+}
+
+func (o *tenantLifeOptions) runApprove(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.Tenant, error) {
+	if !o.yes {
+		if err := checkNoDeletion(ctx, n, args[1]); err != nil {
+			return nil, err
+		}
+	}
+	return n.ApproveTenantAction(ctx, "", args[0], api.TenantActionApproval{Request: args[1], Approve: true})
+}
+
+func runTenantWithdraw(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.Tenant, error) {
+	return n.ApproveTenantAction(ctx, "", args[0], api.TenantActionApproval{Request: args[1]})
+}
+
+// checkNoDeletion returns a usage error if approving the request would delete a tenant.
+func checkNoDeletion(ctx context.Context, n *client.Client, request string) error {
+	all, err := n.Tenants(ctx)
+	if err != nil {
+		return err
+	}
+	isIt := func(r api.TenantActionStatus) bool { return r.Id == request && r.Action == api.TenantActionDelete }
+	for _, t := range all.Tenants {
+		if slices.ContainsFunc(cli.ValueOr(t.Requests, nil), isIt) {
+			return cli.Usagef("this deletes %q with all its data, and requires --yes, because it cannot be undone", t.Organisation)
+		}
+	}
+	return nil
+}
+
+// describeTenant returns a tenant's line, and below it its open requests with the next step.
+func describeTenant(t *api.Tenant) string {
+	var w cli.Text
+	w.Printf("%s  %s  %s%s", t.Id, cli.FormatTime(t.CreatedAt), cli.OneLine(t.Organisation),
+		map[api.TenantTest]string{api.TenantTestSpecimens: " (test)", api.TenantTestLoad: " (load test)"}[cli.ValueOr(t.Test, "")])
+	switch {
+	case t.DeletedAt != nil:
+		w.Printf(" (deleted %s; see 'gatehouse tenant certificate')", cli.FormatTime(*t.DeletedAt))
+	case t.SuspendedAt != nil:
+		w.Printf(" (suspended since %s)", cli.FormatTime(*t.SuspendedAt))
+	}
+	w.WriteString("\n")
+	for _, r := range cli.ValueOr(t.Requests, nil) {
+		w.Printf("  %s requested by %s, expires %s\n", cli.OneLine(string(r.Action)), cli.OneLine(r.RequestedBy), cli.FormatTime(r.ExpiresAt))
+		for _, to := range cli.ValueOr(r.Recipients, nil) {
+			w.Printf("    to %s\n", cli.OneLine(to))
+		}
+		switch {
+		case r.ApprovedBy == nil:
+			w.Printf("    a second person approves it with: gatehouse tenant approve %s %s\n", t.Id, cli.OneLine(r.Id))
+		case r.Action == api.TenantActionDelete:
+			w.Printf("    %s approved by %s; the cluster is checking that nobody is under retention\n", cli.OneLine(r.Id), cli.OneLine(*r.ApprovedBy))
+		default:
+			w.Printf("    %s approved by %s\n", cli.OneLine(r.Id), cli.OneLine(*r.ApprovedBy))
+		}
+	}
+	return w.String()
 }

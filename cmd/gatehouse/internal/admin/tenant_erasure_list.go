@@ -28,11 +28,11 @@ type erasureList struct {
 }
 
 func formatErasureList(list *api.TenantErasures) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "# tenant %s\n# since %s (export %s)\n# subjects %d\n", cli.OneLine(list.Tenant), cli.FormatTime(list.Since), cli.OneLine(list.Export),
+	var w cli.Text
+	w.Printf("# tenant %s\n# since %s (export %s)\n# subjects %d\n", cli.OneLine(list.Tenant), cli.FormatTime(list.Since), cli.OneLine(list.Export),
 		len(list.Subjects))
 	if list.ExpiredOmitted > 0 {
-		fmt.Fprintf(&w, "# left out: %d erased for the reason retention (see --expired)\n", list.ExpiredOmitted)
+		w.Printf("# left out: %d erased for the reason retention (see --expired)\n", list.ExpiredOmitted)
 	}
 	for _, subject := range list.Subjects {
 		w.WriteString(cli.OneLine(subject) + "\n")

@@ -17,6 +17,7 @@ import (
 )
 
 func erasuresCommand() cli.Command {
+	var o erasuresOptions
 	return cli.Command{
 		Name: "tenant erasures", Args: "TENANT", Online: true, Summary: "list the people who were erased since a tenant's export",
 		Manual: `
@@ -29,27 +30,30 @@ applies the retention periods itself, and they may still be customers there.
 
 Example:
   gatehouse tenant erasures ten_06c2t0e6o1qk5f3b2a1s9d8f7g > erased.txt`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			since := fs.String("since", "", "list the erasures since the export with this `ID` (default: since the first)")
-			expired := fs.Bool("expired", false, "also list those who were erased for the reason retention")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "TENANT"); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantErasures, error) {
-					list, err := n.TenantErasures(ctx, args[0], *since, *expired)
-					if err == nil && list.LinkedMissing > 0 {
-						c.Warn(fmt.Sprintf("the audit log does not name %d linked subjects; the other cluster erases only those that it has linked too",
-							list.LinkedMissing))
-					}
-					return list, err
-				}, formatErasureList)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.since, "since", "", "list the erasures since the export with this `ID` (default: since the first)")
+			fs.BoolVar(&o.expired, "expired", false, "also list those who were erased for the reason retention")
 		},
+		Run: cli.Online(o.run, formatErasureList),
 	}
 }
 
+type erasuresOptions struct {
+	since   string
+	expired bool
+}
+
+func (o *erasuresOptions) run(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.TenantErasures, error) {
+	list, err := n.TenantErasures(ctx, args[0], o.since, o.expired)
+	if err == nil && list.LinkedMissing > 0 {
+		c.Warn(fmt.Sprintf("the audit log does not name %d linked subjects; the other cluster erases only those that it has linked too",
+			list.LinkedMissing))
+	}
+	return list, err
+}
+
 func applyErasuresCommand() cli.Command {
+	var o applyErasuresOptions
 	return cli.Command{
 		Name: "tenant apply-erasures", Args: "FILE --reason REASON --yes", Online: true, Summary: "erase the people on a list from 'tenant erasures'",
 		Manual: `
@@ -63,37 +67,41 @@ legal hold are not erased; the exit code is then 3.
 
 Example:
   gatehouse tenant apply-erasures erased.txt --reason subject_request --yes`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			reason := fs.String("reason", "", "record this `REASON`: subject_request, retention, error or legal")
-			yes := fs.Bool("yes", false, "confirm the permanent erasures")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "FILE"); err != nil {
-					return err
-				}
-				if !api.ErasureReason(*reason).Valid() || !*yes {
-					return fmt.Errorf("%w: requires --reason (subject_request, retention, error or legal) and --yes, because it cannot be undone", cli.ErrUsage)
-				}
-				b, err := cli.ReadSmall(args[0], maxErasureListSize)
-				if err != nil {
-					return err
-				}
-				list, err := parseErasureList(b)
-				if err != nil {
-					return &cli.InputError{File: args[0], Err: fmt.Errorf("%w; nobody was erased", err)}
-				}
-				if list.announced > len(list.subjects) {
-					c.Warn(fmt.Sprintf("the list has %d of the %d ids that its heading announces; check that it is not cut off",
-						len(list.subjects), list.announced))
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*appliedErasures, error) {
-					if err := checkOwnTenant(ctx, n, args[0], list.tenant); err != nil {
-						return nil, err
-					}
-					return applyErasures(ctx, c, n, list.subjects, api.ErasureReason(*reason))
-				}, (*appliedErasures).describe)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.reason, "reason", "", "record this `REASON`: subject_request, retention, error or legal")
+			fs.BoolVar(&o.yes, "yes", false, "confirm the permanent erasures")
 		},
+		Run: o.run,
 	}
+}
+
+type applyErasuresOptions struct {
+	reason string
+	yes    bool
+}
+
+func (o *applyErasuresOptions) run(ctx context.Context, c *cli.Call, args []string) error {
+	if !api.ErasureReason(o.reason).Valid() || !o.yes {
+		return cli.Usagef("requires --reason (subject_request, retention, error or legal) and --yes, because it cannot be undone")
+	}
+	b, err := cli.ReadSmall(args[0], maxErasureListSize)
+	if err != nil {
+		return err
+	}
+	list, err := parseErasureList(b)
+	if err != nil {
+		return cli.Refusef(args[0], "%w; nobody was erased", err)
+	}
+	if list.announced > len(list.subjects) {
+		c.Warn(fmt.Sprintf("the list has %d of the %d ids that its heading announces; check that it is not cut off",
+			len(list.subjects), list.announced))
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*appliedErasures, error) {
+		if err := checkOwnTenant(ctx, n, args[0], list.tenant); err != nil {
+			return nil, err
+		}
+		return applyErasures(ctx, c, n, list.subjects, api.ErasureReason(o.reason))
+	}, (*appliedErasures).describe)
 }
 
 // checkOwnTenant refuses a list for another tenant than the credential's, in which every id would merely be unknown.
@@ -110,7 +118,7 @@ func checkOwnTenant(ctx context.Context, n *client.Client, file, tenant string) 
 		return err
 	}
 	if !slices.ContainsFunc(policy.Logs(), func(origin string) bool { _, log, _, _ := audit.ParseOrigin(origin); return log == tenant }) {
-		return &cli.InputError{File: file, Err: fmt.Errorf("the list is for tenant %s; use a credential of that tenant with the role compliance", tenant)}
+		return cli.Refusef(file, "the list is for tenant %s; use a credential of that tenant with the role compliance", tenant)
 	}
 	return nil
 }
@@ -153,14 +161,10 @@ func applyErasures(ctx context.Context, c *cli.Call, n *client.Client, subjects 
 }
 
 func (a *appliedErasures) describe() string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "%d erased, %d already erased, %d on hold, %d unknown\n", a.Erased, a.Already, len(a.Held), len(a.Unknown))
-	for _, subject := range a.Held {
-		cli.WriteField(&w, "on hold", subject)
-	}
-	for _, subject := range a.Unknown {
-		cli.WriteField(&w, "unknown", subject)
-	}
+	var w cli.Text
+	w.Printf("%d erased, %d already erased, %d on hold, %d unknown\n", a.Erased, a.Already, len(a.Held), len(a.Unknown))
+	w.Each("on hold", a.Held)
+	w.Each("unknown", a.Unknown)
 	if len(a.Held) > 0 {
 		w.WriteString("Apply the list again once the holds have ended.\n")
 	}

@@ -27,6 +27,7 @@ func TenantExportCommands() []cli.Command {
 }
 
 func tenantExportCommand() cli.Command {
+	var o tenantExportOptions
 	return cli.Command{
 		Name: "tenant export", Args: "TENANT [--to KEY | --out FILE]", Online: true, Summary: "export everything of a tenant, under four eyes",
 		Manual: `
@@ -46,35 +47,30 @@ Without either flag, the command lists the tenant's exports.
 Example:
   gatehouse tenant export ten_06c2t0e6o1qk5f3b2a1s9d8f7g --to receiver.key.pub
   gatehouse tenant export ten_06c2t0e6o1qk5f3b2a1s9d8f7g --out bank.tar.age`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var e tenantExportFlags
-			fs.Func("to", "request an export that is encrypted to this public `KEY`, or to those in this file",
-				func(to string) error { e.to = append(e.to, to); return nil })
-			fs.StringVar(&e.out, "out", "", "download the approved export to this `FILE`")
-			fs.BoolVar(&e.force, "force", false, "overwrite an existing file")
-			fs.BoolVar(&e.skipLost, "skip-lost", false, "leave out pictures of which no intact copy is left, instead of failing")
-			return e.run
+		Flags: func(fs *flag.FlagSet) {
+			cli.ListVar(fs, &o.to, "to", "request an export that is encrypted to this public `KEY`, or to those in this file")
+			fs.StringVar(&o.out, "out", "", "download the approved export to this `FILE`")
+			fs.BoolVar(&o.force, "force", false, "overwrite an existing file")
+			fs.BoolVar(&o.skipLost, "skip-lost", false, "leave out pictures of which no intact copy is left, instead of failing")
 		},
+		Run: o.run,
 	}
 }
 
-type tenantExportFlags struct {
+type tenantExportOptions struct {
 	to              []string
 	out             string
 	force, skipLost bool
 }
 
-func (e *tenantExportFlags) run(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args, "TENANT"); err != nil {
-		return err
-	}
+func (e *tenantExportOptions) run(ctx context.Context, c *cli.Call, args []string) error {
 	tenant := args[0]
 	describe := func(all *api.TenantExports) string { return describeExports(tenant, all) }
 	switch {
 	case len(e.to) > 0 && e.out != "":
-		return fmt.Errorf("%w: --to requests an export and --out downloads it after its approval; use one at a time", cli.ErrUsage)
+		return cli.Usagef("--to requests an export and --out downloads it after its approval; use one at a time")
 	case e.out == "" && (e.force || e.skipLost):
-		return fmt.Errorf("%w: --force and --skip-lost require --out FILE", cli.ErrUsage)
+		return cli.Usagef("--force and --skip-lost require --out FILE")
 	case len(e.to) > 0:
 		recipients, err := readRecipients(e.to)
 		if err != nil {
@@ -124,25 +120,16 @@ func describeExports(tenant string, all *api.TenantExports) string {
 	if len(all.Exports) == 0 {
 		return "The tenant has no exports. Request one with --to KEY.\n"
 	}
-	var w strings.Builder
+	var w cli.Text
 	for _, x := range all.Exports {
-		fmt.Fprintf(&w, "%s  %s\n", cli.OneLine(x.Id), cli.OneLine(string(x.Status)))
-		for _, f := range []struct {
-			name string
-			at   *time.Time
-		}{{"expires", x.ExpiresAt}, {"data of", x.DataAt}, {"received", x.ReceivedAt}} {
-			if f.at != nil {
-				cli.WriteField(&w, f.name, cli.FormatTime(*f.at))
-			}
-		}
-		if x.Sha256 != nil {
-			cli.WriteField(&w, "SHA-256", cli.OneLine(*x.Sha256))
-		}
-		if x.Failure != nil {
-			cli.WriteField(&w, "failed", cli.OneLine(*x.Failure))
-		}
+		w.Printf("%s  %s\n", cli.OneLine(x.Id), cli.OneLine(string(x.Status)))
+		w.OptionalTime("expires", x.ExpiresAt)
+		w.OptionalTime("data of", x.DataAt)
+		w.OptionalTime("received", x.ReceivedAt)
+		w.Optional("SHA-256", x.Sha256)
+		w.Optional("failed", x.Failure)
 		if x.Status == api.TenantExportStatusRequested {
-			fmt.Fprintf(&w, "  a second person approves it with: gatehouse tenant approve %s %s\n", cli.OneLine(tenant), cli.OneLine(x.Id))
+			w.Printf("  a second person approves it with: gatehouse tenant approve %s %s\n", cli.OneLine(tenant), cli.OneLine(x.Id))
 		}
 	}
 	return w.String()
@@ -161,15 +148,15 @@ func (x *storedExport) describe() string {
 		cli.OneLine(x.File), x.Bytes, x.SHA256)
 }
 
-func (e *tenantExportFlags) download(ctx context.Context, c *cli.Call, n *client.Client, tenant string) (*storedExport, error) {
+func (e *tenantExportOptions) download(ctx context.Context, c *cli.Call, n *client.Client, tenant string) (*storedExport, error) {
 	all, err := n.TenantExports(ctx, tenant)
 	if err != nil {
 		return nil, err
 	}
 	i := slices.IndexFunc(all.Exports, func(x api.TenantExport) bool { return x.ExpiresAt != nil })
 	if i < 0 {
-		return nil, &cli.InputError{File: tenant,
-			Err: errors.New("no export is approved: it was never requested, was withdrawn or received, or has expired; request one with --to KEY")}
+		return nil, cli.Refusef(tenant,
+			"no export is approved: it was never requested, was withdrawn or received, or has expired; request one with --to KEY")
 	}
 	export := all.Exports[i].Id
 	f, err := cli.NewPrivateFile(e.out, e.force)

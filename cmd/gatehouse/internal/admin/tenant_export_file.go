@@ -23,6 +23,7 @@ import (
 )
 
 func exportKeygenCommand() cli.Command {
+	var o exportKeygenOptions
 	return cli.Command{
 		Name: "tenant keygen", Plain: true, Args: "--out FILE", Summary: "create the key with which a tenant's export is received",
 		Manual: `
@@ -35,24 +36,27 @@ The keys are those of the program age, and age-keygen creates equivalent ones.
 
 Example:
   gatehouse tenant keygen --out receiver.key`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			out := fs.String("out", "", "write the secret key to this `FILE`, and the public key to FILE.pub")
-			postQuantum := fs.Bool("post-quantum", false, "create an ML-KEM-768 and X25519 key, which needs age 1.3 or later")
-			return func(_ context.Context, c *cli.Call, args []string) error {
-				if len(args) > 0 || *out == "" {
-					return fmt.Errorf("%w: requires --out FILE", cli.ErrUsage)
-				}
-				made, err := writeExportKey(*out, *postQuantum)
-				if err == nil {
-					cli.Show(c, made, func(k *exportKey) string {
-						return fmt.Sprintf("%s: the secret key; do not share it\n%s: the public key, for 'gatehouse tenant export --to'\n\n  %s\n",
-							cli.OneLine(k.File), cli.OneLine(k.PublicFile), k.Public)
-					})
-				}
-				return err
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.out, "out", "", "write the secret key to this `FILE`, and the public key to FILE.pub")
+			fs.BoolVar(&o.postQuantum, "post-quantum", false, "create an ML-KEM-768 and X25519 key, which needs age 1.3 or later")
 		},
+		Requires: "--out FILE", Run: o.run,
 	}
+}
+
+type exportKeygenOptions struct {
+	out         string
+	postQuantum bool
+}
+
+func (o *exportKeygenOptions) run(_ context.Context, c *cli.Call, _ []string) error {
+	made, err := writeExportKey(o.out, o.postQuantum)
+	if err != nil {
+		return err
+	}
+	c.Showf(made, "%s: the secret key; do not share it\n%s: the public key, for 'gatehouse tenant export --to'\n\n  %s\n",
+		cli.OneLine(made.File), cli.OneLine(made.PublicFile), made.Public)
+	return nil
 }
 
 // exportKey is the output of 'tenant keygen'. It contains no secret.
@@ -80,6 +84,7 @@ func writeExportKey(name string, postQuantum bool) (*exportKey, error) {
 }
 
 func inspectExportCommand() cli.Command {
+	var o inspectExportOptions
 	return cli.Command{
 		Name: "tenant inspect", Plain: true, Args: "FILE --identity FILE", Summary: "verify a tenant's export and show what it holds",
 		Manual: `
@@ -92,20 +97,22 @@ compare the file's SHA-256 with the one that the source cluster lists.
 
 Example:
   gatehouse tenant inspect bank.tar.age --identity receiver.key`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			source := defineExportSource(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				return source.read(ctx, c, args, func(r *tenantfile.Reader) error {
-					subjects, err := unpack.CountSubjects(r)
-					if err != nil {
-						return err
-					}
-					cli.Show(c, newExportReport(r, subjects), (*exportReport).describe)
-					return nil
-				})
-			}
-		},
+		Flags:   o.source.define,
+		OwnArgs: true, Run: o.run,
 	}
+}
+
+type inspectExportOptions struct{ source exportSource }
+
+func (o *inspectExportOptions) run(ctx context.Context, c *cli.Call, args []string) error {
+	return o.source.read(ctx, c, args, func(r *tenantfile.Reader) error {
+		subjects, err := unpack.CountSubjects(r)
+		if err != nil {
+			return err
+		}
+		cli.Show(c, newExportReport(r, subjects), (*exportReport).describe)
+		return nil
+	})
 }
 
 // exportReport is the output of 'tenant inspect'.
@@ -126,30 +133,27 @@ func newExportReport(r *tenantfile.Reader, subjects int) *exportReport {
 }
 
 func (x *exportReport) describe() string {
-	var w strings.Builder
+	var w cli.Text
 	m := &x.Manifest
 	w.WriteString("The export is complete and intact.\n")
-	cli.WriteField(&w, "tenant", m.Tenant+"  "+cli.OneLine(m.Name))
-	cli.WriteField(&w, "export", m.ID)
-	cli.WriteField(&w, "source", fmt.Sprintf("cluster %s, release %s, entry %d", m.Cluster, cli.OneLine(m.Release), m.Index))
-	cli.WriteField(&w, "data of", cli.FormatTime(time.Unix(0, m.TimeNs)))
-	cli.WriteField(&w, "subjects", fmt.Sprint(x.Subjects))
-	cli.WriteField(&w, "sessions", fmt.Sprint(m.Rows("sessions")))
-	cli.WriteField(&w, "files", fmt.Sprintf("%d, with %d bytes", x.Files, x.FileBytes))
-	if x.FilesDeleted > 0 {
-		cli.WriteField(&w, "left out", fmt.Sprintf("%d files, which were deleted during the export or were lost", x.FilesDeleted))
-	}
+	w.Field("tenant", m.Tenant+"  "+cli.OneLine(m.Name))
+	w.Field("export", m.ID)
+	w.Fieldf("source", "cluster %s, release %s, entry %d", m.Cluster, cli.OneLine(m.Release), m.Index)
+	w.Field("data of", cli.FormatTime(time.Unix(0, m.TimeNs)))
+	w.Field("subjects", fmt.Sprint(x.Subjects))
+	w.Field("sessions", fmt.Sprint(m.Rows("sessions")))
+	w.Fieldf("files", "%d, with %d bytes", x.Files, x.FileBytes)
+	w.FieldIf(x.FilesDeleted > 0, "left out", "%d files, which were deleted during the export or were lost", x.FilesDeleted)
 	for _, l := range m.Logs {
-		cli.WriteField(&w, "audit log", fmt.Sprintf("%s, %d events", l.Origin, l.Size))
+		w.Fieldf("audit log", "%s, %d events", l.Origin, l.Size)
 	}
-	cli.WriteField(&w, "digest", x.Digest)
-	for _, key := range x.SignedBy {
-		cli.WriteField(&w, "signed by", cli.OneLine(key))
-	}
+	w.Field("digest", x.Digest)
+	w.Each("signed by", x.SignedBy)
 	return w.String()
 }
 
 func unpackExportCommand() cli.Command {
+	var o unpackExportOptions
 	return cli.Command{
 		Name: "tenant unpack", Plain: true, Args: "FILE --identity FILE --out DIR", Summary: "turn a tenant's export into JSON files and pictures",
 		Manual: `
@@ -162,35 +166,40 @@ read it. DIR must not exist, and appears only once the whole export is verified.
 
 Example:
   gatehouse tenant unpack bank.tar.age --identity receiver.key --out bank`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			source := defineExportSource(fs)
-			out := fs.String("out", "", "create this `DIR`")
-			subject := fs.String("subject", "", "write only the folder of the subject with this `ID`")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if *out == "" || isFlagGiven(fs, "subject") && id.Check(id.Subject, *subject) != nil {
-					return fmt.Errorf("%w: requires --out DIR, and --subject must be an id that begins with sub_", cli.ErrUsage)
-				}
-				if _, err := os.Lstat(*out); err == nil {
-					return &cli.InputError{File: *out, Err: errors.New("it already exists; name a folder that does not")}
-				}
-				return source.read(ctx, c, args, func(r *tenantfile.Reader) error {
-					done, err := unpack.Unpack(r, *out, *subject)
-					if err != nil {
-						return err
-					}
-					cli.Show(c, done, func(d *unpack.Result) string {
-						return fmt.Sprintf("%s: %s, %s, %s, %s\n", cli.OneLine(*out), cli.Plural(d.Subjects, "subject"), cli.Plural(d.Sessions, "session"),
-							cli.Plural(d.Files, "file"), cli.Plural(d.Events, "audit event"))
-					})
-					if done.Unreadable > 0 {
-						c.Warn(fmt.Sprintf("values or files that cannot be decrypted: %d; %s names them", done.Unreadable, unpack.UnreadableFile))
-						c.Exit = cli.ExitFailure
-					}
-					return nil
-				})
-			}
+		Flags: func(fs *flag.FlagSet) {
+			o.source.define(fs)
+			fs.StringVar(&o.out, "out", "", "create this `DIR`")
+			fs.StringVar(&o.subject, "subject", "", "write only the folder of the subject with this `ID`")
 		},
+		OwnArgs: true, Run: o.run,
 	}
+}
+
+type unpackExportOptions struct {
+	source       exportSource
+	out, subject string
+}
+
+func (o *unpackExportOptions) run(ctx context.Context, c *cli.Call, args []string) error {
+	if o.out == "" || c.IsSet("subject") && id.Check(id.Subject, o.subject) != nil {
+		return cli.Usagef("requires --out DIR, and --subject must be an id that begins with sub_")
+	}
+	if _, err := os.Lstat(o.out); err == nil {
+		return cli.Refusef(o.out, "it already exists; name a folder that does not")
+	}
+	return o.source.read(ctx, c, args, func(r *tenantfile.Reader) error {
+		done, err := unpack.Unpack(r, o.out, o.subject)
+		if err != nil {
+			return err
+		}
+		c.Showf(done, "%s: %s, %s, %s, %s\n", cli.OneLine(o.out), cli.Plural(done.Subjects, "subject"), cli.Plural(done.Sessions, "session"),
+			cli.Plural(done.Files, "file"), cli.Plural(done.Events, "audit event"))
+		if done.Unreadable > 0 {
+			c.Warn(fmt.Sprintf("values or files that cannot be decrypted: %d; %s names them", done.Unreadable, unpack.UnreadableFile))
+			c.Exit = cli.ExitFailure
+		}
+		return nil
+	})
 }
 
 // exportSource holds the flags that open an export.
@@ -199,32 +208,25 @@ type exportSource struct {
 	identity, signedBy string
 }
 
-func defineExportSource(fs *flag.FlagSet) *exportSource {
-	s := &exportSource{flags: fs}
+func (s *exportSource) define(fs *flag.FlagSet) {
+	s.flags = fs
 	fs.StringVar(&s.identity, "identity", "", "decrypt with the secret key in this `FILE`")
 	fs.StringVar(&s.signedBy, "signed-by", "", "refuse the export unless this `KEY` of the tenant's audit log has signed it")
-	return s
-}
-
-// isFlagGiven tells an empty value, such as a failed "$(cat FILE)" leaves, from a flag that was left out.
-func isFlagGiven(fs *flag.FlagSet, name string) (given bool) {
-	fs.Visit(func(f *flag.Flag) { given = given || f.Name == name })
-	return given
 }
 
 // checkUsage checks the arguments and the flags. It does not repeat a bad --signed-by, which may be a secret key.
 func (s *exportSource) checkUsage(args []string) error {
 	if len(args) != 1 || s.identity == "" {
-		return fmt.Errorf("%w: requires the export's FILE and --identity FILE", cli.ErrUsage)
+		return cli.Usagef("requires the export's FILE and --identity FILE")
 	}
-	if !isFlagGiven(s.flags, "signed-by") {
+	if !cli.IsSet(s.flags, "signed-by") { // unlike an empty value, such as a failed "$(cat FILE)" leaves
 		return nil
 	}
 	if s.signedBy = strings.TrimSpace(s.signedBy); s.signedBy == "" {
-		return fmt.Errorf("%w: --signed-by is empty; give the line that 'gatehouse audit key' prints for the tenant in the source", cli.ErrUsage)
+		return cli.Usagef("--signed-by is empty; give the line that 'gatehouse audit key' prints for the tenant in the source")
 	}
 	if _, err := note.NewVerifier(s.signedBy); err != nil {
-		return fmt.Errorf("%w: --signed-by is not a key; give the line that 'gatehouse audit key' prints, not the name of a file", cli.ErrUsage)
+		return cli.Usagef("--signed-by is not a key; give the line that 'gatehouse audit key' prints, not the name of a file")
 	}
 	return nil
 }
@@ -249,9 +251,9 @@ func (s *exportSource) read(ctx context.Context, c *cli.Call, args []string, do 
 		return err
 	}
 	defer clear(identity)
-	f, err := os.Open(args[0])
+	f, err := cli.Open(args[0])
 	if err != nil {
-		return &cli.InputError{File: args[0], Err: fmt.Errorf("the file cannot be opened: %w; check the path and its permissions", cli.UnwrapPathError(err))}
+		return err
 	}
 	defer f.Close()
 	info, err := f.Stat()

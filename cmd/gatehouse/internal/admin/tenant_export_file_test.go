@@ -19,7 +19,8 @@ func TestSignedByMustBeAKey(t *testing.T) {
 	}
 	check := func(flags ...string) error {
 		fs := flag.NewFlagSet("", flag.ContinueOnError)
-		source := defineExportSource(fs)
+		var source exportSource
+		source.define(fs)
 		return errors.Join(fs.Parse(append(flags, "--identity", "receiver.key")), source.checkUsage([]string{"bank.tar.age"}))
 	}
 	if err := errors.Join(check(), check("--signed-by", public+"\n")); err != nil {

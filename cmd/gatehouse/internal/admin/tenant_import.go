@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -20,10 +19,10 @@ import (
 
 // TenantImportCommands returns the commands that bring an exported tenant into a cluster.
 func TenantImportCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "tenant import", Args: "FILE --identity FILE", Online: true, Summary: "import a tenant that another cluster has exported",
-			Manual: `
+	var o tenantImportOptions
+	return []cli.Command{{
+		Name: "tenant import", Args: "FILE --identity FILE", Online: true, Summary: "import a tenant that another cluster has exported",
+		Manual: `
 Verifies the whole export on this machine, and then sends it to the node. The identity
 file decrypts it here and is not sent. The tenant arrives suspended, with the id, API keys
 and users that it had; 'tenant resume' lets it work.
@@ -37,77 +36,41 @@ what it has added instead.
 
 Example:
   gatehouse tenant import bank.tar.age --identity receiver.key --name "Second Bank"`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				source := defineExportSource(fs)
-				name := fs.String("name", "", "give the tenant this `NAME` instead of the one that it had")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					return importTenant(ctx, c, args, source, *name)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			o.source.define(fs)
+			fs.StringVar(&o.name, "name", "", "give the tenant this `NAME` instead of the one that it had")
 		},
-		{
-			Name: "tenant imports", Online: true, Summary: "list the unfinished imports",
-			Manual: `
+		OwnArgs: true, Run: o.runImport,
+	}, {
+		Name: "tenant imports", Online: true, Summary: "list the unfinished imports",
+		Manual: `
 Prints the imports that were interrupted or are still running, and those that were
 abandoned and whose rows are still being deleted.
 
 Example:
   gatehouse tenant imports --json`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantImports, error) { return n.TenantImports(ctx) }, describeImports)
-				}
-			},
-		},
-		{
-			Name: "tenant import-abandon", Args: "TENANT", Online: true, Summary: "abandon an unfinished import",
-			Manual: `
+		Run: cli.Method((*client.Client).TenantImports, describeImports),
+	}, {
+		Name: "tenant import-abandon", Args: "TENANT", Online: true, Summary: "abandon an unfinished import",
+		Manual: `
 Ends the import and deletes what it has added. The tenant can then be imported from
 another file. An import that makes no progress for 7 days is abandoned without this.
 
 Example:
   gatehouse tenant import-abandon ten_01J9ZQ3V7K8M2N4P6R8T0V2X4Z`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return abandonImport },
-		},
-	}
+		Run: abandonImport,
+	}}
 }
 
-func describeImports(all *api.TenantImports) string {
-	if len(all.Imports) == 0 {
-		return "no import is unfinished\n"
-	}
-	var w strings.Builder
-	for _, is := range all.Imports {
-		status := fmt.Sprintf("%s added, last progress %s", cli.Plural(int(is.Rows), "row"), cli.FormatTime(is.ProgressAt))
-		if is.Abandoned {
-			status = "abandoned, its rows are being deleted"
-		}
-		fmt.Fprintf(&w, "%s  %s  from %s: %s\n", cli.OneLine(is.Tenant), cli.OneLine(is.Organisation), cli.OneLine(is.Cluster), status)
-	}
-	w.WriteString("While an import is listed, no model migration can start, and no node sweeps the pictures that no record refers to.\n")
-	return w.String()
+type tenantImportOptions struct {
+	source exportSource
+	name   string
 }
 
-func abandonImport(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args, "TENANT"); err != nil {
-		return err
-	}
-	type abandoned struct {
-		Tenant string `json:"tenant"`
-	}
-	return cli.CallAndPrint(c, func(n *client.Client) (*abandoned, error) {
-		return &abandoned{args[0]}, n.AbandonTenantImport(ctx, args[0])
-	},
-		func(a *abandoned) string { return "the import of " + cli.OneLine(a.Tenant) + " is abandoned\n" })
-}
-
-// importTenant reads the export twice, to verify it and to send it, because its plaintext must never be stored. It opens
+// runImport reads the export twice, to verify it and to send it, because its plaintext must never be stored. It opens
 // each file once, so that the identity may come from a pipe, and the export cannot be exchanged between the two passes.
-func importTenant(ctx context.Context, c *cli.Call, args []string, source *exportSource, name string) error {
-	if err := source.checkUsage(args); err != nil {
+func (o *tenantImportOptions) runImport(ctx context.Context, c *cli.Call, args []string) error {
+	if err := o.source.checkUsage(args); err != nil {
 		return err
 	}
 	f, size, err := openRegularFile(args[0])
@@ -115,7 +78,7 @@ func importTenant(ctx context.Context, c *cli.Call, args []string, source *expor
 		return &cli.InputError{File: args[0], Err: err}
 	}
 	defer f.Close()
-	identity, err := cli.ReadSmall(source.identity, maxIdentitySize)
+	identity, err := cli.ReadSmall(o.source.identity, maxIdentitySize)
 	if err != nil {
 		return err
 	}
@@ -126,7 +89,7 @@ func importTenant(ctx context.Context, c *cli.Call, args []string, source *expor
 	fromStart := func(unit string) io.Reader {
 		return &watchedReader{ctx: ctx, r: io.NewSectionReader(f, 0, size), size: size, show: c.Progress(unit)}
 	}
-	verified, err := source.open(fromStart("MiB"), identity)
+	verified, err := o.source.open(fromStart("MiB"), identity)
 	if err == nil {
 		verified.Secrets.Clear()
 		err = verified.Verify()
@@ -134,7 +97,7 @@ func importTenant(ctx context.Context, c *cli.Call, args []string, source *expor
 	if err != nil {
 		return cmp.Or[error](ctx.Err(), &cli.InputError{File: args[0], Err: cli.UnwrapPathError(err)})
 	}
-	source.warnOfUncheckedSigner(c, verified)
+	o.source.warnOfUncheckedSigner(c, verified)
 	open := func() io.Reader {
 		plain, err := tenantfile.Decrypt(fromStart("MiB sent"), bytes.NewReader(identity))
 		if err != nil {
@@ -143,12 +106,38 @@ func importTenant(ctx context.Context, c *cli.Call, args []string, source *expor
 		return plain
 	}
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantImported, error) {
-		done, err := n.ImportTenant(ctx, verified.Manifest.Tenant, name, open)
+		done, err := n.ImportTenant(ctx, verified.Manifest.Tenant, o.name, open)
 		if err == nil && done.Digest != hex.EncodeToString(verified.Summary.Digest[:]) {
-			return nil, &cli.InputError{File: args[0], Err: errors.New("the file changed after it was verified, and was imported; do not resume the tenant")}
+			return nil, cli.Refusef(args[0], "the file changed after it was verified, and was imported; do not resume the tenant")
 		}
 		return done, err
 	}, describeImported)
+}
+
+func describeImports(all *api.TenantImports) string {
+	if len(all.Imports) == 0 {
+		return "no import is unfinished\n"
+	}
+	var w cli.Text
+	for _, is := range all.Imports {
+		status := fmt.Sprintf("%s added, last progress %s", cli.Plural(int(is.Rows), "row"), cli.FormatTime(is.ProgressAt))
+		if is.Abandoned {
+			status = "abandoned, its rows are being deleted"
+		}
+		w.Printf("%s  %s  from %s: %s\n", cli.OneLine(is.Tenant), cli.OneLine(is.Organisation), cli.OneLine(is.Cluster), status)
+	}
+	w.WriteString("While an import is listed, no model migration can start, and no node sweeps the pictures that no record refers to.\n")
+	return w.String()
+}
+
+func abandonImport(ctx context.Context, c *cli.Call, args []string) error {
+	type abandoned struct {
+		Tenant string `json:"tenant"`
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*abandoned, error) {
+		return &abandoned{args[0]}, n.AbandonTenantImport(ctx, args[0])
+	},
+		func(a *abandoned) string { return "the import of " + cli.OneLine(a.Tenant) + " is abandoned\n" })
 }
 
 // openRegularFile looks at the file before it opens it, because opening a pipe waits for a writer.
@@ -172,15 +161,15 @@ type failingReader struct{ err error }
 func (r failingReader) Read([]byte) (int, error) { return 0, r.err }
 
 func describeImported(t *api.TenantImported) string {
-	var w strings.Builder
-	cli.WriteField(&w, "tenant", t.Tenant)
-	cli.WriteField(&w, "name", t.Organisation)
-	cli.WriteField(&w, "exported", cli.FormatTime(t.ExportedAt)+" by "+t.Cluster)
-	cli.WriteField(&w, "content", cli.Plural(int(t.Sessions), "session")+", "+cli.Plural(int(t.Files), "file")+", "+cli.Plural(int(t.Events), "audit event"))
+	var w cli.Text
+	w.Field("tenant", t.Tenant)
+	w.Field("name", t.Organisation)
+	w.Field("exported", cli.FormatTime(t.ExportedAt)+" by "+t.Cluster)
+	w.Field("content", cli.Plural(int(t.Sessions), "session")+", "+cli.Plural(int(t.Files), "file")+", "+cli.Plural(int(t.Events), "audit event"))
 	if t.FilesDeleted > 0 {
-		cli.WriteField(&w, "left out", cli.Plural(int(t.FilesDeleted), "picture")+" that the source deleted during the export")
+		w.Field("left out", cli.Plural(int(t.FilesDeleted), "picture")+" that the source deleted during the export")
 	}
-	fmt.Fprintf(&w, "The tenant is suspended. Apply the erasures since the export ('gatehouse tenant erasures' in the source, 'gatehouse tenant "+
+	w.Printf("The tenant is suspended. Apply the erasures since the export ('gatehouse tenant erasures' in the source, 'gatehouse tenant "+
 		"apply-erasures' here), then run: gatehouse tenant resume %s\n", cli.OneLine(t.Tenant))
 	return w.String()
 }

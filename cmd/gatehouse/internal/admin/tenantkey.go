@@ -3,9 +3,7 @@ package admin
 import (
 	"context"
 	"flag"
-	"fmt"
 	"slices"
-	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -14,6 +12,7 @@ import (
 
 // TenantKeyCommands returns the commands that manage the tenants' own keys in the HSM.
 func TenantKeyCommands() []cli.Command {
+	var o tenantKeyOptions
 	return []cli.Command{{
 		Name: "tenant protect", Args: "TENANT --hsm-key LABEL", Online: true, Summary: "protect a tenant with a key of its own in the HSM",
 		Manual: `
@@ -25,23 +24,11 @@ throughout; 'gatehouse tenant keys' shows when its stored data is protected.
 
 Example:
   gatehouse tenant protect ten_06c2t0e6o1qk5f3b2a1s9d8f7g --hsm-key second-bank --create`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			label := fs.String("hsm-key", "", "use the key with this `LABEL`")
-			create := fs.Bool("create", false, "let the HSM generate the key, unless it has it")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "TENANT"); err != nil {
-					return err
-				}
-				if *label == "" {
-					return fmt.Errorf("%w: --hsm-key is required", cli.ErrUsage)
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantKeys, error) {
-					return n.SetTenantKey(ctx, args[0], api.TenantKeyRequest{HsmKey: *label, Create: create})
-				}, func(k *api.TenantKeys) string {
-					return describeTenantKeys(k) + "Back up the key in the HSM now. Without it, no backup restores this tenant's data.\n"
-				})
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.hsmKey, "hsm-key", "", "use the key with this `LABEL`")
+			fs.BoolVar(&o.create, "create", false, "let the HSM generate the key, unless it has it")
 		},
+		Run: o.runProtect,
 	}, {
 		Name: "tenant unprotect", Args: "TENANT", Online: true, Summary: "stop using a tenant's key in the HSM",
 		Manual: `
@@ -51,15 +38,7 @@ stays in the HSM.
 
 Example:
   gatehouse tenant unprotect ten_06c2t0e6o1qk5f3b2a1s9d8f7g`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "TENANT"); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantKeys, error) { return n.RemoveTenantKey(ctx, args[0]) },
-					func(*api.TenantKeys) string { return "The tenant " + args[0] + " needs no key in the HSM.\n" })
-			}
-		},
+		Run: runTenantUnprotect,
 	}, {
 		Name: "tenant keys", Online: true, Summary: "show which tenants have a key in the HSM, and where they are locked",
 		Manual: `
@@ -69,45 +48,59 @@ locked, or unknown (the node is down or sealed).
 
 Example:
   gatehouse tenant keys`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantKeys, error) { return n.TenantKeys(ctx) }, describeTenantKeys)
-			}
-		},
+		Run: cli.Method((*client.Client).TenantKeys, describeTenantKeys),
 	}}
+}
+
+type tenantKeyOptions struct {
+	hsmKey string
+	create bool
+}
+
+func (o *tenantKeyOptions) runProtect(ctx context.Context, c *cli.Call, args []string) error {
+	if o.hsmKey == "" {
+		return cli.Usagef("--hsm-key is required")
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantKeys, error) {
+		return n.SetTenantKey(ctx, args[0], api.TenantKeyRequest{HsmKey: o.hsmKey, Create: &o.create})
+	}, func(k *api.TenantKeys) string {
+		return describeTenantKeys(k) + "Back up the key in the HSM now. Without it, no backup restores this tenant's data.\n"
+	})
+}
+
+func runTenantUnprotect(ctx context.Context, c *cli.Call, args []string) error {
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantKeys, error) { return n.RemoveTenantKey(ctx, args[0]) },
+		func(*api.TenantKeys) string { return "The tenant " + args[0] + " needs no key in the HSM.\n" })
 }
 
 func describeTenantKeys(k *api.TenantKeys) string {
 	if len(k.Tenants) == 0 {
 		return "No tenant has a key in the HSM. See 'gatehouse tenant protect --help'.\n"
 	}
-	var w strings.Builder
+	var w cli.Text
 	for _, t := range k.Tenants {
-		fmt.Fprintf(&w, "Tenant %s: %s\n", t.Tenant, t.Organisation)
-		cli.WriteField(&w, "HSM key", t.HsmKey)
-		cli.WriteField(&w, "enabled", cli.FormatTime(t.EnabledAt)) // a change of the key keeps this time
+		w.Printf("Tenant %s: %s\n", t.Tenant, t.Organisation)
+		w.Field("HSM key", t.HsmKey)
+		w.Field("enabled", cli.FormatTime(t.EnabledAt)) // a change of the key keeps this time
 		locked := slices.ContainsFunc(t.Nodes, func(n api.TenantKeyNode) bool { return n.State == "locked" })
 		switch {
 		case t.Complete:
-			cli.WriteField(&w, "protection", "complete")
+			w.Field("protection", "complete")
 		case t.SubjectsProtectedAt != nil && locked:
-			cli.WriteField(&w, "protection", "all customers' data; users, settings and secrets wait while the tenant is locked on the leader")
+			w.Field("protection", "all customers' data; users, settings and secrets wait while the tenant is locked on the leader")
 		case locked:
-			cli.WriteField(&w, "protection", "new data; the stored data waits while the tenant is locked on the leader")
+			w.Field("protection", "new data; the stored data waits while the tenant is locked on the leader")
 		case t.SubjectsProtectedAt != nil:
-			cli.WriteField(&w, "protection", "all customers' data; users, settings and secrets follow within about a day")
+			w.Field("protection", "all customers' data; users, settings and secrets follow within about a day")
 		default:
-			cli.WriteField(&w, "protection", "new data; the keys of the stored data are being replaced")
+			w.Field("protection", "new data; the keys of the stored data are being replaced")
 		}
 		for _, n := range t.Nodes {
 			text := n.Name + ": " + n.State
 			if n.Problem != nil {
 				text += " (" + *n.Problem + ")"
 			}
-			cli.WriteField(&w, "node", text)
+			w.Field("node", text)
 		}
 	}
 	return w.String()

@@ -15,21 +15,20 @@ import (
 const maxCAFile = 32 << 10
 
 func providerCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "user provider", Online: true, Summary: "show the identity provider (OpenID Connect)",
-			Manual: `
+	var o providerOptions
+	return []cli.Command{{
+		Name: "user provider", Online: true, Summary: "show the identity provider (OpenID Connect)",
+		Manual: `
 Prints the OpenID Connect provider that signs in this tenant's staff, and the mapping of
 the provider's groups to roles.
 
 Example:
   gatehouse user provider`,
-			Flags: simpleAction(func(ctx context.Context, n *client.Client) (*api.Provider, error) { return n.Provider(ctx) }, describeProvider),
-		},
-		{
-			Name: "user provider set", Args: "--issuer URL --client ID --group NAME=ROLE [--group NAME=ROLE…]", Online: true,
-			Summary: "set the identity provider for console sign-in",
-			Manual: `
+		Run: cli.Method((*client.Client).Provider, describeProvider),
+	}, {
+		Name: "user provider set", Args: "--issuer URL --client ID --group NAME=ROLE [--group NAME=ROLE…]", Online: true,
+		Summary: "set the identity provider for console sign-in",
+		Manual: `
 Lets staff sign in to the console with the bank's own identity provider (OpenID Connect:
 Keycloak, AD FS, Entra ID …). An account is created at a person's first sign-in. At
 every sign-in, the person gets the roles that --group maps to their groups. A person
@@ -59,64 +58,67 @@ what is wrong. Nothing is stored. It exits with 1 if nobody could sign in.
 Example:
   gatehouse user provider set --issuer https://login.bank.example/realms/staff --client gatehouse \
     --secret-file secret.txt --authority bank.pem --group kyc-review=reviewer --group kyc-compliance=compliance`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				p := api.ProviderRequest{}
-				fs.StringVar(&p.Issuer, "issuer", "", "issuer `URL` of the provider")
-				fs.StringVar(&p.Client, "client", "", "client `ID`, as registered at the provider")
-				secret := fs.String("secret-file", "", "`FILE` with the client's secret; - for standard input")
-				authority := fs.String("authority", "", "PEM `FILE` with additional CAs to trust for the provider")
-				name := fs.String("name", "", "`NAME` shown on the sign-in page (default: the provider's host)")
-				claim := fs.String("claim", "", "`CLAIM` that contains the person's groups (default: groups)")
-				var scopes []string
-				fs.Func("scope", "request this `SCOPE` and openid instead of the default scopes; may be repeated", func(s string) error {
-					scopes = append(scopes, strings.Fields(s)...) // providers' manuals separate scopes with spaces
-					p.Scopes = &scopes
-					return nil
-				})
-				formPost := fs.Bool("form-post", false, "have the provider answer with a form (response_mode=form_post), as AD FS needs")
-				check := fs.Bool("check", false, "only try the settings from the node, and store nothing")
-				fs.Func("group", "map a group to a role, as `NAME=ROLE`; may be repeated", appendMapping(&p.Groups))
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if len(args) > 0 || p.Issuer == "" || p.Client == "" || len(p.Groups) == 0 {
-						return fmt.Errorf("%w: requires --issuer URL, --client ID and --group NAME=ROLE", cli.ErrUsage)
-					}
-					p.Name, p.Claim = nilIfEmpty(*name), nilIfEmpty(*claim)
-					if *formPost { // earlier releases refuse the field
-						p.FormPost = formPost
-					}
-					if *authority != "" {
-						pem, err := cli.ReadSmall(*authority, maxCAFile)
-						if err != nil {
-							return err
-						}
-						p.Authority = nilIfEmpty(string(pem))
-					}
-					if *secret != "" {
-						text, err := cli.ReadSecret(ctx, c, *secret, "the client's secret", false)
-						if err != nil {
-							return err
-						}
-						p.Secret = &text
-					}
-					if *check {
-						return checkProvider(ctx, c, p)
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Provider, error) { return n.SetProvider(ctx, p) }, describeProvider)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.provider.Issuer, "issuer", "", "issuer `URL` of the provider")
+			fs.StringVar(&o.provider.Client, "client", "", "client `ID`, as registered at the provider")
+			fs.StringVar(&o.secretFile, "secret-file", "", "`FILE` with the client's secret; - for standard input")
+			fs.StringVar(&o.authority, "authority", "", "PEM `FILE` with additional CAs to trust for the provider")
+			fs.StringVar(&o.name, "name", "", "`NAME` shown on the sign-in page (default: the provider's host)")
+			fs.StringVar(&o.claim, "claim", "", "`CLAIM` that contains the person's groups (default: groups)")
+			fs.Func("scope", "request this `SCOPE` and openid instead of the default scopes; may be repeated", func(s string) error {
+				o.scopes = append(o.scopes, strings.Fields(s)...) // providers' manuals separate scopes with spaces
+				o.provider.Scopes = &o.scopes
+				return nil
+			})
+			fs.BoolVar(&o.formPost, "form-post", false, "have the provider answer with a form (response_mode=form_post), as AD FS needs")
+			fs.BoolVar(&o.check, "check", false, "only try the settings from the node, and store nothing")
+			fs.Func("group", "map a group to a role, as `NAME=ROLE`; may be repeated", appendMapping(&o.provider.Groups))
 		},
-		{
-			Name: "user provider remove", Online: true, Summary: "remove the identity provider",
-			Manual: `
+		Requires: "--issuer URL, --client ID and --group NAME=ROLE", Run: o.runProviderSet,
+	}, {
+		Name: "user provider remove", Online: true, Summary: "remove the identity provider",
+		Manual: `
 Removes the identity provider and signs out all users who signed in through it. These
 users cannot sign in until a provider is set again.
 
 Example:
   gatehouse user provider remove`,
-			Flags: simpleAction(func(ctx context.Context, n *client.Client) (*api.Provider, error) { return n.RemoveProvider(ctx) },
-				func(p *api.Provider) string { return fmt.Sprintf("Provider %s: removed\n", cli.OneLine(p.Name)) }),
-		},
+		Run: cli.Method((*client.Client).RemoveProvider, describeRemovedProvider),
+	}}
+}
+
+type providerOptions struct {
+	provider                           api.ProviderRequest
+	secretFile, authority, name, claim string
+	scopes                             []string
+	formPost, check                    bool
+}
+
+func (o *providerOptions) runProviderSet(ctx context.Context, c *cli.Call, _ []string) error {
+	o.provider.Name, o.provider.Claim = cli.NonZero(o.name), cli.NonZero(o.claim)
+	o.provider.FormPost = cli.NonZero(o.formPost) // earlier releases refuse the field
+	if o.authority != "" {
+		pem, err := cli.ReadSmall(o.authority, maxCAFile)
+		if err != nil {
+			return err
+		}
+		o.provider.Authority = cli.NonZero(string(pem))
 	}
+	if o.secretFile != "" {
+		text, err := cli.ReadSecret(ctx, c, o.secretFile, "the client's secret", false)
+		if err != nil {
+			return err
+		}
+		o.provider.Secret = &text
+	}
+	if o.check {
+		return checkProvider(ctx, c, o.provider)
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Provider, error) { return n.SetProvider(ctx, o.provider) }, describeProvider)
+}
+
+func describeRemovedProvider(p *api.Provider) string {
+	return fmt.Sprintf("Provider %s: removed\n", cli.OneLine(p.Name))
 }
 
 // appendMapping returns the parser of a flag of the form NAME=ROLE.
@@ -139,45 +141,28 @@ func checkProvider(ctx context.Context, c *cli.Call, p api.ProviderRequest) erro
 		}
 		return found, err
 	}, func(found *api.ProviderCheck) string {
-		var w strings.Builder
+		var w cli.Text
 		w.WriteString(map[bool]string{true: "The check passed.\n", false: "The check FAILED.\n"}[found.Passed])
 		for _, f := range found.Findings {
-			cli.WriteField(&w, f.Field, f.Text)
+			w.Field(f.Field, f.Text)
 		}
 		return w.String()
 	})
 }
 
-// simpleAction builds a command that has no arguments and no flags of its own.
-func simpleAction[T any](do func(context.Context, *client.Client) (*T, error), human func(*T) string) func(*flag.FlagSet) func(context.Context,
-	*cli.Call, []string) error {
-	return func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-		return func(ctx context.Context, c *cli.Call, args []string) error {
-			if err := cli.CheckArgs(args); err != nil {
-				return err
-			}
-			return cli.CallAndPrint(c, func(n *client.Client) (*T, error) { return do(ctx, n) }, human)
-		}
-	}
-}
-
 func describeProvider(p *api.Provider) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Provider %s\n", cli.OneLine(p.Name))
-	cli.WriteField(&w, "issuer", p.Issuer)
-	cli.WriteField(&w, "client", p.Client)
-	if !p.HasSecret {
-		cli.WriteField(&w, "secret", "none")
-	}
+	var w cli.Text
+	w.Printf("Provider %s\n", cli.OneLine(p.Name))
+	w.Field("issuer", p.Issuer)
+	w.Field("client", p.Client)
+	w.FieldIf(!p.HasSecret, "secret", "none")
 	if p.Scopes != nil {
-		cli.WriteField(&w, "scopes", strings.Join(*p.Scopes, " "))
+		w.Field("scopes", strings.Join(*p.Scopes, " "))
 	}
-	if p.FormPost != nil && *p.FormPost {
-		cli.WriteField(&w, "response", "form_post")
-	}
-	cli.WriteField(&w, "groups in", p.Claim)
+	w.FieldIf(cli.ValueOr(p.FormPost, false), "response", "form_post")
+	w.Field("groups in", p.Claim)
 	for _, g := range p.Groups {
-		cli.WriteField(&w, string(g.Role), g.Name)
+		w.Field(string(g.Role), g.Name)
 	}
 	return w.String()
 }

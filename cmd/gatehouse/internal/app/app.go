@@ -123,27 +123,16 @@ func (a *app) dispatch(node *cobra.Command, args []string) error {
 	return nil
 }
 
-// execute parses the flags of c, runs it and returns its exit code.
+// execute runs c, reports its error and returns its exit code.
 func (a *app) execute(node *cobra.Command, c *cli.Command, args []string) int {
 	call := &cli.Call{Out: a.stdout, Err: a.stderr, Build: a.build}
 	defer call.Node.Close()
-	fs := c.FlagSet(call)
-	do := c.Flags(fs)
-	files, err := cli.ParseInterspersed(fs, args)
-	if errors.Is(err, flag.ErrHelp) {
-		a.printHelp(a.stdout, node)
-		return cli.ExitDone
-	}
-	if err != nil {
-		err = fmt.Errorf("%w: %v", cli.ErrUsage, err)
-	} else if c.Online {
-		err = call.Node.ChooseVersion(c.Name)
-	}
-	if err == nil {
-		err = do(node.Context(), call, files)
-	}
+	err := c.Execute(node.Context(), call, args)
 	var wrong *host.ConfigError
 	switch {
+	case errors.Is(err, flag.ErrHelp):
+		a.printHelp(a.stdout, node)
+		return cli.ExitDone
 	case err == nil, errors.Is(err, cli.ErrReported):
 		return call.Exit
 	case errors.As(err, &wrong):
@@ -151,7 +140,7 @@ func (a *app) execute(node *cobra.Command, c *cli.Command, args []string) int {
 	case cli.IsNodeError(err):
 		return call.FailOnline(err)
 	case errors.Is(err, cli.ErrUsage):
-		err = fmt.Errorf("%w: %s: %s; see 'gatehouse help %s'", cli.ErrUsage, c.Name, strings.TrimPrefix(err.Error(), cli.ErrUsage.Error()+": "), c.Name)
+		err = cli.Usagef("%s: %s; see 'gatehouse help %s'", c.Name, strings.TrimPrefix(err.Error(), cli.ErrUsage.Error()+": "), c.Name)
 	}
 	return call.Fail(err)
 }

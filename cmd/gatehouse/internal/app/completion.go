@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"flag"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -22,14 +21,11 @@ bash-completion must be installed.
 
 Example:
   source <(gatehouse completion bash)`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return a.printCompletion },
+		Run: a.printCompletion,
 	}
 }
 
 func (a *app) printCompletion(_ context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args, "bash|zsh|fish"); err != nil {
-		return err
-	}
 	var script strings.Builder
 	var err error
 	switch args[0] {
@@ -40,16 +36,12 @@ func (a *app) printCompletion(_ context.Context, c *cli.Call, args []string) err
 	case "fish":
 		err = a.root.GenFishCompletion(&script, true)
 	default:
-		err = fmt.Errorf("%w: the shell must be bash, zsh or fish, not %q", cli.ErrUsage, args[0])
+		err = cli.Usagef("the shell must be bash, zsh or fish, not %q", args[0])
 	}
 	if err != nil {
 		return err
 	}
-	if c.JSON {
-		c.Print(map[string]string{"script": script.String()})
-	} else {
-		fmt.Fprint(c.Out, script.String())
-	}
+	c.Showf(map[string]string{"script": script.String()}, "%s", script.String())
 	return nil
 }
 

@@ -23,7 +23,7 @@ and 'make install' install these pages.
 
 Example:
   gatehouse man ~/.local/share/man/man1`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return a.writeManPages },
+		Run: a.writeManPages,
 	}
 }
 
@@ -34,9 +34,6 @@ type manPages struct {
 }
 
 func (a *app) writeManPages(_ context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args, "DIR"); err != nil {
-		return err
-	}
 	written := &manPages{Dir: args[0]}
 	if err := os.MkdirAll(written.Dir, 0o755); err != nil {
 		return fmt.Errorf("cannot create the directory for the man pages: %w", err)
@@ -52,7 +49,7 @@ func (a *app) writeManPages(_ context.Context, c *cli.Call, args []string) error
 		written.Pages++
 		queue = append(queue, node.Commands()...)
 	}
-	cli.Show(c, written, func(m *manPages) string { return fmt.Sprintf("Wrote %d man pages to %s.\n", m.Pages, m.Dir) })
+	c.Showf(written, "Wrote %d man pages to %s.\n", written.Pages, written.Dir)
 	return nil
 }
 

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -22,10 +21,11 @@ func AuditCommands() []cli.Command {
 
 // auditReadCommands returns the commands that read the audit log.
 func auditReadCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "audit tail", Online: true, Summary: "print the events of the audit log",
-			Manual: `
+	var o auditReadOptions
+	var tail tailOptions
+	return []cli.Command{{
+		Name: "audit tail", Online: true, Summary: "print the events of the audit log",
+		Manual: `
 Prints the last ten events, or all events starting at --from. --from takes a sequence
 number, or a negative number (down to -1000) that counts from the end. --follow prints
 new events until you interrupt it. With --json, it prints one event per line. Reading
@@ -34,19 +34,17 @@ command verifies nothing; use 'audit prove' for that.
 
 Example:
   gatehouse audit tail --from -100 --json`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				var t tailFlags
-				fs.Int64Var(&t.from, "from", -10, "start at the event with sequence number `N`; a negative number counts from the end")
-				fs.BoolVar(&t.follow, "follow", false, "keep printing new events")
-				t.log = defineLogFlag(fs)
-				defineEpoch(fs, &t.epoch)
-				defineCluster(fs, &t.cluster)
-				return t.run
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.Int64Var(&tail.from, "from", -10, "start at the event with sequence number `N`; a negative number counts from the end")
+			fs.BoolVar(&tail.follow, "follow", false, "keep printing new events")
+			defineLogFlag(fs, &tail.log)
+			defineEpoch(fs, &tail.epoch)
+			defineCluster(fs, &tail.cluster)
 		},
-		{
-			Name: "audit prove", Args: "SEQ", Online: true, Summary: "prove that an event is in the log, and print it",
-			Manual: `
+		Run: tail.run,
+	}, {
+		Name: "audit prove", Args: "SEQ", Online: true, Summary: "prove that an event is in the log, and print it",
+		Manual: `
 Fetches an event, its proof and the log's signed checkpoint, and verifies them on this
 machine. It checks that the checkpoint's signature is valid, that the event is in
 the log byte for byte, and that it is the event you asked for. Exits with 1 if any check
@@ -60,25 +58,14 @@ key.
 
 Example:
   gatehouse audit prove 17 --trust log.vkey`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				log, trust := defineLogFlag(fs), defineTrustFlag(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cmp.Or(cli.CheckArgs(args, "SEQ"), checkLogFlag(*log)); err != nil {
-						return err
-					}
-					seq, err := strconv.ParseInt(args[0], 10, 64)
-					if err != nil || seq < 0 {
-						return fmt.Errorf("%w: SEQ must be the number of an event, counted from 0, not %q", cli.ErrUsage, args[0])
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*inclusionResult, error) {
-						return proveInclusion(ctx, n, api.Log(*log), seq, *trust)
-					}, (*inclusionResult).describe)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			defineLogFlag(fs, &o.log)
+			defineTrustFlag(fs, &o.trust)
 		},
-		{
-			Name: "audit checkpoint", Online: true, Summary: "print the signed checkpoint of the log",
-			Manual: `
+		Run: o.runProve,
+	}, {
+		Name: "audit checkpoint", Online: true, Summary: "print the signed checkpoint of the log",
+		Manual: `
 Verifies the log's signed checkpoint and prints it, or writes it to a file with --out.
 Store the checkpoint on another machine. 'audit consistency' can later use it to detect
 whether the log has been truncated or rewritten.
@@ -87,42 +74,26 @@ whether the log has been truncated or rewritten.
 
 Example:
   gatehouse audit checkpoint --out monday.checkpoint`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				out := fs.String("out", "", "write the checkpoint to this `FILE`")
-				log, trust := defineLogFlag(fs), defineTrustFlag(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cmp.Or(cli.CheckArgs(args), checkLogFlag(*log)); err != nil {
-						return err
-					}
-					return runAuditCheckpoint(ctx, c, api.Log(*log), *trust, *out)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.out, "out", "", "write the checkpoint to this `FILE`")
+			defineLogFlag(fs, &o.log)
+			defineTrustFlag(fs, &o.trust)
 		},
-		{
-			Name: "audit key", Online: true, Summary: "print the key that verifies the log's checkpoints",
-			Manual: `
+		Run: o.runCheckpoint,
+	}, {
+		Name: "audit key", Online: true, Summary: "print the key that verifies the log's checkpoints",
+		Manual: `
 Prints the log's public key (a note vkey). Store the key on another machine, and pass it
 with --trust to 'audit prove', 'audit checkpoint' and 'audit consistency'. These
 commands can then detect a node that shows a falsified history signed with another key.
 
 Example:
   gatehouse audit key > log.vkey`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				log := defineLogFlag(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cmp.Or(cli.CheckArgs(args), checkLogFlag(*log)); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*printedKey, error) {
-						key, err := n.AuditKey(ctx, api.Log(*log))
-						return &printedKey{strings.TrimSpace(key)}, err
-					}, func(k *printedKey) string { return k.Key + "\n" })
-				}
-			},
-		},
-		{
-			Name: "audit consistency", Args: "CHECKPOINT", Online: true, Summary: "verify that the log extends an earlier checkpoint",
-			Manual: `
+		Flags: func(fs *flag.FlagSet) { defineLogFlag(fs, &o.log) },
+		Run:   o.runKey,
+	}, {
+		Name: "audit consistency", Args: "CHECKPOINT", Online: true, Summary: "verify that the log extends an earlier checkpoint",
+		Manual: `
 CHECKPOINT is a file written earlier by 'audit checkpoint --out'. The command verifies
 the signatures of that checkpoint and of the log's current checkpoint. It then checks
 that the log has only grown since: no event was removed, changed or inserted. Exits with
@@ -132,19 +103,80 @@ that the log has only grown since: no event was removed, changed or inserted. Ex
 
 Example:
   gatehouse audit consistency monday.checkpoint --trust log.vkey`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				log, trust := defineLogFlag(fs), defineTrustFlag(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cmp.Or(cli.CheckArgs(args, "CHECKPOINT"), checkLogFlag(*log)); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*consistencyResult, error) {
-						return verifyConsistency(ctx, n, api.Log(*log), args[0], *trust)
-					}, (*consistencyResult).describe)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			defineLogFlag(fs, &o.log)
+			defineTrustFlag(fs, &o.trust)
 		},
+		Run: o.runConsistency,
+	}}
+}
+
+type auditReadOptions struct {
+	log        api.Log
+	trust, out string
+}
+
+func (o *auditReadOptions) runProve(ctx context.Context, c *cli.Call, args []string) error {
+	if err := checkLogFlag(o.log); err != nil {
+		return err
 	}
+	seq, err := strconv.ParseInt(args[0], 10, 64)
+	if err != nil || seq < 0 {
+		return cli.Usagef("SEQ must be the number of an event, counted from 0, not %q", args[0])
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*inclusionResult, error) {
+		return proveInclusion(ctx, n, o.log, seq, o.trust)
+	}, (*inclusionResult).describe)
+}
+
+func (o *auditReadOptions) runCheckpoint(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := checkLogFlag(o.log); err != nil {
+		return err
+	}
+	n, err := c.Node.Client()
+	if err != nil {
+		return err
+	}
+	k, err := loadTrustedKeys(ctx, n, o.log, o.trust)
+	if err != nil {
+		return err
+	}
+	head, text, err := k.fetchCheckpoint(ctx, n, o.log)
+	if err != nil {
+		return err
+	}
+	if o.out != "" {
+		if err := cli.WriteFileAtomic(o.out, text); err != nil {
+			return err
+		}
+	}
+	cli.Show(c, &signedHead{head.Origin, head.Size, head.Root.String(), string(text), o.out, k.pinned}, func(h *signedHead) string {
+		if o.out == "" {
+			return h.Checkpoint
+		}
+		return fmt.Sprintf("%s: %s, root %s, signed by %s\n%s", o.out, formatHead(h.Origin, h.Size),
+			h.Root, formatSigners(head), k.unpinnedWarning())
+	})
+	return nil
+}
+
+func (o *auditReadOptions) runKey(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := checkLogFlag(o.log); err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*printedKey, error) {
+		key, err := n.AuditKey(ctx, o.log)
+		return &printedKey{strings.TrimSpace(key)}, err
+	}, func(k *printedKey) string { return k.Key + "\n" })
+}
+
+func (o *auditReadOptions) runConsistency(ctx context.Context, c *cli.Call, args []string) error {
+	if err := checkLogFlag(o.log); err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*consistencyResult, error) {
+		return verifyConsistency(ctx, n, o.log, args[0], o.trust)
+	}, (*consistencyResult).describe)
 }
 
 // printedKey is a log's verifier key.
@@ -152,8 +184,8 @@ type printedKey struct {
 	Key string `json:"key"`
 }
 
-func defineLogFlag(fs *flag.FlagSet) *string {
-	return fs.String("log", "tenant", "read this audit `LOG`: tenant or system")
+func defineLogFlag(fs *flag.FlagSet, log *api.Log) {
+	fs.StringVar((*string)(log), "log", "tenant", "read this audit `LOG`: tenant or system")
 }
 
 func defineEpoch(fs *flag.FlagSet, epoch *int) {
@@ -164,30 +196,30 @@ func defineCluster(fs *flag.FlagSet, cluster *string) {
 	fs.StringVar(cluster, "cluster", "", "use the log that an imported tenant had in the cluster with this `ID`")
 }
 
-func checkLogFlag(log string) error {
-	if !api.Log(log).Valid() {
-		return fmt.Errorf("%w: --log must be tenant or system, not %q", cli.ErrUsage, log)
+func checkLogFlag(log api.Log) error {
+	if !log.Valid() {
+		return cli.Usagef("--log must be tenant or system, not %q", log)
 	}
 	return nil
 }
 
-func defineTrustFlag(fs *flag.FlagSet) *string {
-	return fs.String("trust", "", "trust the key in this `FILE` instead of the node's own")
+func defineTrustFlag(fs *flag.FlagSet, file *string) {
+	fs.StringVar(file, "trust", "", "trust the key in this `FILE` instead of the node's own")
 }
 
-type tailFlags struct {
+type tailOptions struct {
 	from    int64
 	epoch   int
 	cluster string
 	follow  bool
-	log     *string
+	log     api.Log
 }
 
 // followInterval is how often --follow polls the log. Each poll is itself logged as an event.
 const followInterval = 5 * time.Second
 
-func (t *tailFlags) run(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cmp.Or(cli.CheckArgs(args), checkLogFlag(*t.log)); err != nil {
+func (t *tailOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := checkLogFlag(t.log); err != nil {
 		return err
 	}
 	n, err := c.Node.Client()
@@ -196,39 +228,32 @@ func (t *tailFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 	}
 	if !t.follow {
 		all, err := t.fetchAll(ctx, n)
-		if err != nil {
-			return err
-		}
-		cli.Show(c, all, describeEvents)
-		return nil
+		return cli.Finish(c, all, err, describeEvents)
 	}
 	c.JSONL = c.JSON
-	for from := t.from; ; {
-		page, err := n.ImportedEvents(ctx, api.Log(*t.log), t.cluster, t.epoch, from, 0)
-		if ctx.Err() != nil {
-			return nil // the normal way to end --follow
-		}
-		if err != nil {
-			return err
-		}
+	from := t.from
+	fetch := func(ctx context.Context) (*api.AuditEvents, error) {
+		return n.ImportedEvents(ctx, t.log, t.cluster, t.epoch, from, 0)
+	}
+	_, err = cli.Wait(ctx, fetch, fetch, func(page *api.AuditEvents) (time.Duration, bool) {
 		for _, e := range page.Events {
 			cli.Show(c, &e, describeEvent)
 		}
-		next, more := nextEventPage(page)
-		if from = next; more {
-			continue
+		var more bool
+		if from, more = nextEventPage(page); more {
+			return 0, true
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(followInterval):
-		}
+		return followInterval, true
+	})
+	if ctx.Err() != nil {
+		return nil // the normal way to end --follow
 	}
+	return err
 }
 
 // fetchAll returns the events from t.from to the end of the log at the time of the first request.
-func (t *tailFlags) fetchAll(ctx context.Context, n *client.Client) (*api.AuditEvents, error) {
-	all, err := n.ImportedEvents(ctx, api.Log(*t.log), t.cluster, t.epoch, t.from, 0)
+func (t *tailOptions) fetchAll(ctx context.Context, n *client.Client) (*api.AuditEvents, error) {
+	all, err := n.ImportedEvents(ctx, t.log, t.cluster, t.epoch, t.from, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -238,7 +263,7 @@ func (t *tailFlags) fetchAll(ctx context.Context, n *client.Client) (*api.AuditE
 			all.Next = nil
 			return all, nil
 		}
-		if page, err = n.ImportedEvents(ctx, api.Log(*t.log), t.cluster, t.epoch, next, 0); err != nil {
+		if page, err = n.ImportedEvents(ctx, t.log, t.cluster, t.epoch, next, 0); err != nil {
 			return nil, err
 		}
 		all.Events = append(all.Events, page.Events...)
@@ -259,12 +284,12 @@ func nextEventPage(page *api.AuditEvents) (int64, bool) {
 }
 
 func describeEvents(page *api.AuditEvents) string {
-	var w strings.Builder
-	for _, e := range page.Events {
-		w.WriteString(describeEvent(&e))
-	}
-	fmt.Fprintf(&w, "%s\n", cli.OneLine(cli.FormatLogHead(&api.LogHead{Origin: page.Origin, Size: page.Size})))
-	return w.String()
+	return cli.DescribeEach(page.Events, describeEvent) + formatHead(page.Origin, page.Size) + "\n"
+}
+
+// formatHead formats the origin and the size of a log on one line.
+func formatHead(origin string, size int64) string {
+	return cli.OneLine(cli.FormatLogHead(&api.LogHead{Origin: origin, Size: size}))
 }
 
 func describeEvent(e *api.AuditEvent) string {
@@ -288,34 +313,6 @@ func jsonField(o map[string]any, path ...string) string {
 		return v.String()
 	}
 	return ""
-}
-
-func runAuditCheckpoint(ctx context.Context, c *cli.Call, log api.Log, trust, out string) error {
-	n, err := c.Node.Client()
-	if err != nil {
-		return err
-	}
-	k, err := loadTrustedKeys(ctx, n, log, trust)
-	if err != nil {
-		return err
-	}
-	head, text, err := k.fetchCheckpoint(ctx, n, log)
-	if err != nil {
-		return err
-	}
-	if out != "" {
-		if err := cli.WriteFileAtomic(out, text); err != nil {
-			return err
-		}
-	}
-	cli.Show(c, &signedHead{head.Origin, head.Size, head.Root.String(), string(text), out, k.pinned}, func(h *signedHead) string {
-		if out == "" {
-			return h.Checkpoint
-		}
-		return fmt.Sprintf("%s: %s, root %s, signed by %s\n%s", out, cli.OneLine(cli.FormatLogHead(&api.LogHead{Origin: h.Origin, Size: h.Size})),
-			h.Root, formatSigners(head), k.unpinnedWarning())
-	})
-	return nil
 }
 
 // signedHead is a signed checkpoint with its parsed fields.

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -24,6 +23,7 @@ import (
 )
 
 func exportCommand() cli.Command {
+	var o exportOptions
 	return cli.Command{
 		Name: "audit export", Args: "--out FILE [--from SIZE|TIME] [--to SIZE|TIME] [--nonce TEXT]", Online: true,
 		Summary: "write a signed bundle that an auditor verifies offline",
@@ -51,31 +51,30 @@ included.
 
 Example:
   gatehouse audit export --from 4711 --nonce 2026-q4-7f3a --out bank-2026-q4.ekab`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var e exportFlags
-			fs.StringVar(&e.tenant, "tenant", "", "export the log of the tenant with this `ID`, which is the credential's own (default), or a deleted one")
-			fs.StringVar(&e.from, "from", "0", "start at this `SIZE|TIME`")
-			fs.StringVar(&e.to, "to", "", "end at this `SIZE|TIME` (default: the current end of the log)")
-			fs.StringVar(&e.nonce,
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.tenant, "tenant", "", "export the log of the tenant with this `ID`, which is the credential's own (default), or a deleted one")
+			fs.StringVar(&o.from, "from", "0", "start at this `SIZE|TIME`")
+			fs.StringVar(&o.to, "to", "", "end at this `SIZE|TIME` (default: the current end of the log)")
+			fs.StringVar(&o.nonce,
 				"nonce", "", "include this `TEXT` from the auditor, to prove that the bundle is not older: 8 to 128 letters, digits or _.+/=:-")
-			fs.StringVar(&e.recipient, "disclose-to", "", "include personal data, encrypted with the public key in this `FILE`")
-			fs.StringVar(&e.purpose, "purpose", "", "`WHY` personal data is disclosed; recorded in the audit log")
-			fs.StringVar(&e.out, "out", "", "write the bundle to this `FILE`")
-			fs.BoolVar(&e.force, "force", false, "overwrite an existing file")
-			e.log = defineLogFlag(fs)
-			fs.IntVar(&e.epoch, "epoch", 0, "export the log of epoch `N`, closed by a restore or 'data recover', instead of the current one")
-			defineCluster(fs, &e.cluster)
-			return e.run
+			fs.StringVar(&o.recipient, "disclose-to", "", "include personal data, encrypted with the public key in this `FILE`")
+			fs.StringVar(&o.purpose, "purpose", "", "`WHY` personal data is disclosed; recorded in the audit log")
+			fs.StringVar(&o.out, "out", "", "write the bundle to this `FILE`")
+			fs.BoolVar(&o.force, "force", false, "overwrite an existing file")
+			defineLogFlag(fs, &o.log)
+			fs.IntVar(&o.epoch, "epoch", 0, "export the log of epoch `N`, closed by a restore or 'data recover', instead of the current one")
+			defineCluster(fs, &o.cluster)
 		},
+		Run: o.run,
 	}
 }
 
-type exportFlags struct {
+type exportOptions struct {
 	tenant, from, to, nonce, recipient, purpose, out string
 	force                                            bool
 	cluster                                          string
 	epoch                                            int
-	log                                              *string
+	log                                              api.Log
 }
 
 // exportResult describes the bundle that was written.
@@ -85,8 +84,8 @@ type exportResult struct {
 	SHA256 string `json:"sha256"`
 }
 
-func (e *exportFlags) run(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cmp.Or(cli.CheckArgs(args), checkLogFlag(*e.log)); err != nil {
+func (e *exportOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := checkLogFlag(e.log); err != nil {
 		return err
 	}
 	part, err := e.auditRange()
@@ -108,19 +107,15 @@ func (e *exportFlags) run(ctx context.Context, c *cli.Call, args []string) error
 	if err != nil {
 		return err
 	}
-	cli.Show(c, out, func(x *exportResult) string {
-		return fmt.Sprintf("%s: %d bytes, SHA-256 %s\nverify it: gatehouse audit verify %s --trust POLICY\n",
-			cli.OneLine(x.File), x.Bytes, x.SHA256, cli.OneLine(x.File))
-	})
+	c.Showf(out, "%[1]s: %d bytes, SHA-256 %s\nverify it: gatehouse audit verify %[1]s --trust POLICY\n", cli.OneLine(out.File), out.Bytes, out.SHA256)
 	return nil
 }
 
 // auditRange returns the range of the log that the flags select.
-func (e *exportFlags) auditRange() (part api.AuditRange, err error) {
-	log := api.Log(*e.log)
-	part.Log = &log
+func (e *exportOptions) auditRange() (part api.AuditRange, err error) {
+	part = api.AuditRange{Log: &e.log, Epoch: cli.NonZero(int64(e.epoch)), Cluster: cli.NonZero(e.cluster), Nonce: cli.NonZero(e.nonce)}
 	if e.out == "" {
-		return part, fmt.Errorf("%w: requires --out FILE", cli.ErrUsage)
+		return part, cli.Usagef("requires --out FILE")
 	}
 	if part.From, part.After, err = parseSizeOrTime("--from", e.from); err != nil {
 		return part, err
@@ -128,23 +123,13 @@ func (e *exportFlags) auditRange() (part api.AuditRange, err error) {
 	if part.To, part.Before, err = parseSizeOrTime("--to", e.to); err != nil {
 		return part, err
 	}
-	if e.epoch != 0 {
-		epoch := int64(e.epoch)
-		part.Epoch = &epoch
-	}
-	if e.cluster != "" {
-		part.Cluster = &e.cluster
-	}
-	if e.nonce != "" {
-		part.Nonce = &e.nonce
-	}
 	if (e.recipient == "") != (e.purpose == "") {
-		return part, fmt.Errorf("%w: --disclose-to and --purpose must be used together", cli.ErrUsage)
+		return part, cli.Usagef("--disclose-to and --purpose must be used together")
 	}
 	if e.recipient == "" {
 		return part, nil
 	}
-	if err := cli.CheckPurpose(e.purpose); err != nil {
+	if err := cli.CheckPurpose(api.Purpose(e.purpose)); err != nil {
 		return part, err
 	}
 	b, err := readText(e.recipient, maxKeyFileSize)
@@ -157,7 +142,7 @@ func (e *exportFlags) auditRange() (part api.AuditRange, err error) {
 }
 
 // checkTenant returns an error if --tenant is not the credential's tenant.
-func (e *exportFlags) checkTenant(ctx context.Context, n *client.Client) error {
+func (e *exportOptions) checkTenant(ctx context.Context, n *client.Client) error {
 	policy, err := n.AuditTrust(ctx)
 	if err != nil {
 		return err
@@ -170,8 +155,8 @@ func (e *exportFlags) checkTenant(ctx context.Context, n *client.Client) error {
 		_, tenant, _, err := audit.ParseOrigin(origin)
 		return err == nil && tenant == e.tenant && tenant != audit.System
 	})
-	if *e.log != "tenant" || !owns {
-		return fmt.Errorf("%w: the credential does not belong to tenant %s", cli.ErrUsage, e.tenant)
+	if e.log != "tenant" || !owns {
+		return cli.Usagef("the credential does not belong to tenant %s", e.tenant)
 	}
 	return nil
 }
@@ -183,14 +168,14 @@ func isDeletedTenant(ctx context.Context, n *client.Client, tenant string) bool 
 }
 
 // write downloads the bundle to a temporary file and renames it once it is complete.
-func (e *exportFlags) write(ctx context.Context, c *cli.Call, n *client.Client, part api.AuditRange) (_ *exportResult, err error) {
+func (e *exportOptions) write(ctx context.Context, c *cli.Call, n *client.Client, part api.AuditRange) (_ *exportResult, err error) {
 	if _, err := os.Lstat(e.out); err == nil && !e.force {
-		return nil, &cli.InputError{File: e.out, Err: errors.New("the file already exists; name another file, or overwrite it with --force")}
+		return nil, cli.Refusef(e.out, "the file already exists; name another file, or overwrite it with --force")
 	}
 	f, err := os.CreateTemp(filepath.Dir(e.out), ".gatehouse-*")
 	if err != nil {
-		return nil, &cli.InputError{File: e.out,
-			Err: fmt.Errorf("the file cannot be written: %w; set --out to a file in an existing directory that is writable", cli.UnwrapPathError(err))}
+		return nil, cli.Refusef(e.out,
+			"the file cannot be written: %w; set --out to a file in an existing directory that is writable", cli.UnwrapPathError(err))
 	}
 	defer func() {
 		f.Close()
@@ -228,5 +213,5 @@ func parseSizeOrTime(name, text string) (*int64, *time.Time, error) {
 	if t, err := time.Parse(time.RFC3339, text); err == nil {
 		return nil, &t, nil
 	}
-	return nil, nil, fmt.Errorf("%w: %s must be a log size or a time like 2026-11-01T00:00:00Z, not %q", cli.ErrUsage, name, text)
+	return nil, nil, cli.Usagef("%s must be a log size or a time like 2026-11-01T00:00:00Z, not %q", name, text)
 }

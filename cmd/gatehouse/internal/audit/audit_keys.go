@@ -15,6 +15,7 @@ import (
 )
 
 func keygenCommand() cli.Command {
+	var o keygenOptions
 	return cli.Command{
 		Name: "audit keygen", Plain: true, Args: "--out FILE --witness NAME | --disclosure",
 		Summary: "create an auditor's key, for cosigning or for reading disclosures",
@@ -34,17 +35,16 @@ was ever disclosed to it.
 
 Example:
   gatehouse audit keygen --witness auditor.example --out auditor.key`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var k keygenFlags
-			fs.StringVar(&k.out, "out", "", "write the secret key to this `FILE`, and the public key to FILE.pub")
-			fs.StringVar(&k.witness, "witness", "", "create a key that cosigns under this `NAME`")
-			fs.BoolVar(&k.disclosure, "disclosure", false, "create a key that reads disclosures")
-			return k.run
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.out, "out", "", "write the secret key to this `FILE`, and the public key to FILE.pub")
+			fs.StringVar(&o.witness, "witness", "", "create a key that cosigns under this `NAME`")
+			fs.BoolVar(&o.disclosure, "disclosure", false, "create a key that reads disclosures")
 		},
+		Run: o.run,
 	}
 }
 
-type keygenFlags struct {
+type keygenOptions struct {
 	out, witness string
 	disclosure   bool
 }
@@ -57,12 +57,9 @@ type keygenResult struct {
 	PolicyLine string `json:"policy_line,omitempty"` // only for a witness key
 }
 
-func (k *keygenFlags) run(_ context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args); err != nil {
-		return err
-	}
+func (k *keygenOptions) run(_ context.Context, c *cli.Call, _ []string) error {
 	if k.out == "" || (k.witness == "") != k.disclosure {
-		return fmt.Errorf("%w: requires --out FILE, and either --witness NAME or --disclosure", cli.ErrUsage)
+		return cli.Usagef("requires --out FILE, and either --witness NAME or --disclosure")
 	}
 	secret, public, err := k.generate()
 	if err != nil {
@@ -90,11 +87,11 @@ func (k *keygenFlags) run(_ context.Context, c *cli.Call, args []string) error {
 	return nil
 }
 
-func (k *keygenFlags) generate() (secret, public string, err error) {
+func (k *keygenOptions) generate() (secret, public string, err error) {
 	if !k.disclosure {
 		secret, public, err = trust.NewWitness(k.witness, rand.Reader)
 		if errors.Is(err, trust.ErrWitness) {
-			err = fmt.Errorf("%w: %w", cli.ErrUsage, err)
+			err = cli.Usagef("%w", err)
 		}
 		return secret, public, err
 	}
@@ -121,8 +118,7 @@ const maxSecretKey = 1 << 10
 // readSecretKeyFile reads a secret key file. It refuses a file that other users can access.
 func readSecretKeyFile(name string) ([]byte, error) {
 	if st, err := os.Stat(name); err == nil && st.Mode().IsRegular() && st.Mode().Perm()&0o077 != 0 {
-		return nil, &cli.InputError{File: name,
-			Err: fmt.Errorf("the file's mode is %04o, so other users may be able to read the key; run chmod 600 on it", st.Mode().Perm())}
+		return nil, cli.Refusef(name, "the file's mode is %04o, so other users may be able to read the key; run chmod 600 on it", st.Mode().Perm())
 	}
 	return readText(name, maxSecretKey)
 }

@@ -2,7 +2,6 @@ package audit
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"strings"
@@ -15,10 +14,10 @@ import (
 
 // auditKeyCommands returns the commands that manage the log's signing keys and witness signatures.
 func auditKeyCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "audit trust", Online: true, Summary: "print the policy with the keys that sign the logs",
-			Manual: `
+	var o auditKeyOptions
+	return []cli.Command{{
+		Name: "audit trust", Online: true, Summary: "print the policy with the keys that sign the logs",
+		Manual: `
 Prints the public keys of the tenant's log and the system log as a trust policy. The
 auditor passes the policy to 'audit verify' with --trust. It contains the current keys
 (two for each log during a key rotation). It also contains the retired keys, each with
@@ -29,26 +28,13 @@ it over one. Otherwise an attacker who can forge a bundle could also forge the p
 
 Example:
   gatehouse audit trust > bank.policy`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				tenant := fs.String("tenant", "", "print the policy for the log of the deleted tenant with this `ID`")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*policyOutput, error) {
-						if *tenant != "" {
-							b, err := n.DeletedTenantTrust(ctx, *tenant)
-							return &policyOutput{string(b)}, err
-						}
-						b, err := n.AuditTrust(ctx)
-						return &policyOutput{string(b)}, err
-					}, func(t *policyOutput) string { return t.Policy })
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.tenant, "tenant", "", "print the policy for the log of the deleted tenant with this `ID`")
 		},
-		{
-			Name: "audit cosign", Args: "CHECKPOINT --witness FILE", Online: true, Summary: "store a witness's signature on a checkpoint",
-			Manual: `
+		Run: cli.Online(o.runTrust, describePolicy),
+	}, {
+		Name: "audit cosign", Args: "CHECKPOINT --witness FILE", Online: true, Summary: "store a witness's signature on a checkpoint",
+		Manual: `
 CHECKPOINT is a file written by the auditor's 'audit witness', and --witness names the
 FILE with the auditor's public key. The node verifies both and stores the signature in
 the log. From then on, bundles that begin or end at that checkpoint include the
@@ -60,38 +46,13 @@ detect if the log is later truncated or rewritten.
 
 Example:
   gatehouse audit cosign from-the-auditor.checkpoint --witness auditor.pub`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				witness := fs.String("witness", "", "`FILE` with the witness's public key")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "CHECKPOINT"); err != nil {
-						return err
-					}
-					if *witness == "" {
-						return fmt.Errorf("%w: requires --witness FILE", cli.ErrUsage)
-					}
-					checkpoint, err := readText(args[0], audit.MaxCheckpoint)
-					if err != nil {
-						return err
-					}
-					key, err := readText(*witness, maxKeyFileSize)
-					if err != nil {
-						return err
-					}
-					if strings.Contains(string(key), "PRIVATE+KEY+") {
-						return &cli.InputError{File: *witness,
-							Err: errors.New("the file contains the secret key, which is never sent; use the public key in FILE.pub")}
-					}
-					q := api.CosignRequest{Witness: strings.TrimSpace(string(key)), Checkpoint: string(checkpoint)}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Cosigned, error) { return n.CosignAudit(ctx, q) }, func(k *api.Cosigned) string {
-						return fmt.Sprintf("Stored: %s cosigned %s at %s\n", cli.OneLine(k.Witness),
-							cli.OneLine(cli.FormatLogHead(&api.LogHead{Origin: k.Origin, Size: k.Size})), cli.FormatTime(k.SignedAt))
-					})
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.witness, "witness", "", "`FILE` with the witness's public key")
 		},
-		{
-			Name: "audit rotate-key", Online: true, Summary: "add a new signing key for the audit logs",
-			Manual: `
+		Run: o.runCosign,
+	}, {
+		Name: "audit rotate-key", Online: true, Summary: "add a new signing key for the audit logs",
+		Manual: `
 Creates a new signing key. Until you run 'audit retire-key', checkpoints and bundles are
 signed with both the old and the new key, so that auditors who trust either key can
 verify them. Send auditors the new output of 'audit trust' during that time. Requires
@@ -99,18 +60,10 @@ the role platform_admin.
 
 Example:
   gatehouse audit rotate-key && gatehouse audit trust > bank.policy`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.AuditKeys, error) { return n.RotateAuditKey(ctx) }, describeKeys)
-				}
-			},
-		},
-		{
-			Name: "audit retire-key", Online: true, Summary: "destroy the older of the audit logs' two signing keys",
-			Manual: `
+		Run: cli.Method((*client.Client).RotateAuditKey, describeKeys),
+	}, {
+		Name: "audit retire-key", Online: true, Summary: "destroy the older of the audit logs' two signing keys",
+		Manual: `
 Completes the rotation that 'audit rotate-key' started, and destroys the old key.
 Signatures made with the old key remain valid: 'audit trust' still prints the key, with
 the log size at which it was retired. Send auditors the new policy.
@@ -120,17 +73,53 @@ been compromised, use --early to retire it sooner.
 
 Example:
   gatehouse audit retire-key`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				early := fs.Bool("early", false, "retire the key before auditors have had 30 days to switch to the new one")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.AuditKeys, error) { return n.RetireAuditKey(ctx, *early) }, describeKeys)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.BoolVar(&o.early, "early", false, "retire the key before auditors have had 30 days to switch to the new one")
 		},
+		Run: cli.Online(o.runRetireKey, describeKeys),
+	}}
+}
+
+type auditKeyOptions struct {
+	tenant, witness string
+	early           bool
+}
+
+func (o *auditKeyOptions) runTrust(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*policyOutput, error) {
+	if o.tenant != "" {
+		b, err := n.DeletedTenantTrust(ctx, o.tenant)
+		return &policyOutput{string(b)}, err
 	}
+	b, err := n.AuditTrust(ctx)
+	return &policyOutput{string(b)}, err
+}
+
+func describePolicy(t *policyOutput) string { return t.Policy }
+
+func (o *auditKeyOptions) runCosign(ctx context.Context, c *cli.Call, args []string) error {
+	if o.witness == "" {
+		return cli.Usagef("requires --witness FILE")
+	}
+	checkpoint, err := readText(args[0], audit.MaxCheckpoint)
+	if err != nil {
+		return err
+	}
+	key, err := readText(o.witness, maxKeyFileSize)
+	if err != nil {
+		return err
+	}
+	if strings.Contains(string(key), "PRIVATE+KEY+") {
+		return cli.Refusef(o.witness, "the file contains the secret key, which is never sent; use the public key in FILE.pub")
+	}
+	q := api.CosignRequest{Witness: strings.TrimSpace(string(key)), Checkpoint: string(checkpoint)}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Cosigned, error) { return n.CosignAudit(ctx, q) }, func(k *api.Cosigned) string {
+		return fmt.Sprintf("Stored: %s cosigned %s at %s\n", cli.OneLine(k.Witness),
+			formatHead(k.Origin, k.Size), cli.FormatTime(k.SignedAt))
+	})
+}
+
+func (o *auditKeyOptions) runRetireKey(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*api.AuditKeys, error) {
+	return n.RetireAuditKey(ctx, o.early)
 }
 
 // policyOutput is the trust policy as returned by the node.
@@ -139,9 +128,9 @@ type policyOutput struct {
 }
 
 func describeKeys(k *api.AuditKeys) string {
-	var w strings.Builder
+	var w cli.Text
 	for _, one := range k.Keys {
-		fmt.Fprintf(&w, "%-8s  since %s  %s\n", one.State, cli.FormatTime(one.CreatedAt), cli.OneLine(one.Key))
+		w.Printf("%-8s  since %s  %s\n", one.State, cli.FormatTime(one.CreatedAt), cli.OneLine(one.Key))
 	}
 	return w.String()
 }

@@ -3,7 +3,6 @@ package audit
 import (
 	"context"
 	"flag"
-	"fmt"
 	"strconv"
 
 	"gatehouse/appliance/api"
@@ -12,6 +11,7 @@ import (
 )
 
 func resendCommand() cli.Command {
+	var o resendOptions
 	return cli.Command{
 		Name: "audit resend", Online: true, Args: "--since TIME [--until TIME] | --log LOG --from SEQ [--to SEQ]",
 		Summary: "send a range of events to the syslog receivers again",
@@ -22,9 +22,7 @@ read it. Only the current epoch is covered.
 
 Example:
   gatehouse audit resend --since 2026-03-02T09:00:00Z`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var r api.AuditResendRequest
-			var since, until *cli.OptionalTime
+		Flags: func(fs *flag.FlagSet) {
 			seq := func(to **int64) func(string) error {
 				return func(s string) error {
 					n, err := strconv.ParseInt(s, 10, 64)
@@ -32,21 +30,25 @@ Example:
 					return err
 				}
 			}
-			fs.Var(cli.TimeFlag{To: &since}, "since", "send the events from this `TIME` on")
-			fs.Var(cli.TimeFlag{To: &until}, "until", "and before this `TIME`")
-			fs.Func("log", "only this `LOG`: a tenant's id, or system", func(s string) error { r.Log = &s; return nil })
-			fs.Func("from", "first `SEQ` of that log", seq(&r.From))
-			fs.Func("to", "last `SEQ` of that log", seq(&r.To))
-			fs.Func("sink", "only to the sink of this `NAME`, as 'gatehouse status' shows it", func(s string) error { r.Sink = &s; return nil })
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if r.Since, r.Until = since.Time(), until.Time(); len(args) > 0 || r.Since == nil && r.From == nil {
-					return fmt.Errorf("%w: requires --since TIME, or --log LOG and --from SEQ", cli.ErrUsage)
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.AuditResent, error) { return n.ResendAudit(ctx, r) },
-					func(sent *api.AuditResent) string {
-						return "Sent again: " + cli.Plural(int(sent.Events), "event") + ".\n"
-					})
-			}
+			cli.TimeVar(fs, &o.request.Since, "since", "send the events from this `TIME` on")
+			cli.TimeVar(fs, &o.request.Until, "until", "and before this `TIME`")
+			cli.OptionalVar(fs, &o.request.Log, "log", "only this `LOG`: a tenant's id, or system")
+			fs.Func("from", "first `SEQ` of that log", seq(&o.request.From))
+			fs.Func("to", "last `SEQ` of that log", seq(&o.request.To))
+			cli.OptionalVar(fs, &o.request.Sink, "sink", "only to the sink of this `NAME`, as 'gatehouse status' shows it")
 		},
+		OwnArgs: true, Run: o.run,
 	}
+}
+
+type resendOptions struct{ request api.AuditResendRequest }
+
+func (o *resendOptions) run(ctx context.Context, c *cli.Call, args []string) error {
+	if len(args) > 0 || o.request.Since == nil && o.request.From == nil {
+		return cli.Usagef("requires --since TIME, or --log LOG and --from SEQ")
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.AuditResent, error) { return n.ResendAudit(ctx, o.request) },
+		func(sent *api.AuditResent) string {
+			return "Sent again: " + cli.Plural(int(sent.Events), "event") + ".\n"
+		})
 }

@@ -1,11 +1,9 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"flag"
-	"fmt"
-	"strings"
+	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -13,6 +11,7 @@ import (
 )
 
 func searchCommand() cli.Command {
+	var o auditSearchOptions
 	return cli.Command{
 		Name: "audit search", Args: "[--session ID] [--reference TEXT] …", Online: true,
 		Summary: "find events by session, person, actor, action, object and time",
@@ -30,67 +29,51 @@ export' and 'audit verify'. The search itself is logged too.
 Example:
   gatehouse audit search --reference CUST-0017 --after 2026-11-01T00:00:00Z
   gatehouse audit search --action access.evidence --actor cli_06c2t0e6o1qk5f3b2a1s9d8f7g --json`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var s auditSearchFlags
-			fs.StringVar(&s.session, "session", "", "events of this session `ID`")
-			fs.StringVar(&s.subject, "subject", "", "events about this person, by `ID`")
-			fs.StringVar(&s.reference, "reference", "", "events about the person with this bank `REFERENCE`")
-			fs.StringVar(&s.actor, "actor", "", "events caused by this `ID`")
-			fs.StringVar(&s.action, "action", "", "events of this `ACTION` (listed in docs/reference/audit-events.md)")
-			fs.StringVar(&s.object, "object", "", "events about this `ID`: a session, client, slot, log …")
-			fs.Var(cli.TimeFlag{To: &s.after}, "after", "events at or after this `TIME`")
-			fs.Var(cli.TimeFlag{To: &s.before}, "before", "events before this `TIME`")
-			fs.StringVar(&s.cursor, "cursor", "", "continue after the page that printed this `CURSOR`")
-			fs.IntVar(&s.limit, "limit", 50, "print at most `N` events, up to 200")
-			s.log = defineLogFlag(fs)
-			defineEpoch(fs, &s.epoch)
-			defineCluster(fs, &s.cluster)
-			return s.run
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.session, "session", "", "events of this session `ID`")
+			fs.StringVar(&o.subject, "subject", "", "events about this person, by `ID`")
+			fs.StringVar(&o.reference, "reference", "", "events about the person with this bank `REFERENCE`")
+			fs.StringVar(&o.actor, "actor", "", "events caused by this `ID`")
+			fs.StringVar(&o.action, "action", "", "events of this `ACTION` (listed in docs/reference/audit-events.md)")
+			fs.StringVar(&o.object, "object", "", "events about this `ID`: a session, client, slot, log …")
+			cli.TimeVar(fs, &o.after, "after", "events at or after this `TIME`")
+			cli.TimeVar(fs, &o.before, "before", "events before this `TIME`")
+			fs.StringVar(&o.cursor, "cursor", "", "continue after the page that printed this `CURSOR`")
+			fs.IntVar(&o.limit, "limit", 50, "print at most `N` events, up to 200")
+			defineLogFlag(fs, &o.log)
+			defineEpoch(fs, &o.epoch)
+			defineCluster(fs, &o.cluster)
 		},
+		Run: o.run,
 	}
 }
 
-type auditSearchFlags struct {
+type auditSearchOptions struct {
 	session, subject, reference, actor, action, object string
-	after, before                                      *cli.OptionalTime
+	after, before                                      *time.Time
 	cursor, cluster                                    string
 	limit, epoch                                       int
-	log                                                *string
+	log                                                api.Log
 }
 
-func (s *auditSearchFlags) run(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cmp.Or(cli.CheckArgs(args), checkLogFlag(*s.log)); err != nil {
+func (s *auditSearchOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := checkLogFlag(s.log); err != nil {
 		return err
 	}
 	if s.limit < 1 || s.limit > 200 {
-		return fmt.Errorf("%w: --limit must be 1 to 200", cli.ErrUsage)
+		return cli.Usagef("--limit must be 1 to 200")
 	}
-	set := func(text string) *string {
-		if text == "" {
-			return nil
-		}
-		return &text
-	}
-	q := api.AuditQuery{Session: set(s.session), Subject: set(s.subject), Reference: set(s.reference), Actor: set(s.actor), Action: set(s.action),
-		Object: set(s.object), After: s.after.Time(), Before: s.before.Time(), Cursor: set(s.cursor), Limit: &s.limit, Cluster: set(s.cluster)}
-	log := api.Log(*s.log)
-	q.Log = &log
-	if s.epoch != 0 {
-		epoch := int64(s.epoch)
-		q.Epoch = &epoch
-	}
+	q := api.AuditQuery{Session: cli.NonZero(s.session), Subject: cli.NonZero(s.subject), Reference: cli.NonZero(s.reference),
+		Actor: cli.NonZero(s.actor), Action: cli.NonZero(s.action), Object: cli.NonZero(s.object), After: s.after, Before: s.before,
+		Cursor: cli.NonZero(s.cursor), Limit: &s.limit, Cluster: cli.NonZero(s.cluster), Log: &s.log, Epoch: cli.NonZero(int64(s.epoch))}
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.AuditFound, error) { return n.SearchAudit(ctx, q) }, describeSearchResult)
 }
 
 func describeSearchResult(f *api.AuditFound) string {
-	var w strings.Builder
-	for _, e := range f.Events {
-		w.WriteString(describeEvent(&e))
-	}
-	fmt.Fprintf(&w, "%d of %s; verified by the node against %s\n", len(f.Events), cli.Plural(int(f.Total), "event"),
-		cli.OneLine(cli.FormatLogHead(&api.LogHead{Origin: f.Origin, Size: f.Size})))
-	if f.Next != nil {
-		fmt.Fprintf(&w, "more: run the same command with --cursor %s\n", cli.OneLine(*f.Next))
-	}
+	var w cli.Text
+	w.WriteString(cli.DescribeEach(f.Events, describeEvent))
+	w.Printf("%d of %s; verified by the node against %s\n", len(f.Events), cli.Plural(int(f.Total), "event"),
+		formatHead(f.Origin, f.Size))
+	w.PrintOptional("more: run the same command with --cursor %s\n", f.Next)
 	return w.String()
 }

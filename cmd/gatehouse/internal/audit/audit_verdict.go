@@ -2,7 +2,6 @@ package audit
 
 import (
 	"fmt"
-	"strings"
 
 	"gatehouse/appliance/ops/auditlog/auditor"
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -19,38 +18,34 @@ type verdictOutput struct {
 }
 
 func (a *verdictOutput) describe() string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "%s\n\n", a.Headline())
+	var w cli.Text
+	w.Printf("%s\n\n", a.Headline())
 	for _, f := range a.Facts() {
-		cli.WriteField(&w, f.Name, f.Value)
+		w.Field(f.Name, f.Value)
 	}
-	for _, f := range [][2]string{{"evidence", a.EvidenceFile}, {"written to", a.DisclosedFile}, {"report", a.ReportFile}} {
-		if f[1] != "" {
-			cli.WriteField(&w, f[0], f[1])
-		}
-	}
-	if a.State != "" {
-		cli.WriteField(&w, "state", fmt.Sprintf("%s: the next bundle begins at %d", a.State, a.To))
-	}
+	w.NonEmpty("evidence", a.EvidenceFile)
+	w.NonEmpty("written to", a.DisclosedFile)
+	w.NonEmpty("report", a.ReportFile)
+	w.FieldIf(a.State != "", "state", "%s: the next bundle begins at %d", a.State, a.To)
 	if a.Good {
 		a.writeList(&w, "What this does not prove:", a.Notes)
 		return w.String()
 	}
-	fmt.Fprintf(&w, "\n%s\n", a.Finding.Meaning)
+	w.Printf("\n%s\n", a.Finding.Meaning)
 	if a.Next != "" {
-		fmt.Fprintf(&w, "What to do: %s\n", cli.OneLine(a.Next))
+		w.Printf("What to do: %s\n", cli.OneLine(a.Next))
 	}
 	w.WriteString("The state file was not updated.\n")
 	return w.String()
 }
 
-func (a *verdictOutput) writeList(w *strings.Builder, heading string, all []string) {
+func (a *verdictOutput) writeList(w *cli.Text, heading string, all []string) {
 	if len(all) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "\n%s\n", heading)
+	w.Printf("\n%s\n", heading)
 	for _, n := range all {
-		fmt.Fprintf(w, "  - %s\n", cli.OneLine(n))
+		w.Printf("  - %s\n", cli.OneLine(n))
 	}
 }
 

@@ -18,12 +18,8 @@ import (
 	"gatehouse/store/disk"
 )
 
-// auditorCommands returns the offline commands that an auditor runs.
-func auditorCommands() []cli.Command {
-	return []cli.Command{verifyBundleCommand(), verifierCommand(), witnessCommand(), keygenCommand(), forkCommand(), checkCertificateCommand()}
-}
-
 func verifyBundleCommand() cli.Command {
+	var o verifyOptions
 	return cli.Command{
 		Name: "audit verify", Plain: true, Args: "BUNDLE --trust FILE", Summary: "verify a bundle of the audit log, offline",
 		Manual: `
@@ -64,23 +60,22 @@ A quarterly audit (the bank runs the first and third commands, you run the other
 
 Example:
   gatehouse audit verify bank-2026-q4.ekab --trust bank.policy --state bank.state`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var v verifyFlags
-			v.files.define(fs)
-			fs.BoolVar(&v.firstUse, "first-use", false, "accept the first bundle of a new log even if it does not start at event 0")
-			defineAcceptLoss(fs, &v.acceptLoss)
-			defineNonce(fs, &v.nonce)
-			fs.StringVar(&v.secret, "secret", "", "decrypt the disclosures with the secret key in this `FILE`")
-			fs.StringVar(&v.disclosed, "disclosed", "", "write the disclosed data to this `FILE`, which must not exist yet")
-			fs.StringVar(&v.report, "report", "", "write a report on the verified events to this HTML `FILE`, which must not exist yet")
-			fs.StringVar(&v.evidence, "evidence", "", "write the evidence of a fork to this `FILE` (default: BUNDLE.fork.json)")
-			fs.DurationVar(&v.tolerance, "clock-tolerance", 5*time.Minute, "accept clocks that are behind by up to this `TIME` (default: 5m)")
-			return v.run
+		Flags: func(fs *flag.FlagSet) {
+			o.files.define(fs)
+			fs.BoolVar(&o.firstUse, "first-use", false, "accept the first bundle of a new log even if it does not start at event 0")
+			defineAcceptLoss(fs, &o.acceptLoss)
+			defineNonce(fs, &o.nonce)
+			fs.StringVar(&o.secret, "secret", "", "decrypt the disclosures with the secret key in this `FILE`")
+			fs.StringVar(&o.disclosed, "disclosed", "", "write the disclosed data to this `FILE`, which must not exist yet")
+			fs.StringVar(&o.report, "report", "", "write a report on the verified events to this HTML `FILE`, which must not exist yet")
+			fs.StringVar(&o.evidence, "evidence", "", "write the evidence of a fork to this `FILE` (default: BUNDLE.fork.json)")
+			fs.DurationVar(&o.tolerance, "clock-tolerance", 5*time.Minute, "accept clocks that are behind by up to this `TIME` (default: 5m)")
 		},
+		Run: o.run,
 	}
 }
 
-type verifyFlags struct {
+type verifyOptions struct {
 	files                              auditorFiles
 	firstUse                           bool
 	nonce, secret, disclosed, evidence string
@@ -89,10 +84,7 @@ type verifyFlags struct {
 	acceptLoss                         int64
 }
 
-func (f *verifyFlags) run(ctx context.Context, c *cli.Call, args []string) (err error) {
-	if err := cli.CheckArgs(args, "BUNDLE"); err != nil {
-		return err
-	}
+func (f *verifyOptions) run(ctx context.Context, c *cli.Call, args []string) (err error) {
 	if err := f.check(args); err != nil {
 		return err
 	}
@@ -122,11 +114,11 @@ func (f *verifyFlags) run(ctx context.Context, c *cli.Call, args []string) (err 
 }
 
 // verify verifies the bundle, and writes the files that the flags ask for.
-func (f *verifyFlags) verify(ctx context.Context, c *cli.Call, in *bundleFile, state *auditorState, o bundle.Options) error {
+func (f *verifyOptions) verify(ctx context.Context, c *cli.Call, in *bundleFile, state *auditorState, o bundle.Options) error {
 	var values *cli.PrivateFile
 	if f.disclosed != "" { // created up front, because verification can take hours
 		if in.size == 0 {
-			return &cli.InputError{File: in.name, Err: errors.New("--disclosed reads the bundle twice, so it must be a regular file")}
+			return cli.Refusef(in.name, "--disclosed reads the bundle twice, so it must be a regular file")
 		}
 		err := cli.CheckNotExist(f.disclosed)
 		if err != nil {
@@ -163,7 +155,7 @@ func (f *verifyFlags) verify(ctx context.Context, c *cli.Call, in *bundleFile, s
 
 // save writes the files of a good bundle, the state last. If one fails it removes the others, which would
 // block a retry.
-func (f *verifyFlags) save(shown *verdictOutput, values *cli.PrivateFile, state *auditorState) (err error) {
+func (f *verifyOptions) save(shown *verdictOutput, values *cli.PrivateFile, state *auditorState) (err error) {
 	defer func() {
 		for _, written := range []string{shown.DisclosedFile, shown.ReportFile} {
 			if err != nil && written != "" {
@@ -203,18 +195,18 @@ func readDisclosureKey(name string) (*bundle.Secret, error) {
 }
 
 // check validates the flags before any file is read.
-func (f *verifyFlags) check(args []string) error {
+func (f *verifyOptions) check(args []string) error {
 	switch {
 	case f.files.trust == "":
-		return fmt.Errorf("%w: requires --trust FILE", cli.ErrUsage)
+		return cli.Usagef("requires --trust FILE")
 	case f.tolerance <= 0:
-		return fmt.Errorf("%w: --clock-tolerance must be above 0, not %s", cli.ErrUsage, f.tolerance)
+		return cli.Usagef("--clock-tolerance must be above 0, not %s", f.tolerance)
 	case f.disclosed != "" && f.secret == "":
-		return fmt.Errorf("%w: --disclosed needs --secret FILE", cli.ErrUsage)
+		return cli.Usagef("--disclosed needs --secret FILE")
 	case args[0] == "-" && (f.files.trust == "-" || f.secret == "-") || f.files.trust == "-" && f.secret == "-":
-		return fmt.Errorf("%w: only one of the files can be - (standard input)", cli.ErrUsage)
+		return cli.Usagef("only one of the files can be - (standard input)")
 	case f.disclosed != "" && args[0] == "-":
-		return fmt.Errorf("%w: --disclosed reads BUNDLE twice: give a file, not standard input", cli.ErrUsage)
+		return cli.Usagef("--disclosed reads BUNDLE twice: give a file, not standard input")
 	}
 	return nil
 }
@@ -276,8 +268,7 @@ func (a *auditorFiles) lockState() (*auditorState, error) {
 	if s.lock, err = disk.Lock(s.path + ".lock"); errors.Is(err, disk.ErrLocked) {
 		return nil, err
 	} else if err != nil {
-		return nil, &cli.InputError{File: s.path,
-			Err: fmt.Errorf("the state file cannot be locked: %w; keep it in a directory that is writable", cli.UnwrapPathError(err))}
+		return nil, cli.Refusef(s.path, "the state file cannot be locked: %w; keep it in a directory that is writable", cli.UnwrapPathError(err))
 	}
 	if s.memory, err = trust.ReadState(s.path); err != nil {
 		s.release()
@@ -316,9 +307,8 @@ func openBundle(name string) (*bundleFile, error) {
 	f := os.Stdin
 	if name != "-" {
 		var err error
-		if f, err = os.Open(name); err != nil {
-			return nil, &cli.InputError{File: name,
-				Err: fmt.Errorf("the file cannot be opened: %w; check the path and its permissions", cli.UnwrapPathError(err))}
+		if f, err = cli.Open(name); err != nil {
+			return nil, err
 		}
 	}
 	b := &bundleFile{File: f, name: name, r: f}

@@ -22,6 +22,7 @@ import (
 )
 
 func witnessCommand() cli.Command {
+	var o witnessOptions
 	return cli.Command{
 		Name: "audit witness", Plain: true, Args: "BUNDLE|CHECKPOINT --key FILE --trust FILE --state FILE --out FILE",
 		Summary: "verify a bundle and cosign its log's checkpoint",
@@ -54,21 +55,20 @@ Exit codes: as for 'audit verify'.
 
 Example:
   gatehouse audit witness bank-2026-q4.ekab --key auditor.key --trust bank.policy --state witness.state --out to-the-bank.checkpoint`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var w witnessFlags
-			w.files.define(fs)
-			fs.StringVar(&w.key, "key", "", "cosign with the secret key in this `FILE`")
-			fs.StringVar(&w.out, "out", "", "write the cosigned checkpoint to this `FILE`")
-			fs.StringVar(&w.evidence, "evidence", "", "write the evidence of a fork to this `FILE` (default: BUNDLE.fork.json)")
-			fs.BoolVar(&w.firstUse, "first-use", false, "accept the first bundle of a new log even if it does not start at event 0")
-			defineAcceptLoss(fs, &w.acceptLoss)
-			defineNonce(fs, &w.nonce)
-			return w.run
+		Flags: func(fs *flag.FlagSet) {
+			o.files.define(fs)
+			fs.StringVar(&o.key, "key", "", "cosign with the secret key in this `FILE`")
+			fs.StringVar(&o.out, "out", "", "write the cosigned checkpoint to this `FILE`")
+			fs.StringVar(&o.evidence, "evidence", "", "write the evidence of a fork to this `FILE` (default: BUNDLE.fork.json)")
+			fs.BoolVar(&o.firstUse, "first-use", false, "accept the first bundle of a new log even if it does not start at event 0")
+			defineAcceptLoss(fs, &o.acceptLoss)
+			defineNonce(fs, &o.nonce)
 		},
+		Run: o.run,
 	}
 }
 
-type witnessFlags struct {
+type witnessOptions struct {
 	files                     auditorFiles
 	key, out, evidence, nonce string
 	firstUse                  bool
@@ -89,17 +89,14 @@ type cosignedHead struct {
 	Root   tlog.Hash `json:"root"`
 }
 
-func (w *witnessFlags) run(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args, "BUNDLE|CHECKPOINT"); err != nil {
-		return err
-	}
+func (w *witnessOptions) run(ctx context.Context, c *cli.Call, args []string) error {
 	if w.key == "" || w.files.trust == "" || w.files.state == "" || w.out == "" {
-		return fmt.Errorf("%w: requires --key FILE, --trust FILE, --state FILE and --out FILE", cli.ErrUsage)
+		return cli.Usagef("requires --key FILE, --trust FILE, --state FILE and --out FILE")
 	}
 	for _, out := range []string{w.out, w.out + ".system"} {
 		for _, in := range []string{w.key, w.files.trust, w.files.state, args[0]} {
 			if sameFile(out, in) {
-				return &cli.InputError{File: out, Err: errors.New("the output would overwrite an input file: name another file with --out")}
+				return cli.Refusef(out, "the output would overwrite an input file: name another file with --out")
 			}
 		}
 	}
@@ -129,7 +126,7 @@ func (w *witnessFlags) run(ctx context.Context, c *cli.Call, args []string) erro
 	note := in.peekCheckpoint()
 	var v *bundle.Verdict
 	if note != nil && w.nonce != "" {
-		return fmt.Errorf("%w: a bare CHECKPOINT contains no nonce: use the BUNDLE, or leave out --nonce", cli.ErrUsage)
+		return cli.Usagef("a bare CHECKPOINT contains no nonce: use the BUNDLE, or leave out --nonce")
 	}
 	if note != nil {
 		v = verifyBareCheckpoint(note, o)
@@ -155,11 +152,7 @@ func (w *witnessFlags) run(ctx context.Context, c *cli.Call, args []string) erro
 		}
 	}
 	done, err := w.cosign(key, v, state.memory, o.Now)
-	if err != nil {
-		return err
-	}
-	cli.Show(c, done, (*witnessResult).describe)
-	return nil
+	return cli.Finish(c, done, err, (*witnessResult).describe)
 }
 
 func sameFile(a, b string) bool {
@@ -171,7 +164,7 @@ func sameFile(a, b string) bool {
 	return err == nil && os.SameFile(x, y)
 }
 
-func (w *witnessFlags) readKey() (*trust.Witness, error) {
+func (w *witnessOptions) readKey() (*trust.Witness, error) {
 	b, err := readSecretKeyFile(w.key)
 	if err != nil {
 		return nil, err
@@ -259,7 +252,7 @@ func isAlreadyVerified(v *bundle.Verdict, m *trust.AuditorState) bool {
 }
 
 // cosign cosigns the checkpoints in the state, which the caller has already saved.
-func (w *witnessFlags) cosign(key *trust.Witness, v *bundle.Verdict, m *trust.AuditorState, at time.Time) (*witnessResult, error) {
+func (w *witnessOptions) cosign(key *trust.Witness, v *bundle.Verdict, m *trust.AuditorState, at time.Time) (*witnessResult, error) {
 	done := &witnessResult{Witness: key.Vkey(), At: at.UTC().Truncate(time.Second)}
 	files := map[string]string{v.Origin: w.out}
 	origins := []string{v.Origin}
@@ -285,11 +278,11 @@ func (w *witnessFlags) cosign(key *trust.Witness, v *bundle.Verdict, m *trust.Au
 }
 
 func (k *witnessResult) describe() string {
-	var w strings.Builder
+	var w cli.Text
 	for _, h := range k.Heads {
-		fmt.Fprintf(&w, "Cosigned: %s at size %d\n", cli.OneLine(h.Origin), h.Size)
-		cli.WriteField(&w, "root", h.Root.String())
-		cli.WriteField(&w, "written to", h.File)
+		w.Printf("Cosigned: %s at size %d\n", cli.OneLine(h.Origin), h.Size)
+		w.Field("root", h.Root.String())
+		w.Field("written to", h.File)
 	}
 	w.WriteString("\nGive them to the bank, which stores them with 'gatehouse audit cosign'.\n")
 	return w.String()

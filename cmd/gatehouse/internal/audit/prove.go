@@ -52,8 +52,8 @@ func loadTrustedKeys(ctx context.Context, n *client.Client, log api.Log, file st
 	}
 	p, err := trust.ParseSaved(b, trust.ParsePolicy)
 	if err != nil {
-		return nil, &cli.InputError{File: file,
-			Err: fmt.Errorf("the file contains no log key: %w; use one line of the form <origin>+<hash>+<key>, or the output of 'audit trust'", err)}
+		return nil, cli.Refusef(file,
+			"the file contains no log key: %w; use one line of the form <origin>+<hash>+<key>, or the output of 'audit trust'", err)
 	}
 	origins := p.Logs()
 	if len(origins) > 1 {
@@ -70,8 +70,7 @@ func loadTrustedKeys(ctx context.Context, n *client.Client, log api.Log, file st
 		}
 	}
 	if len(origins) != 1 {
-		return nil, &cli.InputError{File: file,
-			Err: fmt.Errorf("the file has keys for %d logs that could be meant: keep only the keys of one log", len(origins))}
+		return nil, cli.Refusef(file, "the file has keys for %d logs that could be meant: keep only the keys of one log", len(origins))
 	}
 	return &trustedKeys{p, origins[0], true}, nil
 }
@@ -195,25 +194,23 @@ func proveInclusion(ctx context.Context, n *client.Client, log api.Log, seq int6
 }
 
 func (p *inclusionResult) describe() string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Proved: event %d is in the log, byte for byte\n", p.Seq)
-	cli.WriteField(&w, "log", p.Origin)
-	cli.WriteField(&w, "size", cli.Plural(int(p.Size), "event"))
-	cli.WriteField(&w, "root", p.Root)
-	cli.WriteField(&w, "signed by", p.Key)
+	var w cli.Text
+	w.Printf("Proved: event %d is in the log, byte for byte\n", p.Seq)
+	w.Field("log", p.Origin)
+	w.Field("size", cli.Plural(int(p.Size), "event"))
+	w.Field("root", p.Root)
+	w.Field("signed by", p.Key)
 	l := p.leaf
 	w.WriteString("\nEvent:\n")
-	cli.WriteField(&w, "id", l.ID)
-	cli.WriteField(&w, "time", l.TS.String())
-	cli.WriteField(&w, "action", string(l.Action)+": "+cmp.Or(l.Action.Description(), "not known to this release"))
-	cli.WriteField(&w, "result", strings.TrimSpace(string(l.Result)+" "+l.Reason))
-	cli.WriteField(&w, "actor", strings.TrimSpace(l.Actor.Type+" "+l.Actor.ID))
+	w.Field("id", l.ID)
+	w.Field("time", l.TS.String())
+	w.Field("action", string(l.Action)+": "+cmp.Or(l.Action.Description(), "not known to this release"))
+	w.Field("result", strings.TrimSpace(string(l.Result)+" "+l.Reason))
+	w.Field("actor", strings.TrimSpace(l.Actor.Type+" "+l.Actor.ID))
 	if l.Object.Type != "" {
-		cli.WriteField(&w, "object", strings.TrimSpace(l.Object.Type+" "+l.Object.ID))
+		w.Field("object", strings.TrimSpace(l.Object.Type+" "+l.Object.ID))
 	}
-	if l.SubjectRef != "" {
-		cli.WriteField(&w, "subject", l.SubjectRef)
-	}
+	w.NonEmpty("subject", l.SubjectRef)
 	if doubt := p.key.unpinnedWarning(); doubt != "" {
 		w.WriteString("\n" + doubt)
 	}
@@ -241,7 +238,7 @@ func verifyConsistency(ctx context.Context, n *client.Client, log api.Log, file,
 	}
 	seen, err := audit.ParseCheckpoint(b)
 	if err != nil {
-		return nil, &cli.InputError{File: file, Err: fmt.Errorf("%w; use a file written by 'gatehouse audit checkpoint --out'", err)}
+		return nil, cli.Refusef(file, "%w; use a file written by 'gatehouse audit checkpoint --out'", err)
 	}
 	k, err := loadTrustedKeys(ctx, n, log, policy)
 	if err != nil {
@@ -302,13 +299,19 @@ func closedLogError(ctx context.Context, n *client.Client, log api.Log, seen *au
 }
 
 func (e *consistencyResult) describe() string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Consistent: the log of %s extends the earlier one of %d\n", cli.Plural(int(e.To), "event"), e.From)
-	cli.WriteField(&w, "log", e.Origin)
-	cli.WriteField(&w, "root", e.Root)
-	cli.WriteField(&w, "signed by", e.Key)
+	var w cli.Text
+	w.Printf("Consistent: the log of %s extends the earlier one of %d\n", cli.Plural(int(e.To), "event"), e.From)
+	w.Field("log", e.Origin)
+	w.Field("root", e.Root)
+	w.Field("signed by", e.Key)
 	if doubt := e.key.unpinnedWarning(); doubt != "" {
 		w.WriteString("\n" + doubt)
 	}
 	return w.String()
+}
+
+// readText reads a key or checkpoint that may have been saved on Windows or pasted from a mail.
+func readText(name string, limit int64) ([]byte, error) {
+	b, err := cli.ReadSmall(name, limit)
+	return trust.PlainText(b), err
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"flag"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -19,13 +20,8 @@ import (
 )
 
 func BackupCommands() []cli.Command {
-	return []cli.Command{backupSecretCommand(), backupEnableCommand(), backupStatusCommand(), backupInfoCommand(),
-		backupNowCommand(), backupChangeSecretCommand(), backupApproveCommand(), backupRejectCommand(),
-		backupDisableCommand(), backupVerifyCommand(), backupDrillCommand(), backupPruneCommand(), RestoreCommand()}
-}
-
-func backupSecretCommand() cli.Command {
-	return cli.Command{
+	var o backupOptions
+	return append([]cli.Command{{
 		Name: "backup secret", Plain: true, Summary: "generate a recovery secret for a backup",
 		Manual: `
 Prints a new recovery secret: one line of text that decrypts a backup and the keys in
@@ -38,31 +34,8 @@ backup's folders can read everything.
 
 Example:
   gatehouse backup secret`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(_ context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				s, err := backup.NewSecret(rand.Reader)
-				if err != nil {
-					return err
-				}
-				made := struct {
-					Secret string `json:"secret"`
-				}{s.Text()}
-				cli.Show(c, &made, func(*struct {
-					Secret string `json:"secret"`
-				}) string {
-					return made.Secret + "\n"
-				})
-				return nil
-			}
-		},
-	}
-}
-
-func backupEnableCommand() cli.Command {
-	return cli.Command{
+		Run: runBackupSecret,
+	}, {
 		Name: "backup enable", Online: true, Args: "--to DIR --keys-to DIR [--second] [--secret-file FILE]", Summary: "enable continuous backup of the cluster",
 		Manual: `
 Starts a continuous backup into two folders. The cluster writes its log every ten
@@ -103,38 +76,14 @@ After an upgrade, run 'gatehouse cluster finalise' first.
 
 Example:
   gatehouse backup enable --to /mnt/backup --keys-to /mnt/keys`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var s offline.Source
-			fs.StringVar(&s.Target, "to", "", "`DIR` or object store for the data; must be the same on every node")
-			fs.StringVar(&s.Keys, "keys-to", "", "`DIR` or object store for the keys; must be the same on every node")
-			second := fs.Bool("second", false, "write this backup in addition to the first")
-			o := defineBackupAccess(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if s.Target == "" || s.Keys == "" || len(args) > 0 {
-					return fmt.Errorf("%w: requires --to DIR and --keys-to DIR", cli.ErrUsage)
-				}
-				if err := o.load(ctx, c, &s); err != nil {
-					return err
-				}
-				b := api.BackupRequest{Target: s.Target, KeysTarget: s.Keys, Secret: s.Secret, Access: storeAccess(s.Access),
-					KeysAccess: storeAccess(s.KeysAccess)}
-				if s.Authority != "" {
-					b.StoreAuthority = &s.Authority
-				}
-				if s.AllowTLS12 { // only if set: a 0.3.0 node rejects unknown JSON fields
-					b.StoreTls12 = &s.AllowTLS12
-				}
-				if *second {
-					b.Second = second
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Backup, error) { return n.EnableBackup(ctx, b) }, describeBackup)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.source.Target, "to", "", "`DIR` or object store for the data; must be the same on every node")
+			fs.StringVar(&o.source.Keys, "keys-to", "", "`DIR` or object store for the keys; must be the same on every node")
+			fs.BoolVar(&o.second, "second", false, "write this backup in addition to the first")
+			o.access.define(fs)
 		},
-	}
-}
-
-func backupStatusCommand() cli.Command {
-	return cli.Command{
+		Requires: "--to DIR and --keys-to DIR", Run: o.runEnable,
+	}, {
 		Name: "backup status", Online: true, Summary: "show how up to date the backup is",
 		Manual: `
 For each backup, shows its location, the last log entry that it contains, how far it
@@ -147,25 +96,8 @@ minute, or eight days without a successful drill.
 
 Example:
   gatehouse backup status --json`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Backup, error) {
-					b, err := n.Backup(ctx)
-					if err == nil && anyBackup(b, func(one *api.Backup) bool { return backupAdvice(one) != "" }) {
-						c.Exit = cli.ExitFailure
-					}
-					return b, err
-				}, describeBackup)
-			}
-		},
-	}
-}
-
-func backupNowCommand() cli.Command {
-	return cli.Command{
+		Run: cli.Online(runBackupStatus, describeBackup),
+	}, backupInfoCommand(), {
 		Name: "backup now", Online: true, Summary: "update the backup now, with a new state snapshot",
 		Manual: `
 Writes the newest log entries, every missing picture and a new copy of the state to each
@@ -176,39 +108,8 @@ Exit codes: 0 everything up to now is in the backup; 1 the backup is incomplete.
 
 Example:
   gatehouse backup now`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Backup, error) { return runBackup(ctx, c, n) }, describeBackup)
-			}
-		},
-	}
-}
-
-func runBackup(ctx context.Context, c *cli.Call, n *client.Client) (*api.Backup, error) {
-	b, err := n.RunBackup(ctx)
-	for err == nil && anyBackup(b, func(one *api.Backup) bool { return cli.ValueOr(one.Running, false) }) {
-		if !c.JSON {
-			fmt.Fprintf(c.Err, "still writing; %s missing\n",
-				cli.Plural(cli.ValueOr(b.PicturesMissing, 0)+cli.ValueOr(cli.ValueOr(b.Second, api.Backup{}).PicturesMissing, 0), "picture"))
-		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(5 * time.Second):
-		}
-		b, err = n.Backup(ctx)
-	}
-	if err == nil && anyBackup(b, func(one *api.Backup) bool { return one.Error != nil || cli.ValueOr(one.PicturesMissing, 1) > 0 }) {
-		c.Exit = cli.ExitFailure
-	}
-	return b, err
-}
-
-func backupChangeSecretCommand() cli.Command {
-	return cli.Command{
+		Run: cli.Online(runBackupNow, describeBackup),
+	}, {
 		Name: "backup change-secret", Online: true, Args: "[--secret-file FILE]", Summary: "change the recovery secret of the backups",
 		Manual: `
 Gives each enabled backup a new recovery secret ('gatehouse backup secret'), without
@@ -227,25 +128,30 @@ not enough. Enable the backup with new folders and run 'gatehouse keys rotate' i
 
 Example:
   gatehouse backup change-secret`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			file := fs.String("secret-file", "-", "read the new recovery secret from this `FILE` (- is stdin)")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				secret, err := ReadRecoverySecret(ctx, c, *file)
-				if err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Backup, error) { return n.ChangeBackupSecret(ctx, secret) },
-					func(b *api.Backup) string { return "The recovery secret was changed.\n" + describeBackup(b) })
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.secretFile, "secret-file", "-", "read the new recovery secret from this `FILE` (- is stdin)")
 		},
-	}
-}
+		Run: o.runChangeSecret,
+	}, {
+		Name: "backup approve", Online: true, Args: "PROPOSAL", Summary: "approve a new backup target or recovery secret",
+		Manual: `
+A backup and its secret open the data of all tenants. So if a tenant requires a second
+person (changes.second_person), 'backup enable' and 'backup change-secret' first only
+propose the change. 'gatehouse backup status' shows it. After your approval, the proposer
+repeats the command.
 
-func backupDisableCommand() cli.Command {
-	return cli.Command{
+Example:
+  gatehouse backup approve req_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+		Run: cli.MethodOnArg((*client.Client).ApproveBackupChange, describeBackup),
+	}, {
+		Name: "backup reject", Online: true, Args: "PROPOSAL", Summary: "drop a proposed backup target or recovery secret",
+		Manual: `
+Any platform_admin can drop the proposal, until its change is made.
+
+Example:
+  gatehouse backup reject req_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+		Run: cli.MethodOnArg((*client.Client).RejectBackupChange, describeBackup),
+	}, {
 		Name: "backup disable", Online: true, Args: "[--second]", Summary: "stop writing the backup",
 		Manual: `
 Stops writing both backups, or with --second only the second one. The existing backup is
@@ -257,18 +163,75 @@ you erase later. Delete its folders when you no longer need it.
 
 Example:
   gatehouse backup disable --second`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			second := fs.Bool("second", false, "disable only the second backup")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Backup, error) { return n.DisableBackup(ctx, *second) }, func(b *api.Backup) string {
-					return "Disabled. Delete its folders when you no longer need them: their key copies do not expire.\n" + describeBackup(b)
-				})
-			}
-		},
+		Flags: func(fs *flag.FlagSet) { fs.BoolVar(&o.second, "second", false, "disable only the second backup") },
+		Run:   cli.Online(o.runDisable, describeDisabledBackup),
+	}}, offlineCommands()...)
+}
+
+type backupOptions struct {
+	source     offline.Source
+	second     bool
+	access     backupAccessFlags
+	secretFile string
+}
+
+func runBackupSecret(_ context.Context, c *cli.Call, _ []string) error {
+	s, err := backup.NewSecret(rand.Reader)
+	if err != nil {
+		return err
 	}
+	c.Showf(map[string]string{"secret": s.Text()}, "%s\n", s.Text())
+	return nil
+}
+
+func (o *backupOptions) runEnable(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := o.access.load(ctx, c, &o.source); err != nil {
+		return err
+	}
+	b := api.BackupRequest{Target: o.source.Target, KeysTarget: o.source.Keys, Secret: o.source.Secret, Access: storeAccess(o.source.Access),
+		KeysAccess: storeAccess(o.source.KeysAccess), StoreAuthority: cli.NonZero(o.source.Authority), Second: cli.NonZero(o.second),
+		StoreTls12: cli.NonZero(o.source.AllowTLS12)} // only if set: a 0.3.0 node rejects unknown JSON fields
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Backup, error) { return n.EnableBackup(ctx, b) }, describeBackup)
+}
+
+func runBackupStatus(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.Backup, error) {
+	b, err := n.Backup(ctx)
+	if err == nil && anyBackup(b, func(one *api.Backup) bool { return backupAdvice(one) != "" }) {
+		c.Exit = cli.ExitFailure
+	}
+	return b, err
+}
+
+func runBackupNow(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.Backup, error) {
+	b, err := cli.Wait(ctx, n.RunBackup, n.Backup, func(b *api.Backup) (time.Duration, bool) {
+		running := anyBackup(b, func(one *api.Backup) bool { return cli.ValueOr(one.Running, false) })
+		if running && !c.JSON {
+			fmt.Fprintf(c.Err, "still writing; %s missing\n",
+				cli.Plural(cli.ValueOr(b.PicturesMissing, 0)+cli.ValueOr(cli.ValueOr(b.Second, api.Backup{}).PicturesMissing, 0), "picture"))
+		}
+		return 5 * time.Second, running
+	})
+	if err == nil && anyBackup(b, func(one *api.Backup) bool { return one.Error != nil || cli.ValueOr(one.PicturesMissing, 1) > 0 }) {
+		c.Exit = cli.ExitFailure
+	}
+	return b, err
+}
+
+func (o *backupOptions) runChangeSecret(ctx context.Context, c *cli.Call, _ []string) error {
+	secret, err := ReadRecoverySecret(ctx, c, o.secretFile)
+	if err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Backup, error) { return n.ChangeBackupSecret(ctx, secret) },
+		func(b *api.Backup) string { return "The recovery secret was changed.\n" + describeBackup(b) })
+}
+
+func (o *backupOptions) runDisable(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*api.Backup, error) {
+	return n.DisableBackup(ctx, o.second)
+}
+
+func describeDisabledBackup(b *api.Backup) string {
+	return "Disabled. Delete its folders when you no longer need them: their key copies do not expire.\n" + describeBackup(b)
 }
 
 // listBackups returns the enabled backups, or the disabled first one if there are none.
@@ -315,7 +278,7 @@ func describeBackup(b *api.Backup) string {
 	if b.Enabled && b.Index == nil {
 		return "There is a backup. Only the tenant that runs the cluster sees its state.\n"
 	}
-	var w strings.Builder
+	var w cli.Text
 	if cli.ValueOr(b.Copy, false) {
 		w.WriteString("This cluster is a copy from a trial restore: it sends no webhooks and forwards no audit events.\n")
 	}
@@ -335,33 +298,36 @@ func describeBackup(b *api.Backup) string {
 	describeStandbys(&w, b)
 	describeProposal(&w, b.Proposal)
 	if b.UncheckedNodes != nil {
-		fmt.Fprintf(&w, "Not checked, because they are down, sealed or of an older release: %s. Run 'gatehouse backup status' at each of them later.\n",
+		w.Printf("Not checked, because they are down, sealed or of an older release: %s. Run 'gatehouse backup status' at each of them later.\n",
 			strings.Join(*b.UncheckedNodes, ", "))
 	}
 	return w.String()
 }
 
-func describeOneBackup(w *strings.Builder, b *api.Backup) {
-	cli.WriteField(w, "data", cli.ValueOr(b.Target, "elsewhere"))
-	cli.WriteField(w, "keys", cli.ValueOr(b.KeysTarget, "elsewhere"))
-	cli.WriteField(w, "log", fmt.Sprintf("up to entry %d, %.0f s behind", cli.ValueOr(b.Index, 0), cli.ValueOr(b.LagSeconds, 0)))
+func describeOneBackup(w *cli.Text, b *api.Backup) {
+	w.Field("data", cli.ValueOr(b.Target, "elsewhere"))
+	w.Field("keys", cli.ValueOr(b.KeysTarget, "elsewhere"))
+	w.Fieldf("log", "up to entry %d, %.0f s behind", cli.ValueOr(b.Index, 0), cli.ValueOr(b.LagSeconds, 0))
 	pictures := fmt.Sprintf("%.0f s behind", cli.ValueOr(b.PicturesLagSeconds, 0))
 	if b.PicturesMissing != nil {
 		pictures += fmt.Sprintf(", %d missing", *b.PicturesMissing)
 	} else if b.EnabledAt != nil { // otherwise the node runs 0.3.0, which does not count them
 		pictures = "not compared yet"
 	}
-	cli.WriteField(w, "pictures", pictures)
-	if b.StateCopiedAt != nil {
-		cli.WriteField(w, "copied", cli.FormatTime(*b.StateCopiedAt))
+	w.Field("pictures", pictures)
+	w.OptionalTime("copied", b.StateCopiedAt)
+	w.OptionalTime("drilled", b.DrilledAt)
+	w.Optional("error", b.Error)
+	w.Optional("warning", b.Warning)
+}
+
+func describeProposal(w io.Writer, p *api.BackupProposal) {
+	if p == nil {
+		return
 	}
-	if b.DrilledAt != nil {
-		cli.WriteField(w, "drilled", cli.FormatTime(*b.DrilledAt))
+	next := "Another platform_admin must run 'gatehouse backup approve " + p.Id + "'"
+	if p.ApprovedBy != nil {
+		next = "Proposal " + p.Id + " is approved by " + *p.ApprovedBy + ". The proposer must repeat the command"
 	}
-	if b.Error != nil {
-		cli.WriteField(w, "error", *b.Error)
-	}
-	if b.Warning != nil {
-		cli.WriteField(w, "warning", *b.Warning)
-	}
+	fmt.Fprintf(w, "%s has proposed %s.\n%s before %s.\n", p.ProposedBy, cli.OneLine(p.Text), next, cli.FormatTime(p.ExpiresAt))
 }

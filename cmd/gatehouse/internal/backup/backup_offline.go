@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -19,6 +18,7 @@ import (
 )
 
 func backupInfoCommand() cli.Command {
+	var o backupInfoOptions
 	return cli.Command{
 		Name: "backup info", Online: true, Args: "[--from DIR --keys-from DIR]", Summary: "show a backup's restore windows and size",
 		Manual: `
@@ -34,80 +34,75 @@ node.
 Example:
   gatehouse backup info
   gatehouse backup info --from /mnt/backup --keys-from /mnt/keys`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var s offline.Source
-			o := defineSource(fs, &s)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				if s.Target == "" && s.Keys == "" {
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.BackupArchives, error) {
-						all, err := n.BackupArchives(ctx)
-						if err == nil && (len(all.Archives) == 0 ||
-							slices.ContainsFunc(all.Archives, func(a api.BackupArchive) bool { return a.Error != nil })) {
-							c.Exit = cli.ExitFailure
-						}
-						return all, err
-					}, describeArchives)
-				}
-				if err := prepareSource(c, ctx, &s, o); err != nil {
-					return err
-				}
-				all, err := offline.DescribeBackup(ctx, s, time.Now())
-				if err != nil {
-					return c.FailWithNodeCode(err)
-				}
-				cli.Show(c, all, describeArchives)
-				return nil
-			}
-		},
+		Flags: func(fs *flag.FlagSet) { o.access.defineSource(fs, &o.source) },
+		Run:   o.run,
 	}
+}
+
+type backupInfoOptions struct {
+	source offline.Source
+	access backupAccessFlags
+}
+
+func (o *backupInfoOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
+	if o.source.Target == "" && o.source.Keys == "" {
+		return cli.CallAndPrint(c, func(n *client.Client) (*api.BackupArchives, error) {
+			all, err := n.BackupArchives(ctx)
+			if err == nil && (len(all.Archives) == 0 ||
+				slices.ContainsFunc(all.Archives, func(a api.BackupArchive) bool { return a.Error != nil })) {
+				c.Exit = cli.ExitFailure
+			}
+			return all, err
+		}, describeArchives)
+	}
+	if err := o.access.prepareSource(ctx, c, &o.source); err != nil {
+		return err
+	}
+	all, err := offline.DescribeBackup(ctx, o.source, time.Now())
+	return cli.Finish(c, all, c.FailWithNodeCode(err), describeArchives)
 }
 
 func describeArchives(all *api.BackupArchives) string {
 	if len(all.Archives) == 0 {
 		return "No backup is enabled. To look at a former one, give --from and --keys-from.\n"
 	}
-	var w strings.Builder
+	var w cli.Text
 	for i, a := range all.Archives {
 		if i > 0 {
 			w.WriteString("\n")
 		}
-		cli.WriteField(&w, "data", a.Target)
-		cli.WriteField(&w, "keys", a.KeysTarget)
+		w.Field("data", a.Target)
+		w.Field("keys", a.KeysTarget)
 		if a.Error != nil {
-			cli.WriteField(&w, "error", *a.Error)
+			w.Field("error", *a.Error)
 			continue
 		}
 		for _, window := range a.Windows {
-			cli.WriteField(&w, "restore", fmt.Sprintf("from %s to %s (epoch %d)", window.From.Format(time.RFC3339),
-				window.Until.Format(time.RFC3339), window.Epoch))
+			w.Fieldf("restore", "from %s to %s (epoch %d)", window.From.Format(time.RFC3339),
+				window.Until.Format(time.RFC3339), window.Epoch)
 		}
-		if len(a.Windows) == 0 {
-			cli.WriteField(&w, "restore", "not possible yet")
-		}
+		w.FieldIf(len(a.Windows) == 0, "restore", "not possible yet")
 		total := int64(0)
 		for _, part := range []struct {
 			name, unit string
 			api.BackupUsage
 		}{{"state", "file", a.StateCopies}, {"log", "file", a.LogParts}, {"audit", "segment", a.AuditSegments},
 			{"pictures", "file", a.Pictures}, {"key-ring", "file", a.KeyCopies}} {
-			cli.WriteField(&w, part.name, formatMegabytes(part.Bytes)+" in "+cli.Plural(part.Count, part.unit))
+			w.Field(part.name, formatMegabytes(part.Bytes)+" in "+cli.Plural(part.Count, part.unit))
 			total += part.Bytes
 		}
-		cli.WriteField(&w, "total", formatMegabytes(total))
-		if a.DrilledAt != nil {
-			cli.WriteField(&w, "drilled", cli.FormatTime(*a.DrilledAt))
-		}
+		w.Field("total", formatMegabytes(total))
+		w.OptionalTime("drilled", a.DrilledAt)
 	}
 	return w.String()
 }
 
 func formatMegabytes(n int64) string { return fmt.Sprintf("%.2f MB", float64(n)/1e6) }
 
-func backupVerifyCommand() cli.Command {
-	return cli.Command{
+// offlineCommands returns the commands that work on a backup without a node.
+func offlineCommands() []cli.Command {
+	var o offlineOptions
+	return []cli.Command{{
 		Name: "backup verify", Plain: true, Args: "--from DIR --keys-from DIR [--scratch DIR]",
 		Summary: "verify that a backup can be restored, including every picture",
 		Manual: `
@@ -126,57 +121,12 @@ usage; 12 there is not enough space in --scratch; 13 the backup needs a newer re
 
 Example:
   gatehouse backup verify --from /mnt/backup --keys-from /mnt/keys`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var s offline.Source
-			o := defineSource(fs, &s)
-			scratch := fs.String("scratch", "", "existing `DIR` for the temporary folder (default: $TMPDIR, else /var/tmp)")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				if err := prepareSource(c, ctx, &s, o); err != nil {
-					return err
-				}
-				v, err := offline.VerifyBackup(ctx, s, cmp.Or(*scratch, os.Getenv("TMPDIR"), largeTempDir()), time.Now())
-				if err != nil {
-					return c.FailWithNodeCode(err)
-				}
-				cli.Show(c, v, func(v *offline.VerifyResult) string {
-					return fmt.Sprintf(
-						"The backup is complete: a restore has every record and picture up to entry %d of %s.\nRead: %s, among them %d of the state and %s.\n",
-						v.Index, cli.FormatTime(v.Until), cli.Plural(v.Pieces, "piece"), v.Copies, cli.Plural(v.Pictures, "picture")) +
-						describeTenantKeys(v.TenantKeys)
-				})
-				return nil
-			}
+		Flags: func(fs *flag.FlagSet) {
+			o.access.defineSource(fs, &o.source)
+			fs.StringVar(&o.scratch, "scratch", "", "existing `DIR` for the temporary folder (default: $TMPDIR, else /var/tmp)")
 		},
-	}
-}
-
-// describeTenantKeys names the keys that protected tenants need besides the backup.
-func describeTenantKeys(all []offline.TenantKey) string {
-	if len(all) == 0 {
-		return ""
-	}
-	var w strings.Builder
-	w.WriteString("These tenants' data also needs their keys in the HSM, which are not in the backup and were not tested:\n")
-	for _, k := range all {
-		fmt.Fprintf(&w, "  %s: key %q\n", k.Tenant, k.Label)
-	}
-	w.WriteString("A tenant stays locked unless the node has the --hsm flags and its token has the original key.\n")
-	return w.String()
-}
-
-// largeTempDir prefers /var/tmp, because /tmp is often in memory.
-func largeTempDir() string {
-	if unix.Access("/var/tmp", unix.W_OK) == nil {
-		return "/var/tmp"
-	}
-	return os.TempDir()
-}
-
-func backupDrillCommand() cli.Command {
-	return cli.Command{
+		Run: o.runVerify,
+	}, {
 		Name: "backup drill", Plain: true, Args: "--from DIR --keys-from DIR --scratch DIR", Summary: "test a backup by restoring it into a scratch folder",
 		Manual: `
 Restores the newest state of a backup into a scratch folder. It compares the state's
@@ -197,44 +147,12 @@ Exit codes: 0 the backup can be restored; 1 it cannot; 2 wrong usage.
 
 Example:
   gatehouse backup drill --from /mnt/backup --keys-from /mnt/keys --scratch /var/tmp/drill`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var s offline.Source
-			o := defineSource(fs, &s)
-			scratch := fs.String("scratch", "", "new or empty `DIR` to restore into")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if *scratch == "" || len(args) > 0 {
-					return fmt.Errorf("%w: requires --scratch DIR", cli.ErrUsage)
-				}
-				if err := prepareSource(c, ctx, &s, o); err != nil {
-					return err
-				}
-				d, err := offline.Drill(ctx, s, *scratch, time.Now())
-				if err != nil {
-					return c.FailWithNodeCode(err)
-				}
-				cli.Show(c, d, func(d *offline.DrillResult) string {
-					text := fmt.Sprintf(
-						"The backup can be restored: up to entry %d of %s, with %d audit logs that match their signed checkpoints. Opened: %s.\n",
-						d.Index, cli.FormatTime(d.Until), d.Logs, cli.Plural(d.Pictures, "picture"))
-					if d.Waiting > 0 {
-						text += fmt.Sprintf("%d pictures of the last ten minutes are not in the backup; the cluster may still be writing them.\n", d.Waiting)
-					}
-					if d.NotNoted != "" {
-						text += "The cluster will not learn of this drill, because it could not be noted in the backup: " + d.NotNoted + "\n"
-					}
-					return text + describeTenantKeys(d.TenantKeys)
-				})
-				return nil
-			}
+		Flags: func(fs *flag.FlagSet) {
+			o.access.defineSource(fs, &o.source)
+			fs.StringVar(&o.scratch, "scratch", "", "new or empty `DIR` to restore into")
 		},
-	}
-}
-
-// minPruneDays is the shortest backup retention: a mistake may only be noticed after a weekend.
-const minPruneDays = 3
-
-func backupPruneCommand() cli.Command {
-	return cli.Command{
+		Requires: "--scratch DIR", Run: o.runDrill,
+	}, {
 		Name: "backup prune", Plain: true, Args: "--from DIR --keys-from DIR [--days N] [--dry-run]", Summary: "delete old data from a backup",
 		Manual: `
 Deletes state copies and log parts that are older than --days, and pictures that the
@@ -258,34 +176,95 @@ Exit codes: 0 done; 1 refused or failed; 2 wrong usage.
 
 Example:
   gatehouse backup prune --from /mnt/backup --keys-from /mnt/keys --dry-run`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var s offline.Source
-			o := &backupAccessFlags{}
-			fs.StringVar(&s.Target, "from", "", "`DIR` or store with the backup's data")
-			fs.StringVar(&s.Keys, "keys-from", "", "`DIR` or store with the backup's keys")
-			o.defineStoreFlags(fs)
-			days := fs.Int("days", 30, "keep what a restore to any time within the last `N` days needs (default 30, at least 3)")
-			dry := fs.Bool("dry-run", false, "show what would be deleted, and delete nothing")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if s.Target == "" || s.Keys == "" || len(args) > 0 {
-					return fmt.Errorf("%w: requires --from DIR and --keys-from DIR", cli.ErrUsage)
-				}
-				if *days < minPruneDays {
-					return fmt.Errorf("%w: --days must be at least %d", cli.ErrUsage, minPruneDays)
-				}
-				if err := o.loadStoreAccess(&s); err != nil {
-					return err
-				}
-				p, err := offline.PruneBackup(ctx, s, time.Duration(*days)*24*time.Hour, !*dry, time.Now())
-				if err != nil {
-					return c.FailWithNodeCode(err)
-				}
-				cli.Show(c, p, func(p *offline.PruneResult) string { return describePruneResult(p, *dry) })
-				return nil
-			}
+		Flags: func(fs *flag.FlagSet) {
+			defineFrom(fs, &o.source)
+			o.access.defineStoreFlags(fs)
+			fs.IntVar(&o.days, "days", 30, "keep what a restore to any time within the last `N` days needs (default 30, at least 3)")
+			fs.BoolVar(&o.dryRun, "dry-run", false, "show what would be deleted, and delete nothing")
 		},
-	}
+		Requires: "--from DIR and --keys-from DIR", Run: o.runPrune,
+	}, RestoreCommand()}
 }
+
+type offlineOptions struct {
+	source  offline.Source
+	access  backupAccessFlags
+	scratch string
+	days    int
+	dryRun  bool
+}
+
+func (o *offlineOptions) runVerify(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := o.access.prepareSource(ctx, c, &o.source); err != nil {
+		return err
+	}
+	v, err := offline.VerifyBackup(ctx, o.source, cmp.Or(o.scratch, os.Getenv("TMPDIR"), largeTempDir()), time.Now())
+	return cli.Finish(c, v, c.FailWithNodeCode(err), describeVerifyResult)
+}
+
+func (o *offlineOptions) runDrill(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := o.access.prepareSource(ctx, c, &o.source); err != nil {
+		return err
+	}
+	d, err := offline.Drill(ctx, o.source, o.scratch, time.Now())
+	return cli.Finish(c, d, c.FailWithNodeCode(err), describeDrillResult)
+}
+
+func (o *offlineOptions) runPrune(ctx context.Context, c *cli.Call, _ []string) error {
+	if o.days < minPruneDays {
+		return cli.Usagef("--days must be at least %d", minPruneDays)
+	}
+	if err := o.access.loadStoreAccess(&o.source); err != nil {
+		return err
+	}
+	p, err := offline.PruneBackup(ctx, o.source, time.Duration(o.days)*24*time.Hour, !o.dryRun, time.Now())
+	return cli.Finish(c, p, c.FailWithNodeCode(err), func(p *offline.PruneResult) string { return describePruneResult(p, o.dryRun) })
+}
+
+func describeVerifyResult(v *offline.VerifyResult) string {
+	return fmt.Sprintf(
+		"The backup is complete: a restore has every record and picture up to entry %d of %s.\nRead: %s, among them %d of the state and %s.\n",
+		v.Index, cli.FormatTime(v.Until), cli.Plural(v.Pieces, "piece"), v.Copies, cli.Plural(v.Pictures, "picture")) +
+		describeTenantKeys(v.TenantKeys)
+}
+
+// describeTenantKeys names the keys that protected tenants need besides the backup.
+func describeTenantKeys(all []offline.TenantKey) string {
+	if len(all) == 0 {
+		return ""
+	}
+	var w cli.Text
+	w.WriteString("These tenants' data also needs their keys in the HSM, which are not in the backup and were not tested:\n")
+	for _, k := range all {
+		w.Printf("  %s: key %q\n", k.Tenant, k.Label)
+	}
+	w.WriteString("A tenant stays locked unless the node has the --hsm flags and its token has the original key.\n")
+	return w.String()
+}
+
+// largeTempDir prefers /var/tmp, because /tmp is often in memory.
+func largeTempDir() string {
+	if unix.Access("/var/tmp", unix.W_OK) == nil {
+		return "/var/tmp"
+	}
+	return os.TempDir()
+}
+
+func describeDrillResult(d *offline.DrillResult) string {
+	text := fmt.Sprintf(
+		"The backup can be restored: up to entry %d of %s, with %d audit logs that match their signed checkpoints. Opened: %s.\n",
+		d.Index, cli.FormatTime(d.Until), d.Logs, cli.Plural(d.Pictures, "picture"))
+	if d.Waiting > 0 {
+		text += fmt.Sprintf("%d pictures of the last ten minutes are not in the backup; the cluster may still be writing them.\n", d.Waiting)
+	}
+	if d.NotNoted != "" {
+		text += "The cluster will not learn of this drill, because it could not be noted in the backup: " + d.NotNoted + "\n"
+	}
+	return text + describeTenantKeys(d.TenantKeys)
+}
+
+// minPruneDays is the shortest backup retention: a mistake may only be noticed after a weekend.
+const minPruneDays = 3
 
 func describePruneResult(p *offline.PruneResult, dry bool) string {
 	did := "Deleted"

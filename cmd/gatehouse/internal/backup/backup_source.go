@@ -29,34 +29,33 @@ const MaxCredentials = 64 << 10
 
 // backupAccessFlags holds the flags for a backup's secret and object store access.
 type backupAccessFlags struct {
-	secret, credentials, authority *string
-	tls12                          *bool
+	secret, credentials, authority string
+	tls12                          bool
 }
 
-func defineBackupAccess(fs *flag.FlagSet) *backupAccessFlags {
-	o := &backupAccessFlags{secret: fs.String("secret-file", "-", "read the recovery secret from this `FILE` (- is stdin)")}
+func (o *backupAccessFlags) define(fs *flag.FlagSet) {
+	fs.StringVar(&o.secret, "secret-file", "-", "read the recovery secret from this `FILE` (- is stdin)")
 	o.defineStoreFlags(fs)
-	return o
 }
 
 func (o *backupAccessFlags) defineStoreFlags(fs *flag.FlagSet) {
-	o.credentials = fs.String("store-credentials", "", "`FILE` with a line for each store: ADDRESS KEY SECRET")
-	o.authority = fs.String("store-ca", "", "PEM `FILE` with the CA that issued the stores' certificates")
-	o.tls12 = fs.Bool("store-tls12", false, "accept a store that supports only TLS 1.2")
+	fs.StringVar(&o.credentials, "store-credentials", "", "`FILE` with a line for each store: ADDRESS KEY SECRET")
+	fs.StringVar(&o.authority, "store-ca", "", "PEM `FILE` with the CA that issued the stores' certificates")
+	fs.BoolVar(&o.tls12, "store-tls12", false, "accept a store that supports only TLS 1.2")
 }
 
 func (o *backupAccessFlags) load(ctx context.Context, c *cli.Call, s *offline.Source) (err error) {
 	if err := o.loadStoreAccess(s); err != nil {
 		return err
 	}
-	s.Secret, err = ReadRecoverySecret(ctx, c, *o.secret)
+	s.Secret, err = ReadRecoverySecret(ctx, c, o.secret)
 	return err
 }
 
 func (o *backupAccessFlags) loadStoreAccess(s *offline.Source) error {
-	s.AllowTLS12 = *o.tls12
-	if *o.authority != "" {
-		b, err := cli.ReadSmall(*o.authority, cli.MaxCertificate)
+	s.AllowTLS12 = o.tls12
+	if o.authority != "" {
+		b, err := cli.ReadSmall(o.authority, cli.MaxCertificate)
 		if err != nil {
 			return err
 		}
@@ -67,17 +66,17 @@ func (o *backupAccessFlags) loadStoreAccess(s *offline.Source) error {
 			continue
 		}
 		if err := (backup.Location{Address: address}).Check(); err != nil {
-			return fmt.Errorf("%w: %w", cli.ErrUsage, err)
+			return cli.Usagef("%w", err)
 		}
-		if *o.credentials == "" {
-			return fmt.Errorf("%w: a store needs --store-credentials FILE", cli.ErrUsage)
+		if o.credentials == "" {
+			return cli.Usagef("a store needs --store-credentials FILE")
 		}
-		b, err := cli.ReadSmall(*o.credentials, MaxCredentials)
+		b, err := cli.ReadSmall(o.credentials, MaxCredentials)
 		if err != nil {
 			return err
 		}
 		if *to, err = backup.ParseCredentials(string(b), address); err != nil {
-			return &cli.InputError{File: *o.credentials, Err: err}
+			return &cli.InputError{File: o.credentials, Err: err}
 		}
 	}
 	return nil
@@ -91,16 +90,20 @@ func storeAccess(a backup.Credentials) *api.StoreAccess {
 }
 
 // defineSource defines the flags that select a backup to read.
-func defineSource(fs *flag.FlagSet, s *offline.Source) *backupAccessFlags {
+func (o *backupAccessFlags) defineSource(fs *flag.FlagSet, s *offline.Source) {
+	defineFrom(fs, s)
+	o.define(fs)
+}
+
+func defineFrom(fs *flag.FlagSet, s *offline.Source) {
 	fs.StringVar(&s.Target, "from", "", "`DIR` or store with the backup's data")
 	fs.StringVar(&s.Keys, "keys-from", "", "`DIR` or store with the backup's keys")
-	return defineBackupAccess(fs)
 }
 
 // prepareSource checks the flags of a backup to read, loads its secrets and sets up progress output.
-func prepareSource(c *cli.Call, ctx context.Context, s *offline.Source, o *backupAccessFlags) error {
+func (o *backupAccessFlags) prepareSource(ctx context.Context, c *cli.Call, s *offline.Source) error {
 	if s.Target == "" || s.Keys == "" {
-		return fmt.Errorf("%w: requires --from DIR and --keys-from DIR", cli.ErrUsage)
+		return cli.Usagef("requires --from DIR and --keys-from DIR")
 	}
 	stage, shown, printed := "", 0, time.Time{}
 	s.Progress = func(what string, done, total int) {

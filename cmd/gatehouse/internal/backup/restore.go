@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"flag"
-	"fmt"
 	"strings"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 )
 
 func RestoreCommand() cli.Command {
+	var o restoreOptions
 	return cli.Command{
 		Name: "restore", Plain: true, Args: "--from DIR --keys-from DIR --data DIR [--until TIME] [--copy]", Summary: "restore the cluster from its backup",
 		Manual: `
@@ -43,50 +43,52 @@ empty or cannot be used; 13 the backup needs a newer release.
 Example:
   gatehouse restore --from /mnt/backup --keys-from /mnt/keys --data /var/lib/gatehouse
   gatehouse run --data /var/lib/gatehouse --peer server-1:8444`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var r offline.RestoreOptions
-			o := defineSource(fs, &r.Source)
-			fs.StringVar(&r.Data, "data", "", "the new node's `DIR`")
-			fs.BoolVar(&r.AcceptLoss, "accept-loss", false, "stop at the last good piece if later ones are damaged or missing")
-			fs.BoolVar(&r.Copy, "copy", false, "make a trial copy: leave the backup untouched, and start with backup, webhooks and log forwarding off")
-			fs.BoolVar(&r.ClusterIsGone, "cluster-is-gone", false, "take over the backup without checking for a running cluster")
-			fs.StringVar(&r.SealFile, "seal-file", "", "`FILE` for the new key (default: DIR.seal)")
-			cli.DefineHSMSlot(fs, &r.HSM)
-			var until *cli.OptionalTime
-			fs.Var(cli.TimeFlag{To: &until}, "until", "restore everything as it was at this `TIME` (RFC 3339), instead of the newest state")
-			approved := fs.String("approved-by", "", "record in the audit log who or what authorised it: `CODE`s separated by commas")
-			return func(ctx context.Context, c *cli.Call, args []string) (err error) {
-				if r.Data == "" || len(args) > 0 {
-					return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
-				}
-				if err := cli.CheckHSM(r.HSM); err != nil {
-					return err
-				}
-				if r.Approved, err = cli.ParseApprovals(*approved); err != nil {
-					return err
-				}
-				if until != nil {
-					r.Until = *until.Time()
-				}
-				if err := prepareSource(c, ctx, &r.Source, o); err != nil {
-					return err
-				}
-				done, err := offline.Restore(ctx, r, time.Now())
-				if err != nil {
-					return c.FailWithNodeCode(err)
-				}
-				cli.Show(c, done, func(done *offline.RestoreResult) string {
-					return describeRestoreResult(done, r.Until, cli.FormatHSMArgs(r.HSM.Config))
-				})
-				return nil
-			}
+		Flags: func(fs *flag.FlagSet) {
+			o.access.defineSource(fs, &o.restore.Source)
+			fs.StringVar(&o.restore.Data, "data", "", "the new node's `DIR`")
+			fs.BoolVar(&o.restore.AcceptLoss, "accept-loss", false, "stop at the last good piece if later ones are damaged or missing")
+			fs.BoolVar(&o.restore.Copy, "copy", false, "make a trial copy: leave the backup untouched, and start with backup, webhooks and log forwarding off")
+			fs.BoolVar(&o.restore.ClusterIsGone, "cluster-is-gone", false, "take over the backup without checking for a running cluster")
+			fs.StringVar(&o.restore.SealFile, "seal-file", "", "`FILE` for the new key (default: DIR.seal)")
+			cli.DefineHSMSlot(fs, &o.restore.HSM)
+			cli.TimeVar(fs, &o.until, "until", "restore everything as it was at this `TIME` (RFC 3339), instead of the newest state")
+			fs.StringVar(&o.approvedBy, "approved-by", "", "record in the audit log who or what authorised it: `CODE`s separated by commas")
 		},
+		Requires: "--data DIR", Run: o.run,
 	}
 }
 
+type restoreOptions struct {
+	restore    offline.RestoreOptions
+	access     backupAccessFlags
+	until      *time.Time
+	approvedBy string
+}
+
+func (o *restoreOptions) run(ctx context.Context, c *cli.Call, _ []string) (err error) {
+	if err := cli.CheckHSM(o.restore.HSM); err != nil {
+		return err
+	}
+	if o.restore.Approved, err = cli.ParseApprovals(o.approvedBy); err != nil {
+		return err
+	}
+	o.restore.Until = cli.ValueOr(o.until, time.Time{})
+	if err := o.access.prepareSource(ctx, c, &o.restore.Source); err != nil {
+		return err
+	}
+	done, err := offline.Restore(ctx, o.restore, time.Now())
+	if err != nil {
+		return c.FailWithNodeCode(err)
+	}
+	cli.Show(c, done, func(done *offline.RestoreResult) string {
+		return describeRestoreResult(done, o.restore.Until, cli.FormatHSMArgs(o.restore.HSM.Config))
+	})
+	return nil
+}
+
 func describeRestoreResult(r *offline.RestoreResult, asked time.Time, hsmArgs string) string {
-	var w strings.Builder
-	say := func(format string, a ...any) { fmt.Fprintf(&w, format+"\n", a...) }
+	var w cli.Text
+	say := func(format string, a ...any) { w.Printf(format+"\n", a...) }
 	say("The cluster %s was restored up to %s (entry %d). Whatever came later is lost.", r.Cluster, cli.FormatTime(r.Until), r.Index)
 	if asked.After(r.Erased.Add(time.Second)) && r.Loss == nil {
 		say("The backup ends before the time in --until, so this is its newest state.")

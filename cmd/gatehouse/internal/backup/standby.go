@@ -19,16 +19,8 @@ import (
 
 // StandbyCommands returns the subcommands of 'gatehouse standby'.
 func StandbyCommands() []cli.Command {
-	return []cli.Command{standbyInitCommand(), standbyStatusCommand(), standbyApproveCommand(), standbyPromoteCommand(), standbyLostCommand(),
-		standbyRemoveCommand()}
-}
-
-// noApprovers is the advice if nobody could promote a standby.
-const noApprovers = "no two API keys of platform administrators count as two people: create one for each person ('gatehouse client create'); " +
-	"a key counts apart from its creator's after the cooling-off period, 24 hours by default"
-
-func standbyInitCommand() cli.Command {
-	return cli.Command{
+	var o standbyOptions
+	return []cli.Command{{
 		Name: "standby init", Plain: true, Args: "--from DIR --keys-from DIR --data DIR", Summary: "create a standby from a backup",
 		Manual: `
 Restores the newest state of a backup into the new or empty directory --data, without
@@ -48,42 +40,102 @@ empty or cannot be used; 13 the backup needs a newer release.
 
 Example:
   gatehouse standby init --from /mnt/backup --keys-from /mnt/keys --data /var/lib/gatehouse`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var r offline.RestoreOptions
-			o := defineSource(fs, &r.Source)
-			fs.StringVar(&r.Data, "data", "", "the standby's `DIR`")
-			fs.StringVar(&r.SealFile, "seal-file", "", "`FILE` for the new key (default: DIR.seal)")
-			cli.DefineHSMSlot(fs, &r.HSM)
-			name := fs.String("node-name", "", "`NAME` under which the cluster shows the standby (default: the host's name)")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if r.Data == "" || len(args) > 0 {
-					return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
-				}
-				if err := cli.CheckHSM(r.HSM); err != nil {
-					return err
-				}
-				if err := prepareSource(c, ctx, &r.Source, o); err != nil {
-					return err
-				}
-				if *name == "" && !datadir.IsStandby(r.Data) {
-					host, _ := os.Hostname() // without a name, the cluster shows the ID
-					*name = host[:min(len(host), state.MaxStandbyName)]
-				}
-				done, err := offline.InitStandby(ctx, r, *name, time.Now())
-				if err != nil {
-					return c.FailWithNodeCode(err)
-				}
-				if !done.Approvers {
-					c.Warn(noApprovers)
-				}
-				cli.Show(c, done, func(done *offline.StandbyInitResult) string {
-					return describeStandbyInit(done, cli.FormatHSMArgs(r.HSM.Config))
-				})
-				return nil
-			}
+		Flags: func(fs *flag.FlagSet) {
+			o.access.defineSource(fs, &o.restore.Source)
+			fs.StringVar(&o.restore.Data, "data", "", "the standby's `DIR`")
+			fs.StringVar(&o.restore.SealFile, "seal-file", "", "`FILE` for the new key (default: DIR.seal)")
+			cli.DefineHSMSlot(fs, &o.restore.HSM)
+			fs.StringVar(&o.nodeName, "node-name", "", "`NAME` under which the cluster shows the standby (default: the host's name)")
 		},
-	}
+		Requires: "--data DIR", Run: o.runInit,
+	}, {
+		Name: "standby status", Plain: true, Args: "--data DIR", Summary: "show a standby's lag, and whether it can be promoted",
+		Manual: `
+Asks the standby that runs on this server. Its condition is one of:
+
+  following  it has all that the backup has, and a cluster writes the backup
+  silent     it has all that the backup has, but nothing is added any more
+  behind     it is starting, or cannot read all of the backup
+
+The lag is the time since the standby last had all that a running cluster had backed up.
+It stays low while the cluster is idle, and grows when the cluster or its backup stops.
+After a promotion, the command prints the promotion's result again, until that node
+is replaced in turn.
+
+Exit codes: 0 following, without a problem; 1 anything else; 5 the standby is not running.
+
+Example:
+  gatehouse standby status --data /var/lib/gatehouse`,
+		Flags:    func(fs *flag.FlagSet) { defineStandbyDir(fs, &o.standby) },
+		Requires: "--data DIR", Run: o.runStatus,
+	}, standbyApproveCommand(), standbyPromoteCommand(), standbyLostCommand(), {
+		Name: "standby remove", Online: true, Args: "STANDBY", Summary: "tell the cluster that a standby is gone for good",
+		Manual: `
+Ends the alarm about a standby that was given up. 'gatehouse backup status' shows its ID.
+Stop the standby a minute before, and destroy its directory and key file: they hold
+personal data and the recovery secret. Erasure certificates then name it as a removed
+disk, and no longer wait for it. If it is started again, it is added again.
+
+Role: platform_admin.
+
+Example:
+  gatehouse standby remove nod_01jb3k7x2m9q4r8t6v0w5y1z3c`,
+		Run: cli.MethodOnArg((*client.Client).RemoveStandby, describeRemovedStandby),
+	}}
 }
+
+type standbyOptions struct {
+	restore  offline.RestoreOptions
+	access   backupAccessFlags
+	nodeName string
+	standby  offline.StandbyControl
+}
+
+func (o *standbyOptions) runInit(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := cli.CheckHSM(o.restore.HSM); err != nil {
+		return err
+	}
+	if err := o.access.prepareSource(ctx, c, &o.restore.Source); err != nil {
+		return err
+	}
+	if o.nodeName == "" && !datadir.IsStandby(o.restore.Data) {
+		host, _ := os.Hostname() // without a name, the cluster shows the ID
+		o.nodeName = host[:min(len(host), state.MaxStandbyName)]
+	}
+	done, err := offline.InitStandby(ctx, o.restore, o.nodeName, time.Now())
+	if err != nil {
+		return c.FailWithNodeCode(err)
+	}
+	if !done.Approvers {
+		c.Warn(noApprovers)
+	}
+	cli.Show(c, done, func(done *offline.StandbyInitResult) string {
+		return describeStandbyInit(done, cli.FormatHSMArgs(o.restore.HSM.Config))
+	})
+	return nil
+}
+
+func (o *standbyOptions) runStatus(ctx context.Context, c *cli.Call, _ []string) error {
+	s, err := o.standby.Status(ctx)
+	if showIfPromoted(c, o.standby.Data, err) {
+		return nil
+	} else if err != nil {
+		return failStandby(c, err)
+	}
+	if s.Condition != offline.Following || s.Problem != "" || !s.Approvers {
+		c.Exit = cli.ExitFailure
+	}
+	cli.Show(c, s, describeStandby)
+	return nil
+}
+
+func describeRemovedStandby(*api.Backup) string {
+	return "The standby was removed. Destroy its directory and its key file.\n"
+}
+
+// noApprovers is the advice if nobody could promote a standby.
+const noApprovers = "no two API keys of platform administrators count as two people: create one for each person ('gatehouse client create'); " +
+	"a key counts apart from its creator's after the cooling-off period, 24 hours by default"
 
 func describeStandbyInit(r *offline.StandbyInitResult, hsmArgs string) string {
 	text := fmt.Sprintf("The standby %s has its new backup and secret.\n", r.ID)
@@ -97,17 +149,8 @@ func describeStandbyInit(r *offline.StandbyInitResult, hsmArgs string) string {
 }
 
 // defineStandbyDir defines --data for a command that talks to a running standby.
-func defineStandbyDir(fs *flag.FlagSet) *offline.StandbyControl {
-	s := &offline.StandbyControl{}
+func defineStandbyDir(fs *flag.FlagSet, s *offline.StandbyControl) {
 	fs.StringVar(&s.Data, "data", "", "the running standby's `DIR`")
-	return s
-}
-
-func checkStandbyDir(s *offline.StandbyControl, args []string) error {
-	if s.Data == "" || len(args) > 0 {
-		return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
-	}
-	return nil
 }
 
 // failStandby gives the errors of a standby the exit codes that a node's would have.
@@ -135,65 +178,22 @@ func showIfPromoted(c *cli.Call, dir string, err error) bool {
 	return true
 }
 
-func standbyStatusCommand() cli.Command {
-	return cli.Command{
-		Name: "standby status", Plain: true, Args: "--data DIR", Summary: "show a standby's lag, and whether it can be promoted",
-		Manual: `
-Asks the standby that runs on this server. Its condition is one of:
-
-  following  it has all that the backup has, and a cluster writes the backup
-  silent     it has all that the backup has, but nothing is added any more
-  behind     it is starting, or cannot read all of the backup
-
-The lag is the time since the standby last had all that a running cluster had backed up.
-It stays low while the cluster is idle, and grows when the cluster or its backup stops.
-After a promotion, the command prints the promotion's result again, until that node
-is replaced in turn.
-
-Exit codes: 0 following, without a problem; 1 anything else; 5 the standby is not running.
-
-Example:
-  gatehouse standby status --data /var/lib/gatehouse`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			standby := defineStandbyDir(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := checkStandbyDir(standby, args); err != nil {
-					return err
-				}
-				s, err := standby.Status(ctx)
-				if showIfPromoted(c, standby.Data, err) {
-					return nil
-				} else if err != nil {
-					return failStandby(c, err)
-				}
-				if s.Condition != offline.Following || s.Problem != "" || !s.Approvers {
-					c.Exit = cli.ExitFailure
-				}
-				cli.Show(c, s, describeStandby)
-				return nil
-			}
-		},
-	}
-}
-
 func describeStandby(s *offline.StandbyStatus) string {
-	var w strings.Builder
-	cli.WriteField(&w, "standby", strings.TrimSpace(s.ID+" "+s.Name))
-	cli.WriteField(&w, "cluster", fmt.Sprintf("%s, epoch %d", s.Cluster, s.Branch))
-	cli.WriteField(&w, "data", s.Target)
-	cli.WriteField(&w, "keys", s.Keys)
-	cli.WriteField(&w, "condition", fmt.Sprintf("%s, %.0f s behind", s.Condition, s.LagSeconds))
-	cli.WriteField(&w, "log", fmt.Sprintf("up to %s (entry %d)", cli.FormatTime(s.Until), s.Index))
+	var w cli.Text
+	w.Field("standby", strings.TrimSpace(s.ID+" "+s.Name))
+	w.Fieldf("cluster", "%s, epoch %d", s.Cluster, s.Branch)
+	w.Field("data", s.Target)
+	w.Field("keys", s.Keys)
+	w.Fieldf("condition", "%s, %.0f s behind", s.Condition, s.LagSeconds)
+	w.Fieldf("log", "up to %s (entry %d)", cli.FormatTime(s.Until), s.Index)
 	pictures := "not counted yet"
 	if s.PicturesCounted {
 		pictures = fmt.Sprintf("%d missing", s.PicturesMissing)
 	}
-	cli.WriteField(&w, "pictures", pictures)
-	cli.WriteField(&w, "promotion", describePromotable(s))
+	w.Field("pictures", pictures)
+	w.Field("promotion", describePromotable(s))
 	writeApprovals(&w, s.Approvals)
-	if s.Problem != "" {
-		cli.WriteField(&w, "problem", s.Problem)
-	}
+	w.NonEmpty("problem", s.Problem)
 	return w.String()
 }
 
@@ -212,33 +212,8 @@ func describePromotable(s *offline.StandbyStatus) string {
 	return possible
 }
 
-func standbyRemoveCommand() cli.Command {
-	return cli.Command{
-		Name: "standby remove", Online: true, Args: "STANDBY", Summary: "tell the cluster that a standby is gone for good",
-		Manual: `
-Ends the alarm about a standby that was given up. 'gatehouse backup status' shows its ID.
-Stop the standby a minute before, and destroy its directory and key file: they hold
-personal data and the recovery secret. Erasure certificates then name it as a removed
-disk, and no longer wait for it. If it is started again, it is added again.
-
-Role: platform_admin.
-
-Example:
-  gatehouse standby remove nod_01jb3k7x2m9q4r8t6v0w5y1z3c`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "STANDBY"); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(cl *client.Client) (*api.Backup, error) { return cl.RemoveStandby(ctx, args[0]) },
-					func(*api.Backup) string { return "The standby was removed. Destroy its directory and its key file.\n" })
-			}
-		},
-	}
-}
-
 // describeStandbys adds the standbys to the status of a backup.
-func describeStandbys(w *strings.Builder, b *api.Backup) {
+func describeStandbys(w *cli.Text, b *api.Backup) {
 	for _, s := range cli.ValueOr(b.Standbys, nil) {
 		text := strings.TrimSpace(s.Id + " " + s.Name)
 		if s.LagSeconds != nil {
@@ -247,6 +222,6 @@ func describeStandbys(w *strings.Builder, b *api.Backup) {
 		if s.Error != nil {
 			text += ": " + *s.Error
 		}
-		cli.WriteField(w, "standby", text)
+		w.Field("standby", text)
 	}
 }

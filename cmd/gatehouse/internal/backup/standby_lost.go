@@ -5,7 +5,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"strings"
 	"text/tabwriter"
 
 	"gatehouse/appliance/offline"
@@ -13,6 +12,7 @@ import (
 )
 
 func standbyLostCommand() cli.Command {
+	var o standbyLostOptions
 	return cli.Command{
 		Name: "standby lost", Plain: true, Args: "--data DIR [--after INDEX] [--tenant TENANT] [--erasures]",
 		Summary: "list the work that a replaced node has and the new site lacks",
@@ -32,50 +32,49 @@ holds before you erase them: the old site may have refused an unconfirmed erasur
 Example:
   gatehouse standby lost --data /var/lib/gatehouse
   gatehouse standby lost --data /var/lib/gatehouse --erasures > erased.txt`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			dir := fs.String("data", "", "the old node's `DIR`")
-			after := fs.Uint64("after", 0, "list the work after the entry `INDEX` (default: the fence's)")
-			tenant := fs.String("tenant", "", "list only the work of the `TENANT` with this ID or name")
-			erasures := fs.Bool("erasures", false, "print only the IDs of the erased subjects")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if *dir == "" || len(args) > 0 {
-					return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
-				}
-				work, err := offline.ReadLostWork(ctx, *dir, *after)
-				if err != nil {
-					return c.FailWithNodeCode(err)
-				}
-				if work.Incomplete != "" {
-					c.Warn("the node's last entries may be missing from the list: " + cli.OneLine(work.Incomplete))
-				}
-				if *tenant != "" {
-					if err := work.KeepTenant(*tenant); err != nil {
-						return err
-					}
-				}
-				if !*erasures {
-					cli.Show(c, work, describeLostWork)
-					return nil
-				}
-				work.Items = append([]offline.WorkItem{}, work.Erasures()...)
-				cli.Show(c, work, func(work *offline.LostWork) string {
-					var w strings.Builder
-					for _, item := range work.Items {
-						fmt.Fprintln(&w, item.Subject)
-					}
-					return w.String()
-				})
-				return nil
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.data, "data", "", "the old node's `DIR`")
+			fs.Uint64Var(&o.after, "after", 0, "list the work after the entry `INDEX` (default: the fence's)")
+			fs.StringVar(&o.tenant, "tenant", "", "list only the work of the `TENANT` with this ID or name")
+			fs.BoolVar(&o.erasures, "erasures", false, "print only the IDs of the erased subjects")
 		},
+		Requires: "--data DIR", Run: o.run,
 	}
+}
+
+type standbyLostOptions struct {
+	data, tenant string
+	after        uint64
+	erasures     bool
+}
+
+func (o *standbyLostOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
+	work, err := offline.ReadLostWork(ctx, o.data, o.after)
+	if err != nil {
+		return c.FailWithNodeCode(err)
+	}
+	if work.Incomplete != "" {
+		c.Warn("the node's last entries may be missing from the list: " + cli.OneLine(work.Incomplete))
+	}
+	if o.tenant != "" {
+		if err := work.KeepTenant(o.tenant); err != nil {
+			return err
+		}
+	}
+	if !o.erasures {
+		cli.Show(c, work, describeLostWork)
+		return nil
+	}
+	work.Items = append([]offline.WorkItem{}, work.Erasures()...)
+	c.Showf(work, "%s", cli.DescribeEach(work.Items, func(item *offline.WorkItem) string { return item.Subject + "\n" }))
+	return nil
 }
 
 func describeLostWork(work *offline.LostWork) string {
 	if len(work.Items) == 0 {
 		return fmt.Sprintf("This node has no work after entry %d; its last entry is %d.\n", work.After, work.Last)
 	}
-	var w strings.Builder
+	var w cli.Text
 	table := tabwriter.NewWriter(&w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "ENTRY\tTIME\tTENANT\tACTION\tOBJECT\tSUBJECT")
 	for _, item := range work.Items {
@@ -87,9 +86,9 @@ func describeLostWork(work *offline.LostWork) string {
 			cmp.Or(item.Object, item.ObjectType, "-"), cmp.Or(item.Subject, "-"))
 	}
 	table.Flush()
-	fmt.Fprintf(&w, "The new site lacks %s of entries %d to %d.\n", cli.Plural(len(work.Items), "event"), work.After+1, work.Last)
+	w.Printf("The new site lacks %s of entries %d to %d.\n", cli.Plural(len(work.Items), "event"), work.After+1, work.Last)
 	if n := len(work.Erasures()); n > 0 {
-		fmt.Fprintf(&w, "Repeat the legal holds there, and then %s: --erasures prints the subjects.\n", cli.Plural(n, "erasure"))
+		w.Printf("Repeat the legal holds there, and then %s: --erasures prints the subjects.\n", cli.Plural(n, "erasure"))
 	}
 	return w.String()
 }

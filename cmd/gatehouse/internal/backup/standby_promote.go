@@ -13,6 +13,7 @@ import (
 )
 
 func standbyApproveCommand() cli.Command {
+	var o standbyApproveOptions
 	return cli.Command{
 		Name: "standby approve", Plain: true, Args: "--data DIR --old-site stopped|isolated", Summary: "consent to promoting the standby",
 		Manual: `
@@ -33,35 +34,39 @@ running.
 
 Example:
   gatehouse standby approve --data /var/lib/gatehouse --old-site stopped`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			standby := defineStandbyDir(fs)
-			oldSite := fs.String("old-site", "", "confirm the `CONDITION` of the old site: stopped or isolated")
-			keyFile := fs.String("key-file", "-", "read your API key from this `FILE` (- is stdin)")
-			profile := fs.String("profile", "", "take your API key from this profile `FILE`")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := checkStandbyDir(standby, args); err != nil {
-					return err
-				}
-				if *oldSite != backup.OldSiteStopped && *oldSite != backup.OldSiteIsolated {
-					return fmt.Errorf("%w: requires --old-site stopped or --old-site isolated", cli.ErrUsage)
-				}
-				key, err := readApproverKey(ctx, c, *profile, *keyFile)
-				if err != nil {
-					return err
-				}
-				s, err := standby.Approve(ctx, key, *oldSite)
-				if err != nil {
-					return failStandby(c, err)
-				}
-				cli.Show(c, s, func(s *offline.StandbyStatus) string {
-					var w strings.Builder
-					writeApprovals(&w, s.Approvals)
-					return w.String() + describeNextStep(s, standby.Data)
-				})
-				return nil
-			}
+		Flags: func(fs *flag.FlagSet) {
+			defineStandbyDir(fs, &o.standby)
+			fs.StringVar(&o.oldSite, "old-site", "", "confirm the `CONDITION` of the old site: stopped or isolated")
+			fs.StringVar(&o.keyFile, "key-file", "-", "read your API key from this `FILE` (- is stdin)")
+			fs.StringVar(&o.profile, "profile", "", "take your API key from this profile `FILE`")
 		},
+		Requires: "--data DIR", Run: o.run,
 	}
+}
+
+type standbyApproveOptions struct {
+	standby                   offline.StandbyControl
+	oldSite, keyFile, profile string
+}
+
+func (o *standbyApproveOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
+	if o.oldSite != backup.OldSiteStopped && o.oldSite != backup.OldSiteIsolated {
+		return cli.Usagef("requires --old-site stopped or --old-site isolated")
+	}
+	key, err := readApproverKey(ctx, c, o.profile, o.keyFile)
+	if err != nil {
+		return err
+	}
+	s, err := o.standby.Approve(ctx, key, o.oldSite)
+	if err != nil {
+		return failStandby(c, err)
+	}
+	cli.Show(c, s, func(s *offline.StandbyStatus) string {
+		var w cli.Text
+		writeApprovals(&w, s.Approvals)
+		return w.String() + describeNextStep(s, o.standby.Data)
+	})
+	return nil
 }
 
 // describeNextStep says what has to follow an approval.
@@ -86,13 +91,14 @@ func readApproverKey(ctx context.Context, c *cli.Call, profile, keyFile string) 
 	return strings.TrimSpace(key), err
 }
 
-func writeApprovals(w *strings.Builder, all []offline.PendingApproval) {
+func writeApprovals(w *cli.Text, all []offline.PendingApproval) {
 	for _, a := range all {
-		cli.WriteField(w, "approved", fmt.Sprintf("by %s (%s): the old site is %s; until %s", a.Name, a.Client, a.OldSite, cli.FormatTime(a.Expires)))
+		w.Fieldf("approved", "by %s (%s): the old site is %s; until %s", a.Name, a.Client, a.OldSite, cli.FormatTime(a.Expires))
 	}
 }
 
 func standbyPromoteCommand() cli.Command {
+	var o standbyPromoteOptions
 	return cli.Command{
 		Name: "standby promote", Plain: true, Args: "--data DIR", Summary: "make the standby the cluster",
 		Manual: `
@@ -118,34 +124,37 @@ standby is not running.
 
 Example:
   gatehouse standby promote --data /var/lib/gatehouse`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			standby := defineStandbyDir(fs)
-			var opts offline.PromoteOptions
-			fs.BoolVar(&opts.AcceptLoss, "accept-loss", false, "promote although the standby cannot read all of the backup")
-			fs.BoolVar(&opts.WithoutBackup, "without-backup", false, "promote although the backup is lost, so that no fence can be left")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := checkStandbyDir(standby, args); err != nil {
-					return err
-				}
-				waiting := time.AfterFunc(2*time.Second, func() {
-					fmt.Fprintln(c.Err, "reading the rest of the backup, and watching it for the old site; this can take a minute ...")
-				})
-				done, err := standby.Promote(ctx, opts)
-				if waiting.Stop(); showIfPromoted(c, standby.Data, err) {
-					return nil
-				} else if err != nil {
-					return failStandby(c, err)
-				}
-				cli.Show(c, done, describePromotion)
-				return nil
-			}
+		Flags: func(fs *flag.FlagSet) {
+			defineStandbyDir(fs, &o.standby)
+			fs.BoolVar(&o.promotion.AcceptLoss, "accept-loss", false, "promote although the standby cannot read all of the backup")
+			fs.BoolVar(&o.promotion.WithoutBackup, "without-backup", false, "promote although the backup is lost, so that no fence can be left")
 		},
+		Requires: "--data DIR", Run: o.run,
 	}
 }
 
+type standbyPromoteOptions struct {
+	standby   offline.StandbyControl
+	promotion offline.PromoteOptions
+}
+
+func (o *standbyPromoteOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
+	waiting := time.AfterFunc(2*time.Second, func() {
+		fmt.Fprintln(c.Err, "reading the rest of the backup, and watching it for the old site; this can take a minute ...")
+	})
+	done, err := o.standby.Promote(ctx, o.promotion)
+	if waiting.Stop(); showIfPromoted(c, o.standby.Data, err) {
+		return nil
+	} else if err != nil {
+		return failStandby(c, err)
+	}
+	cli.Show(c, done, describePromotion)
+	return nil
+}
+
 func describePromotion(r *offline.PromotionResult) string {
-	var w strings.Builder
-	say := func(format string, a ...any) { fmt.Fprintf(&w, format+"\n", a...) }
+	var w cli.Text
+	say := func(format string, a ...any) { w.Printf(format+"\n", a...) }
 	say("The standby was promoted: it is the node %s of the cluster %s, in epoch %d.", r.Node, r.Cluster, r.Epoch)
 	say("It has taken over that ID from a node of the old site. Erasure certificates list that node's old disk for wiping, never this one.")
 	say("LOST: whatever the old site accepted after %s (entry %d).", cli.FormatTime(r.Until), r.Index)

@@ -16,11 +16,8 @@ import (
 
 // TierCommands returns the commands for the storage tier.
 func TierCommands() []cli.Command {
-	return []cli.Command{tierEnableCommand(), tierStatusCommand(), tierDisableCommand(), tierForgetCommand()}
-}
-
-func tierEnableCommand() cli.Command {
-	return cli.Command{
+	var o tierOptions
+	return []cli.Command{{
 		Name: "tier enable", Online: true, Args: "--to DIR --after DAYS", Summary: "move old pictures off the nodes",
 		Manual: `
 Moves the pictures of sessions that ended at least --after days ago, still encrypted, to a
@@ -39,32 +36,13 @@ another empty folder, the pictures move there and are deleted from the former on
 
 Example:
   gatehouse tier enable --to /mnt/tier --after 30d`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var s offline.Source
-			fs.StringVar(&s.Target, "to", "", "`DIR` or object store for the pictures; must be the same on every node")
-			after := fs.String("after", "", "`DAYS` after the end of a session at which its pictures move, such as 30d")
-			var o backupAccessFlags
-			o.defineStoreFlags(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if s.Target == "" || *after == "" || len(args) > 0 {
-					return fmt.Errorf("%w: requires --to DIR and --after DAYS", cli.ErrUsage)
-				}
-				days, err := strconv.Atoi(strings.TrimSuffix(*after, "d"))
-				if err != nil || days < 0 || days > tier.MaxAfterDays {
-					return fmt.Errorf("%w: --after takes whole days from 0d to %dd, not %q", cli.ErrUsage, tier.MaxAfterDays, *after)
-				}
-				if err := o.loadStoreAccess(&s); err != nil {
-					return err
-				}
-				t := api.TierRequest{Target: s.Target, AfterDays: &days, Access: storeAccess(s.Access), StoreAuthority: &s.Authority, StoreTls12: &s.AllowTLS12}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.EnableTier(ctx, t) }, describeTierChange)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.source.Target, "to", "", "`DIR` or object store for the pictures; must be the same on every node")
+			fs.StringVar(&o.after, "after", "", "`DAYS` after the end of a session at which its pictures move, such as 30d")
+			o.access.defineStoreFlags(fs)
 		},
-	}
-}
-
-func tierStatusCommand() cli.Command {
-	return cli.Command{
+		Requires: "--to DIR and --after DAYS", Run: o.runEnable,
+	}, {
 		Name: "tier status", Online: true, Summary: "show what the storage tier holds",
 		Manual: `
 Shows the storage tier's target, the pictures in it, and the last scrub. A former target is
@@ -75,25 +53,8 @@ Exit codes: 0 the tier works, or there is none; 1 it has a problem.
 
 Example:
   gatehouse tier status --json`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) {
-					t, err := n.Tier(ctx)
-					if err == nil && t.Error != nil {
-						c.Exit = cli.ExitFailure
-					}
-					return t, err
-				}, func(t *api.Tier) string { return describeTier(t, "error") })
-			}
-		},
-	}
-}
-
-func tierDisableCommand() cli.Command {
-	return cli.Command{
+		Run: cli.Online(runTierStatus, describeTierStatus),
+	}, {
 		Name: "tier disable", Online: true, Summary: "bring the pictures back to the nodes",
 		Manual: `
 Stops moving pictures, brings those in the storage tier back to every node, and deletes
@@ -104,19 +65,8 @@ The command is refused if this node's disk has no room for the pictures.
 
 Example:
   gatehouse tier disable`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.DisableTier(ctx) }, describeTierChange)
-			}
-		},
-	}
-}
-
-func tierForgetCommand() cli.Command {
-	return cli.Command{
+		Run: cli.Method((*client.Client).DisableTier, describeTierChange),
+	}, {
 		Name: "tier forget", Online: true, Args: "ADDRESS", Summary: "give up a former target that is gone",
 		Manual: `
 Stops trying to delete pictures from a former target of the storage tier, which ends the
@@ -125,15 +75,43 @@ turns up again, delete its files yourself.
 
 Example:
   gatehouse tier forget /mnt/old-tier`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if len(args) != 1 || args[0] == "" {
-					return fmt.Errorf("%w: requires the ADDRESS of a former target, as 'gatehouse tier status' shows it", cli.ErrUsage)
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.ForgetTierTarget(ctx, args[0]) }, describeTierChange)
-			}
-		},
+		OwnArgs: true, Run: runTierForget,
+	}}
+}
+
+type tierOptions struct {
+	source offline.Source
+	after  string
+	access backupAccessFlags
+}
+
+func (o *tierOptions) runEnable(ctx context.Context, c *cli.Call, _ []string) error {
+	days, err := strconv.Atoi(strings.TrimSuffix(o.after, "d"))
+	if err != nil || days < 0 || days > tier.MaxAfterDays {
+		return cli.Usagef("--after takes whole days from 0d to %dd, not %q", tier.MaxAfterDays, o.after)
 	}
+	if err := o.access.loadStoreAccess(&o.source); err != nil {
+		return err
+	}
+	t := api.TierRequest{Target: o.source.Target, AfterDays: &days, Access: storeAccess(o.source.Access), StoreAuthority: &o.source.Authority, StoreTls12: &o.source.AllowTLS12}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.EnableTier(ctx, t) }, describeTierChange)
+}
+
+func runTierStatus(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.Tier, error) {
+	t, err := n.Tier(ctx)
+	if err == nil && t.Error != nil {
+		c.Exit = cli.ExitFailure
+	}
+	return t, err
+}
+
+func describeTierStatus(t *api.Tier) string { return describeTier(t, "error") }
+
+func runTierForget(ctx context.Context, c *cli.Call, args []string) error {
+	if len(args) != 1 || args[0] == "" {
+		return cli.Usagef("requires the ADDRESS of a former target, as 'gatehouse tier status' shows it")
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.ForgetTierTarget(ctx, args[0]) }, describeTierChange)
 }
 
 // describeTierChange describes the tier after a command that has succeeded, so a problem that remains is a warning.
@@ -141,12 +119,12 @@ func describeTierChange(t *api.Tier) string { return describeTier(t, "warning") 
 
 func describeTier(t *api.Tier, problemLabel string) string {
 	targets := cli.ValueOr(t.Targets, nil)
-	var w strings.Builder
+	var w cli.Text
 	switch {
 	case t.Enabled && t.Targets == nil:
 		return "There is a storage tier. Only the tenant that runs the cluster sees its state.\n"
 	case t.Enabled:
-		fmt.Fprintf(&w, "Pictures move to the storage tier %s after their session has ended.\n", cli.Plural(cli.ValueOr(t.AfterDays, 0), "day"))
+		w.Printf("Pictures move to the storage tier %s after their session has ended.\n", cli.Plural(cli.ValueOr(t.AfterDays, 0), "day"))
 	case len(targets) > 0:
 		w.WriteString("The storage tier is disabled, and its pictures are coming back. Keep it until it is no longer listed here.\n")
 	default:
@@ -160,7 +138,7 @@ func describeTier(t *api.Tier, problemLabel string) string {
 		if one.ReadOnly {
 			address += " (only read: nothing is written or deleted there)"
 		}
-		cli.WriteField(&w, name, address)
+		w.Field(name, address)
 		holds := fmt.Sprintf("%s, %s", cli.Plural(int(one.Pictures), "picture"), cli.GiB(one.Bytes))
 		if one.Deletions > 0 {
 			holds += fmt.Sprintf("; %d to delete", one.Deletions)
@@ -168,16 +146,14 @@ func describeTier(t *api.Tier, problemLabel string) string {
 		if one.FreeBytes != nil {
 			holds += "; " + cli.GiB(*one.FreeBytes) + " free"
 		}
-		cli.WriteField(&w, "holds", holds)
+		w.Field("holds", holds)
 	}
 	if t.ScrubbedAt != nil {
-		cli.WriteField(&w, "scrubbed", fmt.Sprintf("%s, %d repaired", cli.FormatTime(*t.ScrubbedAt), cli.ValueOr(t.Repaired, 0)))
+		w.Fieldf("scrubbed", "%s, %d repaired", cli.FormatTime(*t.ScrubbedAt), cli.ValueOr(t.Repaired, 0))
 	}
-	if t.Error != nil {
-		cli.WriteField(&w, problemLabel, *t.Error)
-	}
+	w.Optional(problemLabel, t.Error)
 	if t.UncheckedNodes != nil {
-		fmt.Fprintf(&w, "Not checked, because they are down or sealed: %s. Mount the folder there too.\n", strings.Join(*t.UncheckedNodes, ", "))
+		w.Printf("Not checked, because they are down or sealed: %s. Mount the folder there too.\n", strings.Join(*t.UncheckedNodes, ", "))
 	}
 	return w.String()
 }

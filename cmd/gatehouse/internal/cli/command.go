@@ -1,12 +1,17 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"io/fs"
+	"slices"
+	"strings"
 
+	"gatehouse/appliance/api"
 	"gatehouse/engine/onnx"
 )
 
@@ -26,18 +31,41 @@ var (
 	ErrReported = errors.New("reported")
 )
 
+// Usagef returns a usage error, to which the caller of the command adds its name and where its help is.
+func Usagef(format string, a ...any) error {
+	return fmt.Errorf("%w: %w", ErrUsage, fmt.Errorf(format, a...))
+}
+
 // Command is a subcommand with its manual page.
 type Command struct {
 	Name    string   // "face compare"
 	Aliases []string // other spellings of the last word of Name
-	Args    string   // "A B"
+	// Args is the usage line. Its words before the first flag declare the arguments, whose number Execute checks:
+	// "A B" are two, "[A]" may be left out, and "A…" may be repeated.
+	Args    string
 	Summary string
 	Manual  string
-	Online  bool // the command calls a node
-	Plain   bool // the command needs neither a node nor models
-	// Flags defines the command's own flags and returns the function that runs it.
-	Flags func(*flag.FlagSet) func(context.Context, *Call, []string) error
+
+	Online     bool // the command calls a node
+	Plain      bool // the command needs neither a node nor models
+	Idempotent bool // the command takes --idempotency-key, which becomes Call.Key
+	Purpose    bool // the command requires --purpose, which becomes Call.Purpose
+
+	// Requires completes the message "requires …", which is the answer to a wrong number of arguments, and
+	// to a flag that it names and that has no value.
+	Requires string
+	// WrongArgs replaces the usual message for a wrong number of arguments.
+	WrongArgs string
+	// OwnArgs leaves the arguments to Run, for a command whose rules for them Args cannot declare.
+	OwnArgs bool
+
+	// Flags defines the command's own flags, if it has any, on the fields of its options.
+	Flags func(*flag.FlagSet)
+	Run   RunFunc
 }
+
+// RunFunc does the work of a command, whose flags are parsed and whose arguments are counted.
+type RunFunc func(ctx context.Context, c *Call, args []string) error
 
 // Call holds the output streams and common flags of one command invocation.
 type Call struct {
@@ -45,8 +73,15 @@ type Call struct {
 	Err   io.Writer
 	Build Build
 	CommonFlags
-	Exit int // set by a command that ends with a code of its own
+	Key     string // for an Idempotent command; if it is empty, the client makes one up
+	Purpose api.Purpose
+	Exit    int // set by a command that ends with a code of its own
+
+	flags *flag.FlagSet
 }
+
+// IsSet reports whether a flag was given, which tells its default or an empty value from its absence.
+func (c *Call) IsSet(name string) bool { return IsSet(c.flags, name) }
 
 // Build identifies the release that the program was built as.
 type Build struct {
@@ -69,6 +104,7 @@ type CommonFlags struct {
 	Node        NodeFlags
 }
 
+// FlagSet returns the common flags of the command, which fill call.
 func (c *Command) FlagSet(call *Call) *flag.FlagSet {
 	fs := flag.NewFlagSet(c.Name, flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
@@ -88,8 +124,8 @@ func (c *Command) FlagSet(call *Call) *flag.FlagSet {
 	return fs
 }
 
-// ParseInterspersed parses flags at any position in args, up to "--", and returns the other arguments.
-func ParseInterspersed(fs *flag.FlagSet, args []string) ([]string, error) {
+// parseInterspersed parses flags at any position in args, up to "--", and returns the other arguments.
+func parseInterspersed(fs *flag.FlagSet, args []string) ([]string, error) {
 	var plain []string
 	for {
 		if err := fs.Parse(args); err != nil {
@@ -104,14 +140,94 @@ func ParseInterspersed(fs *flag.FlagSet, args []string) ([]string, error) {
 }
 
 // AllFlags returns the common flags and the command's own, for help and completion.
-func (c *Command) AllFlags() *flag.FlagSet {
-	fs := c.FlagSet(&Call{})
-	c.Flags(fs)
+func (c *Command) AllFlags() *flag.FlagSet { return c.allFlags(&Call{}) }
+
+func (c *Command) allFlags(call *Call) *flag.FlagSet {
+	fs := c.FlagSet(call)
+	if c.Idempotent {
+		fs.StringVar(&call.Key, "idempotency-key", "", "repeat an earlier run safely by reusing its `KEY`: the command takes effect only once (default: random)")
+	}
+	if c.Purpose {
+		DefinePurpose(fs, &call.Purpose)
+	}
+	if c.Flags != nil {
+		c.Flags(fs)
+	}
 	return fs
 }
 
-// AliasFlag defines alias as another name for the flag name, which must take a value.
-func AliasFlag(fs *flag.FlagSet, alias, name string) {
-	value, _ := flag.UnquoteUsage(fs.Lookup(name))
-	fs.Func(alias, "same as --"+name+" `"+value+"`", func(text string) error { return fs.Set(name, text) })
+// Execute parses the flags in args, checks what the command declares, and runs it. It returns flag.ErrHelp for --help.
+func (c *Command) Execute(ctx context.Context, call *Call, args []string) error {
+	call.flags = c.allFlags(call)
+	args, err := parseInterspersed(call.flags, args)
+	switch {
+	case errors.Is(err, flag.ErrHelp):
+		return err
+	case err != nil:
+		return Usagef("%v", err)
+	case c.Online:
+		err = call.Node.chooseVersion(c.Name)
+	}
+	if err := cmp.Or(err, c.checkUsage(call, args)); err != nil {
+		return err
+	}
+	return c.Run(ctx, call, args)
+}
+
+func (c *Command) checkUsage(call *Call, args []string) error {
+	switch err := c.countArgs(args); {
+	case c.Requires != "" && (err != nil || lacksFlag(call.flags, c.Requires)):
+		return Usagef("requires %s", c.Requires)
+	case err != nil && c.WrongArgs != "":
+		return Usagef("%s", c.WrongArgs)
+	case err == nil && c.Purpose:
+		return CheckPurpose(call.Purpose)
+	default:
+		return err
+	}
+}
+
+// countArgs checks the number of arguments against the usage line.
+func (c *Command) countArgs(args []string) error {
+	var required, optional []string
+	declared, _, _ := strings.Cut(strings.ReplaceAll(c.Args, "[--", "--"), "--")
+	for name := range strings.FieldsSeq(declared) {
+		if name[0] == '[' {
+			optional = append(optional, strings.Trim(name, "[]"))
+		} else {
+			required = append(required, name)
+		}
+	}
+	switch n := len(args) - len(required); {
+	case c.OwnArgs, n >= 0 && (n <= len(optional) || strings.Contains(declared, "…")):
+		return nil
+	case len(required) == 0:
+		return CheckArgs(args, optional...)
+	}
+	return CheckArgs(args, required...)
+}
+
+// lacksFlag reports whether a flag that text names was left out or is empty.
+func lacksFlag(fs *flag.FlagSet, text string) bool {
+	return slices.ContainsFunc(strings.Fields(text), func(word string) bool {
+		name, isFlag := strings.CutPrefix(word, "--")
+		if !isFlag {
+			return false
+		}
+		value, ok := fs.Lookup(name).Value.(flag.Getter)
+		return !IsSet(fs, name) || ok && value.Get() == ""
+	})
+}
+
+// CheckArgs checks that there is exactly one argument for each name. Only a command with OwnArgs needs to call it.
+func CheckArgs(args []string, names ...string) error {
+	switch {
+	case len(args) == len(names):
+		return nil
+	case len(names) == 0:
+		return Usagef("expected no arguments, but got %q", strings.Join(args, " "))
+	case len(args) > len(names):
+		return Usagef("too many arguments: expected %s, but got %q", strings.Join(names, " "), strings.Join(args, " "))
+	}
+	return Usagef("missing argument: expected %s", strings.Join(names, " "))
 }

@@ -34,13 +34,13 @@ func ParseDevices(list string) (gpus []onnx.Device, useCPU bool, err error) {
 		gpu, ok := onnx.ParseCUDA(name)
 		switch {
 		case seen[name]:
-			return nil, false, fmt.Errorf("%w: --device names %s twice", ErrUsage, name)
+			return nil, false, Usagef("--device names %s twice", name)
 		case name == "cpu":
 			useCPU = true
 		case ok:
 			gpus = append(gpus, gpu)
 		default:
-			return nil, false, fmt.Errorf("%w: --device: unknown device %q; use cpu, cuda:0, or several with commas", ErrUsage, name)
+			return nil, false, Usagef("--device: unknown device %q; use cpu, cuda:0, or several with commas", name)
 		}
 		seen[name] = true
 	}
@@ -51,7 +51,7 @@ func ParseDevices(list string) (gpus []onnx.Device, useCPU bool, err error) {
 // path, which a running process cannot change, so it may restart the process.
 func (c *Call) cudaRuntime() (none onnx.Library, err error) {
 	if c.CUDA.Pack == "" {
-		return none, fmt.Errorf("%w: --device %s needs --runtime, the CUDA pack of this release", ErrUsage, c.Device)
+		return none, Usagef("--device %s needs --runtime, the CUDA pack of this release", c.Device)
 	}
 	if c.CUDA.Dir == "" {
 		cache, err := os.UserCacheDir()

@@ -59,7 +59,7 @@ func (c *Call) PrepareForGPUs(config *engine.Config) error {
 
 func (c *Call) engineConfig(openPack func() (*pack.Pack, error)) (none engine.Config, err error) {
 	if c.Workers < 0 {
-		return none, fmt.Errorf("%w: --workers must be at least 1, not %d; leave it out for the default", ErrUsage, c.Workers)
+		return none, Usagef("--workers must be at least 1, not %d; leave it out for the default", c.Workers)
 	}
 	devices, both, err := ParseDevices(c.Device)
 	if err != nil {

@@ -2,12 +2,17 @@ package cli
 
 import (
 	"fmt"
+	"io"
+	"math"
 	"strings"
+	"text/tabwriter"
+	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
+	"gatehouse/store/audit"
 )
 
 // Indent indents and sanitises each line of text that was read from a file.
@@ -49,7 +54,7 @@ func FormatLogHead(l *api.LogHead) string {
 func GiB(bytes int64) string { return fmt.Sprintf("%.2f GiB", float64(bytes)/(1<<30)) }
 
 // DescribePrintedFields prints how each field of the MRZ compares with the printed text.
-func DescribePrintedFields(w *strings.Builder, fields []measurement.PrintedField) {
+func DescribePrintedFields(w *Text, fields []measurement.PrintedField) {
 	if len(fields) > 0 {
 		w.WriteString("\nPrinted text:\n")
 	}
@@ -60,7 +65,7 @@ func DescribePrintedFields(w *strings.Builder, fields []measurement.PrintedField
 		} else if f.AccentsUnconfirmed {
 			text = fmt.Sprintf("the letters agree, but the accents of %q are unconfirmed", f.Printed)
 		}
-		WriteField(w, OneLine(f.Field), text)
+		w.Field(OneLine(f.Field), text)
 	}
 }
 
@@ -87,4 +92,40 @@ func FormatSignalNotes(s engine.Signal) string {
 		out += "; " + s.Note
 	}
 	return out
+}
+
+// FormatTime formats t in UTC, to the second.
+func FormatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
+
+// ValueOr returns *p, or other if p is nil.
+func ValueOr[T any](p *T, other T) T {
+	if p == nil {
+		return other
+	}
+	return *p
+}
+
+// FormatLocation describes a location on one line, or returns "" if l is nil.
+func FormatLocation(l *api.Location) string {
+	if l == nil {
+		return ""
+	}
+	return OneLine(audit.Location{Node: ValueOr(l.Node, ""), Zone: ValueOr(l.Zone, ""), Site: ValueOr(l.Site, ""), Country: ValueOr(l.Country, "")}.String())
+}
+
+// WritePlacements writes the table of where the models run.
+func WritePlacements(w io.Writer, rows []api.ModelPlacement) {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "  model\tdevice\tprecision\tms single\tms per picture\tbatch\tagreement\tplaced\twhy")
+	for _, p := range rows {
+		measured, placed := "-\t-\t-\t-", "no"
+		if m := p.Measured; m != nil { // Agreement is rounded down, so that it never seems to meet a limit that it missed.
+			measured = fmt.Sprintf("%.2f\t%.2f\t%d\t%.6f", m.SingleMs, m.PerPictureMs, m.Batch, math.Floor(m.Agreement*1e6)/1e6)
+		}
+		if p.Placed {
+			placed = "yes"
+		}
+		fmt.Fprintf(table, "  %s\t%s\t%s\t%s\t%s\t%s\n", OneLine(p.Model), OneLine(p.Device), OneLine(p.Precision), measured, placed, OneLine(p.Why))
+	}
+	table.Flush()
 }

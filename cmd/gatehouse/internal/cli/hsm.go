@@ -2,7 +2,6 @@ package cli
 
 import (
 	"flag"
-	"fmt"
 	"strings"
 
 	"gatehouse/appliance/offline"
@@ -28,7 +27,7 @@ func CheckHSM(o offline.HSMOptions) error {
 		return nil
 	}
 	if err := o.Validate(); err != nil {
-		return fmt.Errorf("%w: %w", ErrUsage, err)
+		return Usagef("%w", err)
 	}
 	return nil
 }

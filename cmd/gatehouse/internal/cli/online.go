@@ -1,11 +1,11 @@
 package cli
 
 import (
+	"context"
 	"errors"
-	"flag"
 	"fmt"
+	"io"
 	"net/http"
-	"strings"
 	"time"
 
 	"gatehouse/appliance/api"
@@ -35,10 +35,7 @@ func IsNodeError(err error) bool {
 // FailOnline is like Fail, for errors from calling a node.
 func (c *Call) FailOnline(err error) int {
 	p := DescribeOnline(err)
-	fmt.Fprintf(c.Err, "gatehouse: %s\n", OneLine(ErrorText(err)))
-	if c.JSON || c.JSONL {
-		c.Print(map[string]NodeProblem{"error": p})
-	}
+	c.printError(OneLine(ErrorText(err)), p)
 	return p.Exit
 }
 
@@ -93,104 +90,78 @@ func CallAndPrint[T any](c *Call, do func(*client.Client) (*T, error), human fun
 		return err
 	}
 	v, err := do(node)
+	return Finish(c, v, err, human)
+}
+
+// SaveAndPrint is CallAndPrint for a download, which do writes to w. Only the user can read the file, and it
+// appears completely or not at all.
+func SaveAndPrint[T any](c *Call, path string, force bool, do func(n *client.Client, w io.Writer) (*T, error), human func(*T) string) error {
+	file, err := NewPrivateFile(path, force)
 	if err != nil {
 		return err
 	}
-	Show(c, v, human)
-	return nil
+	defer file.Discard()
+	return CallAndPrint(c, func(n *client.Client) (*T, error) {
+		v, err := do(n, file.Temp)
+		if err != nil {
+			return nil, err
+		}
+		return v, file.Commit(nil)
+	}, human)
 }
 
-// Show prints v as JSON or as human-readable text.
-func Show[T any](c *Call, v *T, human func(*T) string) {
-	if c.JSON || c.JSONL {
-		c.Print(v)
-		return
+// Online makes a command of a function that calls the node, and of one that describes its answer. A command that
+// first checks flags or reads files ends in CallAndPrint instead, so that those errors need no profile.
+func Online[T any](run func(context.Context, *Call, *client.Client, []string) (*T, error), human func(*T) string) RunFunc {
+	return func(ctx context.Context, c *Call, args []string) error {
+		return CallAndPrint(c, func(n *client.Client) (*T, error) { return run(ctx, c, n, args) }, human)
 	}
-	fmt.Fprint(c.Out, human(v))
 }
 
-// DefineIdempotencyKey defines --idempotency-key.
-func DefineIdempotencyKey(fs *flag.FlagSet) *string {
-	return fs.String("idempotency-key", "", "repeat an earlier run safely by reusing its `KEY`: the command takes effect only once (default: random)")
+// Method is Online for a method of the client that takes no arguments.
+func Method[T any](method func(*client.Client, context.Context) (*T, error), human func(*T) string) RunFunc {
+	return Online(func(ctx context.Context, _ *Call, n *client.Client, _ []string) (*T, error) { return method(n, ctx) }, human)
 }
 
-// DefineWait defines --wait for a decision.
-func DefineWait(fs *flag.FlagSet) *time.Duration {
-	return fs.Duration("wait", 0, "wait up to this `TIME` for the decision, at most 30s")
+// MethodOnArg is Online for a method that takes the command's only argument.
+func MethodOnArg[T any](method func(*client.Client, context.Context, string) (*T, error), human func(*T) string) RunFunc {
+	return Online(func(ctx context.Context, _ *Call, n *client.Client, args []string) (*T, error) {
+		return method(n, ctx, args[0])
+	}, human)
 }
 
-// DefineUntil defines --until, which selects the decision to wait for.
-func DefineUntil(fs *flag.FlagSet) *api.WaitUntil {
-	until := api.WaitUntilDecided
-	fs.Func("until", "`DECISION` to wait for: decided (default: the rules' decision, which may be review) or final (also waits for a reviewer)",
-		func(text string) error {
-			if until = api.WaitUntil(text); !until.Valid() {
-				return errors.New("use decided or final")
-			}
-			return nil
-		})
-	return &until
+// MethodForPurpose is MethodOnArg for a command with Purpose.
+func MethodForPurpose[T any](method func(*client.Client, context.Context, string, api.Purpose) (*T, error), human func(*T) string) RunFunc {
+	return Online(func(ctx context.Context, c *Call, n *client.Client, args []string) (*T, error) {
+		return method(n, ctx, args[0], c.Purpose)
+	}, human)
 }
 
-// CheckUntil refuses --until final without --wait, which would return at once.
-func CheckUntil(until api.WaitUntil, wait time.Duration) error {
-	if until == api.WaitUntilFinal && wait == 0 {
-		return fmt.Errorf("%w: --until final needs --wait TIME", ErrUsage)
+// ErrStoppedWaiting means that Wait was interrupted between two requests. The node's work goes on.
+var ErrStoppedWaiting = errors.New("stopped waiting")
+
+// Wait shows the answer of start to pending, which reports the progress. For as long as pending asks for it,
+// Wait pauses and does the same with an answer of poll. It returns the last answer.
+func Wait[T any](ctx context.Context, start, poll func(context.Context) (*T, error), pending func(*T) (pause time.Duration, again bool)) (*T, error) {
+	for fetch := start; ; fetch = poll {
+		v, err := fetch(ctx)
+		if err != nil {
+			return nil, err
+		}
+		pause, again := pending(v)
+		if !again {
+			return v, nil
+		}
+		select {
+		case <-ctx.Done():
+			return nil, fmt.Errorf("%w: %w", ErrStoppedWaiting, ctx.Err())
+		case <-time.After(pause):
+		}
 	}
-	return nil
 }
 
 // MaxWait is the API's limit on --wait.
 const MaxWait = 30 * time.Second
-
-func CheckWait(d time.Duration) error {
-	if d < 0 || d > MaxWait {
-		return fmt.Errorf("%w: --wait must be 0s to %s, not %s", ErrUsage, MaxWait, d)
-	}
-	return nil
-}
-
-// DefinePurpose defines --purpose, which has no default.
-func DefinePurpose(fs *flag.FlagSet) *string {
-	return fs.String("purpose",
-		"", "`WHY` the personal data is needed: verification, review, compliance, audit, support, subject_request or legal; recorded in the audit log")
-}
-
-func CheckPurpose(p string) error {
-	if !api.Purpose(p).Valid() {
-		return fmt.Errorf("%w: requires --purpose: verification, review, compliance, audit, support, subject_request or legal, not %q", ErrUsage, p)
-	}
-	return nil
-}
-
-// CheckArgs checks that there is exactly one argument for each name.
-func CheckArgs(args []string, names ...string) error {
-	switch {
-	case len(args) == len(names):
-		return nil
-	case len(names) == 0:
-		return fmt.Errorf("%w: expected no arguments, but got %q", ErrUsage, strings.Join(args, " "))
-	case len(args) > len(names):
-		return fmt.Errorf("%w: too many arguments: expected %s, but got %q", ErrUsage, strings.Join(names, " "), strings.Join(args, " "))
-	}
-	return fmt.Errorf("%w: missing argument: expected %s", ErrUsage, strings.Join(names, " "))
-}
-
-// FormatTime formats t in UTC, to the second.
-func FormatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
-
-// WriteField writes an indented name and value on one line.
-func WriteField(w *strings.Builder, name, value string) {
-	fmt.Fprintf(w, "  %-14s %s\n", name, OneLine(value))
-}
-
-// ValueOr returns *p, or other if p is nil.
-func ValueOr[T any](p *T, other T) T {
-	if p == nil {
-		return other
-	}
-	return *p
-}
 
 // ProgressInterval is how often progress is polled. The nodes check each other once a second.
 const ProgressInterval = time.Second

@@ -42,11 +42,15 @@ func (o *Output) Write(b []byte) (int, error) {
 // Fail prints err on stderr, and with --json also as an object on stdout. It returns the exit code.
 func (c *Call) Fail(err error) int {
 	p := ErrorProblem(err)
-	fmt.Fprintf(c.Err, "gatehouse: %s\n", p.Detail)
-	if c.JSON || c.JSONL {
-		c.Print(map[string]Problem{"error": p})
-	}
+	c.printError(p.Detail, p)
 	return p.Exit
+}
+
+func (c *Call) printError(text string, problem any) {
+	fmt.Fprintf(c.Err, "gatehouse: %s\n", text)
+	if c.JSON || c.JSONL {
+		c.Print(map[string]any{"error": problem})
+	}
 }
 
 func ErrorProblem(err error) Problem {
@@ -91,7 +95,7 @@ type fileFailure struct {
 // and reports the number of failures at the end.
 func RunBatch[T any](ctx context.Context, c *Call, files []string, parallel int, do func(context.Context, string) (T, error), human func(T)) error {
 	if len(files) == 0 {
-		return fmt.Errorf("%w: requires at least one file", ErrUsage)
+		return Usagef("requires at least one file")
 	}
 	type outcome struct {
 		v   T
@@ -171,7 +175,7 @@ func WrapPictureError(file string, err error) error {
 	case errors.Is(err, picture.ErrTruncated), errors.Is(err, picture.ErrCorrupt):
 		remedy = "; copy it again or take another picture"
 	}
-	return &InputError{file, fmt.Errorf("%w%s", err, remedy)}
+	return Refusef(file, "%w%s", err, remedy)
 }
 
 // FormatPassed formats a check's result for a table.
@@ -180,10 +184,6 @@ func FormatPassed(ok bool) string {
 		return "passed"
 	}
 	return "FAILED"
-}
-
-func WriteRow(w *strings.Builder, name, value, rest string) {
-	fmt.Fprintf(w, "  %-34s %-22s %s\n", name, value, rest)
 }
 
 // Progress returns a callback that prints progress to stderr every few seconds.
@@ -220,11 +220,29 @@ func (c *Call) FailWithNodeCode(err error) error {
 // FailWithCode prints err, sets the exit code and returns ErrReported.
 func (c *Call) FailWithCode(err error, code int) error {
 	p := ErrorProblem(err)
-	p.Exit = code
-	fmt.Fprintf(c.Err, "gatehouse: %s\n", p.Detail)
-	if c.JSON || c.JSONL {
-		c.Print(map[string]Problem{"error": p})
-	}
-	c.Exit = code
+	p.Exit, c.Exit = code, code
+	c.printError(p.Detail, p)
 	return ErrReported
+}
+
+// Show prints v as JSON or as human-readable text.
+func Show[T any](c *Call, v *T, human func(*T) string) {
+	if c.JSON || c.JSONL {
+		c.Print(v)
+		return
+	}
+	fmt.Fprint(c.Out, human(v))
+}
+
+// Finish ends a command: it shows v, or returns err if that is not nil.
+func Finish[T any](c *Call, v *T, err error, human func(*T) string) error {
+	if err == nil {
+		Show(c, v, human)
+	}
+	return err
+}
+
+// Showf is Show for a text that one format string describes.
+func (c *Call) Showf(v any, format string, a ...any) {
+	Show(c, &v, func(*any) string { return fmt.Sprintf(format, a...) })
 }

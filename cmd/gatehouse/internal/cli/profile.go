@@ -30,7 +30,7 @@ const (
 // NodeFlags holds the flags of every command that calls a node.
 type NodeFlags struct {
 	Profile, Server, CA, KeyFile, apiVersion string
-	Version1, Version3                       bool // set by ChooseVersion
+	Version1, Version3                       bool // set by chooseVersion
 
 	clients []*client.Client // created by Client, Each and All
 }
@@ -45,16 +45,16 @@ func (n *NodeFlags) define(fs *flag.FlagSet) {
 			"version 3 tells cancelled from expired (default: $"+apiVersionVariable+", else 2)")
 }
 
-// ChooseVersion reads --api-version or its variable. Version 1 applies to the session commands
+// chooseVersion reads --api-version or its variable. Version 1 applies to the session commands
 // only. The others have merely gained fields since 0.2.0, such as alarms, which a variable that
 // was set for an old script must not hide.
-func (n *NodeFlags) ChooseVersion(command string) error {
+func (n *NodeFlags) chooseVersion(command string) error {
 	source, version := "--api-version", n.apiVersion
 	if version == "" {
 		source, version = apiVersionVariable, os.Getenv(apiVersionVariable)
 	}
 	if version != "" && version != "1" && version != "2" && version != "3" {
-		return fmt.Errorf("%w: %s must be 1, 2 or 3, not %q", ErrUsage, source, version)
+		return Usagef("%s must be 1, 2 or 3, not %q", source, version)
 	}
 	n.Version1 = version == "1" && strings.HasPrefix(command, "session ")
 	n.Version3 = version == "3"
@@ -111,7 +111,7 @@ func (n *NodeFlags) LoadProfile() (p Profile, err error) {
 			return p, err
 		}
 		if p.Key = strings.TrimSpace(string(key)); p.Key == "" {
-			return p, &InputError{n.KeyFile, errors.New("the file contains no key; put the API key on its first line")}
+			return p, Refusef(n.KeyFile, "the file contains no key; put the API key on its first line")
 		}
 	}
 	return p, nil
@@ -213,10 +213,10 @@ func (p *Profile) config() client.Config {
 func readProfile(path string) (p Profile, err error) {
 	st, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return p, &InputError{path, fmt.Errorf("%w; 'gatehouse setup' creates one", fs.ErrNotExist)}
+		return p, Refusef(path, "%w; 'gatehouse setup' creates one", fs.ErrNotExist)
 	}
 	if err == nil && st.Mode().IsRegular() && st.Mode().Perm()&0o077 != 0 {
-		return p, &InputError{path, fmt.Errorf("the file's mode is %04o, so other users may be able to read its key; run chmod 600 on it", st.Mode().Perm())}
+		return p, Refusef(path, "the file's mode is %04o, so other users may be able to read its key; run chmod 600 on it", st.Mode().Perm())
 	}
 	b, err := ReadSmall(path, MaxProfile)
 	if err != nil {
@@ -226,7 +226,7 @@ func readProfile(path string) (p Profile, err error) {
 	d.DisallowUnknownFields()
 	if err := d.Decode(&p); err != nil || d.More() {
 		// Omit the cause, which may quote the key.
-		return p, &InputError{path, errors.New("the file is not a profile (JSON with server, ca and key); create one with 'gatehouse setup'")}
+		return p, Refusef(path, "the file is not a profile (JSON with server, ca and key); create one with 'gatehouse setup'")
 	}
 	return p, nil
 }
@@ -236,17 +236,17 @@ func ReadSmall(name string, limit int64) ([]byte, error) {
 	f := os.Stdin
 	if name != "-" {
 		var err error
-		if f, err = os.Open(name); err != nil {
-			return nil, &InputError{name, fmt.Errorf("the file cannot be opened: %w; check the path and its permissions", UnwrapPathError(err))}
+		if f, err = Open(name); err != nil {
+			return nil, err
 		}
 		defer f.Close()
 	}
 	b, err := io.ReadAll(io.LimitReader(f, limit+1))
 	switch {
 	case err != nil:
-		return nil, &InputError{name, fmt.Errorf("the file cannot be read: %w", UnwrapPathError(err))}
+		return nil, Refusef(name, "the file cannot be read: %w", UnwrapPathError(err))
 	case int64(len(b)) > limit:
-		return nil, &InputError{name, fmt.Errorf("the file has more than %d bytes; check that it is the right file", limit)}
+		return nil, Refusef(name, "the file has more than %d bytes; check that it is the right file", limit)
 	}
 	return b, nil
 }
@@ -270,14 +270,14 @@ type PrivateFile struct {
 // CheckNotExist returns an error if path exists. It is for files that no flag can overwrite.
 func CheckNotExist(path string) error {
 	if _, err := os.Lstat(path); err == nil {
-		return &InputError{path, errors.New("the file already exists and is not overwritten; name another file")}
+		return Refusef(path, "the file already exists and is not overwritten; name another file")
 	}
 	return nil
 }
 
 func NewPrivateFile(path string, force bool) (*PrivateFile, error) {
 	if _, err := os.Lstat(path); err == nil && !force {
-		return nil, &InputError{path, errors.New("the file already exists; name another file, or overwrite it with --force")}
+		return nil, Refusef(path, "the file already exists; name another file, or overwrite it with --force")
 	}
 	dir := filepath.Dir(path)
 	err := os.MkdirAll(dir, 0o700)
@@ -287,7 +287,7 @@ func NewPrivateFile(path string, force bool) (*PrivateFile, error) {
 			return &PrivateFile{path, force, f}, nil
 		}
 	}
-	return nil, &InputError{path, fmt.Errorf("the file cannot be written: %w; choose a directory that is writable", UnwrapPathError(err))}
+	return nil, Refusef(path, "the file cannot be written: %w; choose a directory that is writable", UnwrapPathError(err))
 }
 
 // Discard removes the temporary file.

@@ -30,7 +30,7 @@ func ReadSecret(ctx context.Context, c *Call, name, what string, twice bool) (st
 	}
 	second, err := promptSecret(ctx, c, "repeat it")
 	if err == nil && first != second {
-		err = &InputError{"stdin", errors.New("the two entries differ; try again")}
+		err = Refusef("stdin", "the two entries differ; try again")
 	}
 	return first, err
 }
@@ -40,9 +40,9 @@ func parseSecretLine(name string, b []byte) (string, error) {
 	b = bytes.TrimRight(b, "\r\n")
 	switch {
 	case len(b) == 0:
-		return "", &InputError{name, errors.New("the input is empty; put the secret on its first line")}
+		return "", Refusef(name, "the input is empty; put the secret on its first line")
 	case len(b) > maxSecret || bytes.ContainsAny(b, "\r\n"):
-		return "", &InputError{name, fmt.Errorf("the secret must be one line of at most %d bytes", maxSecret)}
+		return "", Refusef(name, "the secret must be one line of at most %d bytes", maxSecret)
 	}
 	return string(b), nil
 }
@@ -83,7 +83,7 @@ func promptSecret(ctx context.Context, c *Call, what string) (string, error) {
 		return "", ctx.Err()
 	case r := <-done:
 		if r.err != nil {
-			return "", &InputError{"stdin", fmt.Errorf("cannot read from the terminal: %w", r.err)}
+			return "", Refusef("stdin", "cannot read from the terminal: %w", r.err)
 		}
 		return parseSecretLine("stdin", r.b)
 	}

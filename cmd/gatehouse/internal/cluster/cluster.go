@@ -17,15 +17,8 @@ import (
 )
 
 func ClusterCommands() []cli.Command {
-	return []cli.Command{
-		clusterStatusCommand(), clusterInviteCommand(), clusterJoinCommand(), clusterTransferCommand(), clusterDrainCommand(), clusterResizeCommand(),
-		clusterSetAddressCommand(), clusterReplaceCommand(), clusterRemoveCommand(), clusterFinaliseCommand(),
-		clusterRenewCommand(), clusterRotateAuthorityCommand(),
-	}
-}
-
-func clusterInviteCommand() cli.Command {
-	return cli.Command{
+	var o clusterOptions
+	return []cli.Command{clusterStatusCommand(), {
 		Name: "cluster invite", Online: true, Summary: "create a join token for a new node",
 		Manual: `
 Prints a token that lets one new node join the cluster. The token works once and expires
@@ -47,23 +40,168 @@ like any other node, and must be protected like one.
 Example:
   gatehouse cluster invite
   gatehouse cluster invite --no-vote`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			noVote := fs.Bool("no-vote", false, "invite an inference node, which takes verifications and never votes")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				r, describe := api.InvitationRequest{}, describeInvitation
-				if *noVote { // an earlier release refuses the field
-					r.NoVote, describe = noVote, describeInferenceInvitation
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Invitation, error) {
-					i, err := n.Invite(ctx, r)
-					return i, adviseUpgrade(err, problem.UnknownMember)
-				}, describe)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.BoolVar(&o.noVote, "no-vote", false, "invite an inference node, which takes verifications and never votes")
 		},
+		Run: o.runInvite,
+	}, clusterJoinCommand(), {
+		Name: "cluster transfer", Args: "[NODE]", Online: true, Summary: "make another node the leader",
+		Manual: `
+Transfers leadership to NODE (an id or a name). Without NODE, the most up-to-date node
+becomes the leader. Writes pause for less than a second. A leader that is shut down
+normally transfers leadership automatically.
+
+Example:
+  gatehouse cluster transfer server-3`,
+		WrongArgs: "expected at most one NODE", Run: cli.Online(runClusterTransfer, describeLeader),
+	}, {
+		Name: "cluster drain", Args: "NODE", Online: true, Summary: "stop or resume assigning work to a node",
+		Manual: `
+Stops assigning new verifications to NODE (an id or a name). The node finishes its
+current verifications, and it still votes and answers requests. --undo makes it accept
+work again.
+
+Example:
+  gatehouse cluster drain server-2`,
+		Flags: func(fs *flag.FlagSet) { fs.BoolVar(&o.undo, "undo", false, "let the node accept work again") },
+		Run:   cli.Online(o.runDrain, describeCluster),
+	}, clusterResizeCommand(), {
+		Name: "cluster set-address", Args: "NODE HOST:PORT", Online: true, Summary: "change a node's address",
+		Manual: `
+Sets the HOST:PORT at which the other nodes connect to NODE (an id or a name). Nodes are
+identified by id and key, so nothing else changes. A node that is started with a new
+--peer announces its new address automatically. Use this command if that fails.
+
+If all addresses have changed and no node can reach another, stop the nodes. Then run
+this command on each server with --data DIR, once for each of the other nodes. With
+--data, it changes only the address list of that stopped node. Once the nodes can reach
+each other, the addresses stored in the cluster apply again.
+
+Example:
+  gatehouse cluster set-address server-2 10.0.7.2:8444
+  gatehouse cluster set-address server-2 10.0.7.2:8444 --data /var/lib/gatehouse`,
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.data, "data", "", "change only the address list of the stopped node in this `DIR`")
+		},
+		Run: o.runSetAddress,
+	}, {
+		Name: "cluster replace", Args: "NODE", Online: true, Summary: "replace a permanently failed node",
+		Manual: `
+Prints a join token, as 'gatehouse cluster invite' does. The node that joins with this
+token replaces NODE (an id or a name). Once the new node has all the data and has been
+stable for ten seconds, it becomes a voter and NODE is removed. NODE does not need to be
+running. The replacement of an inference node is an inference node.
+
+If the new server has the same name or address as NODE, shut down NODE first. NODE is
+then removed as soon as the new server joins.
+
+Example:
+  gatehouse cluster replace server-2`,
+		Run: cli.Online(runClusterReplace, describeInvitation),
+	}, {
+		Name: "cluster remove", Args: "NODE", Online: true, Summary: "remove a node permanently",
+		Manual: `
+Removes NODE (an id or a name) permanently. Its certificate becomes invalid. The server
+can come back only as a new node, with an invitation and an empty directory. Its
+disk still contains all its data: wipe it.
+
+The command is refused if the remaining nodes would not be a majority. If three voters
+become two, the cluster stops as soon as either of them is down. To replace a server,
+use 'gatehouse cluster replace' instead, which never leaves the cluster with only two
+voters.
+
+Example:
+  gatehouse cluster remove server-2`,
+		Run: cli.MethodOnArg((*client.Client).RemoveMember, describeCluster),
+	}, clusterFinaliseCommand(), {
+		Name: "cluster renew", Args: "--data DIR", Plain: true, Summary: "renew the expired certificate of a stopped node",
+		Manual: `
+A node renews its cluster certificate automatically, ten days before it expires. If the
+node is down for those ten days, the certificate expires and the other nodes reject the
+node. This command issues a new certificate, using the cluster's certificate authority
+(CA), which is stored in the node's data. It needs the node's key file, and
+the node must be stopped.
+
+Check the clocks first: if one is wrong, valid certificates appear to have expired.
+
+Renewing does not help if this node has missed a CA rotation, for example because its
+disk was restored from a copy. 'gatehouse cluster status --json' on another node shows
+the current CA. In that case remove the node there, wipe its directory, and let it join
+again.
+
+Example:
+  gatehouse cluster renew --data /var/lib/gatehouse`,
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.data, "data", "", "the node's `DIR`")
+			cli.DefineHSM(fs, &o.hsm.Config)
+		},
+		Requires: "--data DIR", Run: o.runRenew,
+	}, clusterRotateAuthorityCommand()}
+}
+
+type clusterOptions struct {
+	noVote, undo bool
+	data         string
+	hsm          offline.HSMOptions
+}
+
+func (o *clusterOptions) runInvite(ctx context.Context, c *cli.Call, _ []string) error {
+	r, describe := api.InvitationRequest{}, describeInvitation
+	if o.noVote { // an earlier release refuses the field
+		r.NoVote, describe = &o.noVote, describeInferenceInvitation
 	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Invitation, error) {
+		i, err := n.Invite(ctx, r)
+		return i, adviseUpgrade(err, problem.UnknownMember)
+	}, describe)
+}
+
+func runClusterTransfer(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.Cluster, error) {
+	var t api.TransferRequest
+	if len(args) == 1 {
+		t.Node = &args[0]
+	}
+	return n.Transfer(ctx, t)
+}
+
+func (o *clusterOptions) runDrain(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.Cluster, error) {
+	return n.ChangeMember(ctx, args[0], api.MemberChange{Draining: new(!o.undo)})
+}
+
+func (o *clusterOptions) runSetAddress(ctx context.Context, c *cli.Call, args []string) error {
+	if host, port, err := net.SplitHostPort(args[1]); err != nil || host == "" || port == "" {
+		return cli.Usagef("%q is not a HOST:PORT", args[1])
+	}
+	if o.data != "" {
+		if err := offline.MoveMember(o.data, args[0], args[1]); err != nil {
+			return c.FailWithNodeCode(err)
+		}
+		c.Showf(setAddressResult{args[0], args[1]}, "The node in %s will connect to %s at %s.\n", o.data, args[0], args[1])
+		return nil
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Cluster, error) {
+		return n.ChangeMember(ctx, args[0], api.MemberChange{Address: &args[1]})
+	}, describeCluster)
+}
+
+func runClusterReplace(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.Invitation, error) {
+	return n.Invite(ctx, api.InvitationRequest{Replaces: &args[0]})
+}
+
+func (o *clusterOptions) runRenew(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := cli.CheckHSM(o.hsm); err != nil {
+		return err
+	}
+	cert, authority, err := offline.RenewCertificate(ctx, o.data, o.hsm.Config)
+	if err != nil {
+		return c.FailWithNodeCode(err)
+	}
+	r := renewResult{cert.NotBefore, cert.NotAfter, fmt.Sprintf("%x", sha256.Sum256(authority.Raw))}
+	c.Showf(r, `The certificate is valid from %s to %s.
+It was issued by CA %s. If 'gatehouse cluster status' on another node
+shows a different CA, the cluster will reject this node: see 'gatehouse help cluster renew'.
+`, cli.FormatTime(r.From), cli.FormatTime(r.Until), shortHash(r.Authority))
+	return nil
 }
 
 // adviseUpgrade replaces the advice of a refusal of this kind, with which an earlier release answers a request
@@ -88,176 +226,10 @@ func describeInferenceInvitation(i *api.Invitation) string {
 	return describeInvitation(i) + "\nThe new node will be an inference node, which never votes. It gets the keys and all data:\nprotect it like any node.\n"
 }
 
-func clusterReplaceCommand() cli.Command {
-	return cli.Command{
-		Name: "cluster replace", Args: "NODE", Online: true, Summary: "replace a permanently failed node",
-		Manual: `
-Prints a join token, as 'gatehouse cluster invite' does. The node that joins with this
-token replaces NODE (an id or a name). Once the new node has all the data and has been
-stable for ten seconds, it becomes a voter and NODE is removed. NODE does not need to be
-running. The replacement of an inference node is an inference node.
-
-If the new server has the same name or address as NODE, shut down NODE first. NODE is
-then removed as soon as the new server joins.
-
-Example:
-  gatehouse cluster replace server-2`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "NODE"); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Invitation, error) {
-					return n.Invite(ctx, api.InvitationRequest{Replaces: &args[0]})
-				}, describeInvitation)
-			}
-		},
-	}
-}
-
-func clusterTransferCommand() cli.Command {
-	return cli.Command{
-		Name: "cluster transfer", Args: "[NODE]", Online: true, Summary: "make another node the leader",
-		Manual: `
-Transfers leadership to NODE (an id or a name). Without NODE, the most up-to-date node
-becomes the leader. Writes pause for less than a second. A leader that is shut down
-normally transfers leadership automatically.
-
-Example:
-  gatehouse cluster transfer server-3`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				var t api.TransferRequest
-				switch len(args) {
-				case 0:
-				case 1:
-					t.Node = &args[0]
-				default:
-					return fmt.Errorf("%w: expected at most one NODE", cli.ErrUsage)
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Cluster, error) { return n.Transfer(ctx, t) }, describeLeader)
-			}
-		},
-	}
-}
-
-func clusterDrainCommand() cli.Command {
-	return cli.Command{
-		Name: "cluster drain", Args: "NODE", Online: true, Summary: "stop or resume assigning work to a node",
-		Manual: `
-Stops assigning new verifications to NODE (an id or a name). The node finishes its
-current verifications, and it still votes and answers requests. --undo makes it accept
-work again.
-
-Example:
-  gatehouse cluster drain server-2`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			undo := fs.Bool("undo", false, "let the node accept work again")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "NODE"); err != nil {
-					return err
-				}
-				on := !*undo
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Cluster, error) {
-					return n.ChangeMember(ctx, args[0], api.MemberChange{Draining: &on})
-				}, describeCluster)
-			}
-		},
-	}
-}
-
-func clusterSetAddressCommand() cli.Command {
-	return cli.Command{
-		Name: "cluster set-address", Args: "NODE HOST:PORT", Online: true, Summary: "change a node's address",
-		Manual: `
-Sets the HOST:PORT at which the other nodes connect to NODE (an id or a name). Nodes are
-identified by id and key, so nothing else changes. A node that is started with a new
---peer announces its new address automatically. Use this command if that fails.
-
-If all addresses have changed and no node can reach another, stop the nodes. Then run
-this command on each server with --data DIR, once for each of the other nodes. With
---data, it changes only the address list of that stopped node. Once the nodes can reach
-each other, the addresses stored in the cluster apply again.
-
-Example:
-  gatehouse cluster set-address server-2 10.0.7.2:8444
-  gatehouse cluster set-address server-2 10.0.7.2:8444 --data /var/lib/gatehouse`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			dir := fs.String("data", "", "change only the address list of the stopped node in this `DIR`")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "NODE", "HOST:PORT"); err != nil {
-					return err
-				}
-				if host, port, err := net.SplitHostPort(args[1]); err != nil || host == "" || port == "" {
-					return fmt.Errorf("%w: %q is not a HOST:PORT", cli.ErrUsage, args[1])
-				}
-				if *dir != "" {
-					if err := offline.MoveMember(*dir, args[0], args[1]); err != nil {
-						return c.FailWithNodeCode(err)
-					}
-					cli.Show(c, &setAddressResult{args[0], args[1]}, func(m *setAddressResult) string {
-						return fmt.Sprintf("The node in %s will connect to %s at %s.\n", *dir, m.Node, m.Address)
-					})
-					return nil
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Cluster, error) {
-					return n.ChangeMember(ctx, args[0], api.MemberChange{Address: &args[1]})
-				}, describeCluster)
-			}
-		},
-	}
-}
-
 // setAddressResult is the output of 'cluster set-address' for a stopped node.
 type setAddressResult struct {
 	Node    string `json:"node"`
 	Address string `json:"address"`
-}
-
-func clusterRenewCommand() cli.Command {
-	return cli.Command{
-		Name: "cluster renew", Args: "--data DIR", Plain: true, Summary: "renew the expired certificate of a stopped node",
-		Manual: `
-A node renews its cluster certificate automatically, ten days before it expires. If the
-node is down for those ten days, the certificate expires and the other nodes reject the
-node. This command issues a new certificate, using the cluster's certificate authority
-(CA), which is stored in the node's data. It needs the node's key file, and
-the node must be stopped.
-
-Check the clocks first: if one is wrong, valid certificates appear to have expired.
-
-Renewing does not help if this node has missed a CA rotation, for example because its
-disk was restored from a copy. 'gatehouse cluster status --json' on another node shows
-the current CA. In that case remove the node there, wipe its directory, and let it join
-again.
-
-Example:
-  gatehouse cluster renew --data /var/lib/gatehouse`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			dir := fs.String("data", "", "the node's `DIR`")
-			var token offline.HSMOptions
-			cli.DefineHSM(fs, &token.Config)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if *dir == "" || len(args) > 0 {
-					return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
-				}
-				if err := cli.CheckHSM(token); err != nil {
-					return err
-				}
-				cert, authority, err := offline.RenewCertificate(ctx, *dir, token.Config)
-				if err != nil {
-					return c.FailWithNodeCode(err)
-				}
-				cli.Show(c, &renewResult{cert.NotBefore, cert.NotAfter, fmt.Sprintf("%x", sha256.Sum256(authority.Raw))}, func(r *renewResult) string {
-					return fmt.Sprintf(`The certificate is valid from %s to %s.
-It was issued by CA %s. If 'gatehouse cluster status' on another node
-shows a different CA, the cluster will reject this node: see 'gatehouse help cluster renew'.
-`, cli.FormatTime(r.From), cli.FormatTime(r.Until), shortHash(r.Authority))
-				})
-				return nil
-			}
-		},
-	}
 }
 
 // renewResult is the output of 'cluster renew'.
@@ -266,30 +238,4 @@ type renewResult struct {
 	Until time.Time `json:"not_after"`
 	// Authority is the hex SHA-256 of the issuing CA's certificate.
 	Authority string `json:"authority"`
-}
-
-func clusterRemoveCommand() cli.Command {
-	return cli.Command{
-		Name: "cluster remove", Args: "NODE", Online: true, Summary: "remove a node permanently",
-		Manual: `
-Removes NODE (an id or a name) permanently. Its certificate becomes invalid. The server
-can come back only as a new node, with an invitation and an empty directory. Its
-disk still contains all its data: wipe it.
-
-The command is refused if the remaining nodes would not be a majority. If three voters
-become two, the cluster stops as soon as either of them is down. To replace a server,
-use 'gatehouse cluster replace' instead, which never leaves the cluster with only two
-voters.
-
-Example:
-  gatehouse cluster remove server-2`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "NODE"); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Cluster, error) { return n.RemoveMember(ctx, args[0]) }, describeCluster)
-			}
-		},
-	}
 }

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"strings"
 	"time"
@@ -37,49 +36,33 @@ interrupted; 5 no node answers any more.
 
 Example:
   gatehouse cluster rotate-authority`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return rotateAuthority(c, ctx)
-			}
-		},
+		Run: runClusterRotateAuthority,
 	}
 }
 
-func rotateAuthority(c *cli.Call, ctx context.Context) error {
+func runClusterRotateAuthority(ctx context.Context, c *cli.Call, _ []string) error {
 	node, err := c.Node.Client()
 	if err != nil {
 		return err
 	}
-	s, err := node.RotateAuthority(ctx)
-	if err != nil {
-		return err
-	}
-	for said := ""; !isCASettled(s); {
-		if now := describeRotation(s); now != said {
+	started, said := false, ""
+	s, err := cli.Wait(ctx, node.RotateAuthority, node.Cluster, func(s *api.Cluster) (time.Duration, bool) {
+		started = true
+		if now := describeRotation(s); !isCASettled(s) && now != said {
 			said = now
 			fmt.Fprintln(c.Err, now)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(cli.ProgressInterval):
-			s, err = node.Cluster(ctx)
-		}
-		if ctx.Err() != nil {
-			c.Exit = cli.ExitFailure
-			fmt.Fprintln(c.Err, "gatehouse: the rotation continues in the background; 'gatehouse cluster status' shows the progress")
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-	}
-	cli.Show(c, s, func(s *api.Cluster) string {
-		return fmt.Sprintf("All nodes now have certificates from authority %s, and trust no other.\n",
-			shortHash(cli.ValueOr(s.Authority, api.Authority{}).Sha256))
+		return cli.ProgressInterval, !isCASettled(s)
 	})
+	if err != nil && started && ctx.Err() != nil {
+		c.Exit = cli.ExitFailure
+		fmt.Fprintln(c.Err, "gatehouse: the rotation continues in the background; 'gatehouse cluster status' shows the progress")
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	c.Showf(s, "All nodes now have certificates from authority %s, and trust no other.\n", shortHash(cli.ValueOr(s.Authority, api.Authority{}).Sha256))
 	return nil
 }
 

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"strings"
 
@@ -32,26 +31,13 @@ field "finalised".
 
 Example:
   gatehouse cluster finalise`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*finaliseResult, error) { return finalise(ctx, n) }, (*finaliseResult).describe)
-			}
-		},
+		Run: cli.Online(runClusterFinalise, (*finaliseResult).describe),
 	}
 }
 
-// finaliseResult is the result of 'cluster finalise'.
-type finaliseResult struct {
-	*api.Cluster
-	Finalised bool `json:"finalised"` // this run has raised the active version
-}
-
-// finalise compares the active version before and after, because the answer of a node of any
+// runClusterFinalise compares the active version before and after, because the answer of a node of any
 // release is the same whether or not it has changed anything.
-func finalise(ctx context.Context, n *client.Client) (*finaliseResult, error) {
+func runClusterFinalise(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*finaliseResult, error) {
 	before, err := n.Cluster(ctx)
 	if err != nil {
 		return nil, err
@@ -61,6 +47,12 @@ func finalise(ctx context.Context, n *client.Client) (*finaliseResult, error) {
 		return nil, err
 	}
 	return &finaliseResult{after, after.ActiveVersion > before.ActiveVersion}, nil
+}
+
+// finaliseResult is the result of 'cluster finalise'.
+type finaliseResult struct {
+	*api.Cluster
+	Finalised bool `json:"finalised"` // this run has raised the active version
 }
 
 func (f *finaliseResult) describe() string {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/offline"
@@ -13,6 +12,7 @@ import (
 )
 
 func clusterJoinCommand() cli.Command {
+	var o clusterJoinOptions
 	return cli.Command{
 		Name: "cluster join", Args: "TOKEN --data DIR --peer HOST:PORT", Plain: true, Summary: "join this server to a cluster",
 		Manual: `
@@ -39,38 +39,36 @@ why.
 
 Example:
   gatehouse cluster join ghj1.eyJ… --data /var/lib/gatehouse --peer 10.0.7.2:8444 --name server-2`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var j offline.JoinOptions
-			fs.StringVar(&j.Data, "data", "", "store all data in this `DIR`, which must be new or empty")
-			fs.StringVar(&j.Peer, "peer", "", "`HOST:PORT` at which the other nodes connect to this one")
-			fs.StringVar(&j.Listen, "peer-listen", "", "listen for the other nodes on this `ADDRESS` (default: that of --peer)")
-			fs.StringVar(&j.Name, "name", "", "human-readable `NAME` of the node, for example server-2")
-			fs.StringVar(&j.SealFile, "seal-file", "", "create the key file at this `PATH` (default: DIR.seal)")
-			cli.DefineHSMSlot(fs, &j.HSM)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				j.Version = c.Build.Version
-				if len(args) != 1 || j.Data == "" || j.Peer == "" {
-					return fmt.Errorf("%w: requires TOKEN, --data DIR and --peer HOST:PORT", cli.ErrUsage)
-				}
-				if err := cli.CheckHSM(j.HSM); err != nil {
-					return err
-				}
-				j.Token = args[0]
-				out, err := offline.Join(ctx, j)
-				switch {
-				case errors.Is(err, members.ErrToken), errors.Is(err, members.ErrRefused):
-					return c.FailWithCode(err, cli.ExitRefused)
-				case errors.Is(err, datadir.ErrData): // not a sign of damaged data
-					return err
-				case err != nil:
-					return c.FailWithNodeCode(err)
-				}
-				cli.Show(c, out, func(out *offline.JoinResult) string {
-					return fmt.Sprintf("Node %s is a member of cluster %s.\n\nStart it:\n\n  gatehouse run --data %s --listen 0.0.0.0:8443 --name HOST%s\n\n",
-						out.Node, out.Cluster, out.Data, cli.FormatHSMArgs(j.HSM.Config))
-				})
-				return nil
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.join.Data, "data", "", "store all data in this `DIR`, which must be new or empty")
+			fs.StringVar(&o.join.Peer, "peer", "", "`HOST:PORT` at which the other nodes connect to this one")
+			fs.StringVar(&o.join.Listen, "peer-listen", "", "listen for the other nodes on this `ADDRESS` (default: that of --peer)")
+			fs.StringVar(&o.join.Name, "name", "", "human-readable `NAME` of the node, for example server-2")
+			fs.StringVar(&o.join.SealFile, "seal-file", "", "create the key file at this `PATH` (default: DIR.seal)")
+			cli.DefineHSMSlot(fs, &o.join.HSM)
 		},
+		Requires: "TOKEN, --data DIR and --peer HOST:PORT", Run: o.run,
 	}
+}
+
+type clusterJoinOptions struct{ join offline.JoinOptions }
+
+func (o *clusterJoinOptions) run(ctx context.Context, c *cli.Call, args []string) error {
+	o.join.Version = c.Build.Version
+	if err := cli.CheckHSM(o.join.HSM); err != nil {
+		return err
+	}
+	o.join.Token = args[0]
+	out, err := offline.Join(ctx, o.join)
+	switch {
+	case errors.Is(err, members.ErrToken), errors.Is(err, members.ErrRefused):
+		return c.FailWithCode(err, cli.ExitRefused)
+	case errors.Is(err, datadir.ErrData): // not a sign of damaged data
+		return err
+	case err != nil:
+		return c.FailWithNodeCode(err)
+	}
+	c.Showf(out, "Node %s is a member of cluster %s.\n\nStart it:\n\n  gatehouse run --data %s --listen 0.0.0.0:8443 --name HOST%s\n\n",
+		out.Node, out.Cluster, out.Data, cli.FormatHSMArgs(o.join.HSM.Config))
+	return nil
 }

@@ -14,6 +14,7 @@ import (
 )
 
 func clusterResizeCommand() cli.Command {
+	var o clusterResizeOptions
 	return cli.Command{
 		Name: "cluster resize", Args: "[NODE]", Online: true, Summary: "change a running node's workers or devices",
 		Manual: `
@@ -28,38 +29,41 @@ gatehouse'.
 Example:
   gatehouse cluster resize server-2 --workers 6
   gatehouse cluster resize gpu-1 --device cpu,cuda:0`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			workers := fs.Int("workers", 0, "run at most `N` models at a time on the CPU")
-			device := fs.String("device", "", "run the models on this `DEVICE`: cpu, cuda:0, or several: cpu,cuda:0,cuda:1")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				var change api.CapacityChange
-				fs.Visit(func(f *flag.Flag) {
-					switch f.Name {
-					case "workers":
-						change.Workers = workers
-					case "device":
-						change.Devices = new(strings.Split(*device, ","))
-					}
-				})
-				switch {
-				case len(args) > 1:
-					return fmt.Errorf("%w: expected at most one NODE", cli.ErrUsage)
-				case change.Workers == nil && change.Devices == nil:
-					return fmt.Errorf("%w: requires --workers N or --device DEVICE", cli.ErrUsage)
-				case change.Workers != nil && *workers < 1:
-					return fmt.Errorf("%w: --workers must be at least 1, not %d", cli.ErrUsage, *workers)
-				case change.Devices != nil:
-					if _, _, err := cli.ParseDevices(*device); err != nil {
-						return err
-					}
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Sizing, error) {
-					s, err := resize(ctx, n, args, change)
-					return s, adviseUpgrade(err, problem.NoRoute)
-				}, describeSizing)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.IntVar(&o.workers, "workers", 0, "run at most `N` models at a time on the CPU")
+			fs.StringVar(&o.device, "device", "", "run the models on this `DEVICE`: cpu, cuda:0, or several: cpu,cuda:0,cuda:1")
 		},
+		WrongArgs: "expected at most one NODE", Run: o.run,
 	}
+}
+
+type clusterResizeOptions struct {
+	workers int
+	device  string
+}
+
+func (o *clusterResizeOptions) run(ctx context.Context, c *cli.Call, args []string) error {
+	var change api.CapacityChange
+	if c.IsSet("workers") {
+		change.Workers = &o.workers
+	}
+	if c.IsSet("device") {
+		change.Devices = new(strings.Split(o.device, ","))
+	}
+	switch {
+	case change.Workers == nil && change.Devices == nil:
+		return cli.Usagef("requires --workers N or --device DEVICE")
+	case change.Workers != nil && o.workers < 1:
+		return cli.Usagef("--workers must be at least 1, not %d", o.workers)
+	case change.Devices != nil:
+		if _, _, err := cli.ParseDevices(o.device); err != nil {
+			return err
+		}
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Sizing, error) {
+		s, err := resize(ctx, n, args, change)
+		return s, adviseUpgrade(err, problem.NoRoute)
+	}, describeSizing)
 }
 
 // resize changes the node that args names, or else the cluster's only node.
@@ -72,7 +76,7 @@ func resize(ctx context.Context, n *client.Client, args []string, change api.Cap
 		return nil, err
 	}
 	if len(s.Members) != 1 {
-		return nil, fmt.Errorf("%w: the cluster has %d nodes: say which NODE to change", cli.ErrUsage, len(s.Members))
+		return nil, cli.Usagef("the cluster has %d nodes: say which NODE to change", len(s.Members))
 	}
 	return n.ResizeMember(ctx, s.Members[0].Node, change)
 }

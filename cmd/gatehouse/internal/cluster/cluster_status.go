@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -13,6 +15,7 @@ import (
 )
 
 func clusterStatusCommand() cli.Command {
+	var o clusterStatusOptions
 	return cli.Command{
 		Name: "cluster status", Online: true, Args: "", Summary: "show the nodes' health and any required actions",
 		Manual: `
@@ -35,44 +38,37 @@ needed; 5 no majority answers, or the node that you asked is unreachable.
 
 Example:
   gatehouse cluster status --watch 2s`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			watch := fs.Duration("watch", 0, "repeat the output at this interval (`TIME`) until interrupted")
-			steady := fs.Bool("until-steady", false, "with --watch: exit once every node answers, votes and is up to date, and no rotation is under way")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				if *watch < 0 || *steady && *watch == 0 {
-					return fmt.Errorf("%w: --until-steady needs --watch TIME", cli.ErrUsage)
-				}
-				return runClusterStatus(c, ctx, *watch, *steady)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.DurationVar(&o.watch, "watch", 0, "repeat the output at this interval (`TIME`) until interrupted")
+			fs.BoolVar(&o.untilSteady, "until-steady", false, "with --watch: exit once every node answers, votes and is up to date, and no rotation is under way")
 		},
+		Run: o.run,
 	}
 }
 
-func runClusterStatus(c *cli.Call, ctx context.Context, every time.Duration, steady bool) error {
+type clusterStatusOptions struct {
+	watch       time.Duration
+	untilSteady bool
+}
+
+func (o *clusterStatusOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
+	if o.watch < 0 || o.untilSteady && o.watch == 0 {
+		return cli.Usagef("--until-steady needs --watch TIME")
+	}
 	node, err := c.Node.Client()
 	if err != nil {
 		return err
 	}
-	for {
-		s, err := node.Cluster(ctx)
-		if err != nil {
-			return err
-		}
+	_, err = cli.Wait(ctx, node.Cluster, node.Cluster, func(s *api.Cluster) (time.Duration, bool) {
 		cli.Show(c, s, describeCluster)
 		c.Exit = clusterExitCode(s)
 		c.SaveNodes(s)
-		if every == 0 || steady && isSteady(s) {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(every):
-		}
+		return o.watch, o.watch > 0 && !(o.untilSteady && isSteady(s))
+	})
+	if errors.Is(err, cli.ErrStoppedWaiting) { // the normal way to end --watch
+		return nil
 	}
+	return err
 }
 
 func clusterExitCode(s *api.Cluster) int {
@@ -97,7 +93,7 @@ func isSteady(s *api.Cluster) bool {
 }
 
 func describeCluster(s *api.Cluster) string {
-	var w strings.Builder
+	var w cli.Text
 	quorum := "a majority answers"
 	switch {
 	case s.Quorum:
@@ -106,7 +102,7 @@ func describeCluster(s *api.Cluster) string {
 	default:
 		quorum = "NO MAJORITY ANSWERS: nothing can be written"
 	}
-	fmt.Fprintf(&w, "Cluster %s: %s\n\n", s.Cluster, quorum)
+	w.Printf("Cluster %s: %s\n\n", s.Cluster, quorum)
 	t := tabwriter.NewWriter(&w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "  NODE\tADDRESS\tROLE\tBEHIND\tWORK\tDISK FREE\tRELEASE\t")
 	for _, m := range s.Members {
@@ -116,20 +112,20 @@ func describeCluster(s *api.Cluster) string {
 	_ = t.Flush() // writes to memory, so it cannot fail
 	for _, m := range s.Members {
 		if m.Name != "" {
-			fmt.Fprintf(&w, "  %s is %s\n", m.Name, m.Node)
+			w.Printf("  %s is %s\n", m.Name, m.Node)
 		}
 	}
 	for _, m := range s.Members {
 		if m.Up && m.Sizing != nil && isResized(m.Sizing) {
-			fmt.Fprintf(&w, "  %s runs with %s until it restarts\n", cli.NodeName(&m), formatCapacity(m.Sizing.Current))
+			w.Printf("  %s runs with %s until it restarts\n", cli.NodeName(&m), formatCapacity(m.Sizing.Current))
 		}
 	}
 	if s.Authority != nil {
-		fmt.Fprintf(&w, "  %s\n", describeRotation(s))
+		w.Printf("  %s\n", describeRotation(s))
 	}
 	writeLocations(&w, s.Members)
 	for _, a := range s.Advice {
-		fmt.Fprintf(&w, "\n  * %s\n", cli.OneLine(a))
+		w.Printf("\n  * %s\n", cli.OneLine(a))
 	}
 	return w.String()
 }
@@ -203,4 +199,30 @@ func formatProblems(m *api.Member) string {
 		all = append(all, "last seen "+cli.FormatTime(*m.SeenAt))
 	}
 	return strings.Join(all, ", ")
+}
+
+// writeLocations prints where the nodes run, unless none of them says so.
+func writeLocations(w *cli.Text, members []api.Member) {
+	if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Location != nil }) {
+		return
+	}
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "\n  NODE\tZONE\tSITE\tCOUNTRY\tROUND TRIP")
+	var unknown []string
+	for _, m := range members {
+		l, trip := cli.ValueOr(m.Location, api.Location{}), "-"
+		if m.RoundTripMs != nil {
+			trip = fmt.Sprintf("%.1f ms", *m.RoundTripMs)
+		}
+		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\n", cli.NodeName(&m), cli.OneLine(cli.ValueOr(l.Zone, "-")), cli.OneLine(cli.ValueOr(l.Site, "-")),
+			cli.OneLine(cli.ValueOr(l.Country, "-")), trip)
+		if l.Zone == nil && m.Role != api.MemberRoleInference {
+			unknown = append(unknown, cli.NodeName(&m))
+		}
+	}
+	_ = t.Flush() // writes to memory, so it cannot fail
+	if len(unknown) > 0 && len(members) > 1 {
+		w.Printf("  No zone is known for %s, so a shared zone could go unnoticed: set --zone there, and finalise any upgrade.\n",
+			strings.Join(unknown, ", "))
+	}
 }

@@ -14,6 +14,7 @@ import (
 )
 
 func RecoverCommand() cli.Command {
+	var o recoverOptions
 	return cli.Command{
 		Name: "data recover", Plain: true, Args: "--data DIR [--peers FILE]", Summary: "recover a cluster that has permanently lost its majority",
 		Manual: `
@@ -60,34 +61,30 @@ Example:
   gatehouse data recover --data /var/lib/gatehouse >>peers
   gatehouse data recover --data /var/lib/gatehouse --peers peers
   gatehouse data recover --data /var/lib/gatehouse --peers peers --cluster clu_06c2t0e6o1qk5f3b2a1s9d8f7g --approved-by INC-4711`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var r recoverFlags
-			fs.StringVar(&r.dir, "data", "", "the stopped node's `DIR`")
-			fs.StringVar(&r.peers, "peers", "", "`FILE` with the lines of all remaining nodes")
-			fs.StringVar(&r.cluster, "cluster", "", "confirm the recovery with the cluster's `NAME`, as shown in the plan")
-			fs.StringVar(&r.approved, "approved-by", "", "record in the audit log who or what authorised it: `CODE`s separated by commas")
-			return r.run
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.dir, "data", "", "the stopped node's `DIR`")
+			fs.StringVar(&o.peers, "peers", "", "`FILE` with the lines of all remaining nodes")
+			fs.StringVar(&o.cluster, "cluster", "", "confirm the recovery with the cluster's `NAME`, as shown in the plan")
+			fs.StringVar(&o.approved, "approved-by", "", "record in the audit log who or what authorised it: `CODE`s separated by commas")
 		},
+		Requires: "--data DIR", Run: o.run,
 	}
 }
 
-type recoverFlags struct {
+type recoverOptions struct {
 	dir, peers, cluster, approved string
 }
 
-func (r *recoverFlags) run(_ context.Context, c *cli.Call, args []string) error {
-	if r.dir == "" || len(args) > 0 {
-		return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
-	}
+func (r *recoverOptions) run(_ context.Context, c *cli.Call, _ []string) error {
 	if r.peers == "" {
 		if r.cluster != "" || r.approved != "" {
-			return fmt.Errorf("%w: --cluster and --approved-by require --peers FILE", cli.ErrUsage)
+			return cli.Usagef("--cluster and --approved-by require --peers FILE")
 		}
 		s, err := offline.ReadSurvivor(r.dir)
 		if err != nil {
 			return c.FailWithNodeCode(err)
 		}
-		cli.Show(c, s, func(s *offline.Survivor) string { return s.String() + "\n" })
+		c.Showf(s, "%s\n", s)
 		return nil
 	}
 	approved, err := cli.ParseApprovals(r.approved)
@@ -108,14 +105,10 @@ func (r *recoverFlags) run(_ context.Context, c *cli.Call, args []string) error 
 		return nil
 	case plan.Cluster:
 	default:
-		return fmt.Errorf("%w: this node belongs to cluster %s, not %s", cli.ErrUsage, plan.Cluster, r.cluster)
+		return cli.Usagef("this node belongs to cluster %s, not %s", plan.Cluster, r.cluster)
 	}
 	done, err := offline.Recover(r.dir, peers, approved, time.Now())
-	if err != nil {
-		return c.FailWithNodeCode(err)
-	}
-	cli.Show(c, done, describeRecoveryResult)
-	return nil
+	return cli.Finish(c, done, c.FailWithNodeCode(err), describeRecoveryResult)
 }
 
 // readPeers parses a peers file. It reads one byte past the size limit, to detect a larger file.
@@ -141,16 +134,16 @@ func listSurvivors(p *offline.RecoveryResult) string {
 }
 
 func describePlan(p *offline.RecoveryResult) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "cluster    %s\nthis node  %s, entry %d of term %d, known to be committed up to %d\n", p.Cluster, p.Node, p.Index, p.Term, p.Applied)
-	fmt.Fprintf(&w, "remaining  %s\nlost       %s\n", listSurvivors(p), strings.Join(p.Lost, ", "))
+	var w cli.Text
+	w.Printf("cluster    %s\nthis node  %s, entry %d of term %d, known to be committed up to %d\n", p.Cluster, p.Node, p.Index, p.Term, p.Applied)
+	w.Printf("remaining  %s\nlost       %s\n", listSurvivors(p), strings.Join(p.Lost, ", "))
 	if p.First == p.Node {
-		fmt.Fprintf(&w, "\nThis node has the newest entries. It keeps all of them, including the last %d, and must be started first.\n", p.Open)
+		w.Printf("\nThis node has the newest entries. It keeps all of them, including the last %d, and must be started first.\n", p.Open)
 	} else {
-		fmt.Fprintf(&w, "\n%s has the newest entries and must be started first. This node drops its last %d and fetches the missing ones from there.\n",
+		w.Printf("\n%s has the newest entries and must be started first. This node drops its last %d and fetches the missing ones from there.\n",
 			p.First, p.Open)
 	}
-	fmt.Fprintf(&w,
+	w.Printf(
 		"The lost nodes will be removed for good; never start one again with its old directory.\nThe audit logs will continue in epoch "+
 			"%d.\n\nNothing has been changed yet. To carry out the recovery, run the same command with --cluster %s\n", p.Epoch, p.Cluster)
 	return w.String()

@@ -3,7 +3,6 @@ package diagnostics
 import (
 	"context"
 	"flag"
-	"fmt"
 	"runtime"
 	"sync"
 
@@ -18,6 +17,7 @@ func BenchCommands() []cli.Command {
 }
 
 func benchVectorsCommand() cli.Command {
+	var v vectorsOptions
 	return cli.Command{
 		Name: "bench vectors", Args: "--count N --out FILE", Summary: "generate synthetic face vectors for benchmarks",
 		Manual: `
@@ -35,8 +35,7 @@ Example, 100,000 people, and another picture of the first 1,000:
   gatehouse bench vectors --count 100000 --picture 0 --out base.fvecs
   gatehouse bench vectors --count 1000 --picture 1 --out query.fvecs
   gatehouse bench gallery --base base.fvecs --query query.fvecs`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var v vectorsFlags
+		Flags: func(fs *flag.FlagSet) {
 			const dimension = 704 // as in gatehouse-default-1; the same flags must always write the same file
 			fs.IntVar(&v.Dimension, "dimension", dimension, "number of dimensions `D` of a vector")
 			fs.IntVar(&v.Count, "count", 0, "write `N` vectors")
@@ -44,13 +43,13 @@ Example, 100,000 people, and another picture of the first 1,000:
 			fs.Uint64Var(&v.Picture, "picture", 0, "number `J` of each person's picture")
 			fs.Uint64Var(&v.First, "first", 0, "start with person `P`")
 			fs.StringVar(&v.File, "out", "", "write the vectors to this `FILE`")
-			return v.run
 		},
+		OwnArgs: true, Run: v.run,
 	}
 }
 
-// vectorsFlags holds the flags of 'bench vectors', and is also its JSON output.
-type vectorsFlags struct {
+// vectorsOptions holds the flags of 'bench vectors', and is also its JSON output.
+type vectorsOptions struct {
 	File      string `json:"file"`
 	Count     int    `json:"count"`
 	Dimension int    `json:"dimension"`
@@ -59,14 +58,14 @@ type vectorsFlags struct {
 	First     uint64 `json:"first"`
 }
 
-func (v *vectorsFlags) run(ctx context.Context, c *cli.Call, args []string) (err error) {
+func (v *vectorsOptions) run(ctx context.Context, c *cli.Call, args []string) (err error) {
 	switch {
 	case v.File == "" || v.Count == 0 || len(args) > 0:
-		return fmt.Errorf("%w: requires --count N and --out FILE", cli.ErrUsage)
+		return cli.Usagef("requires --count N and --out FILE")
 	case v.Count < 1 || v.Count > gallery.MaxRows:
-		return fmt.Errorf("%w: --count must be 1 to %[3]d, not %[2]d", cli.ErrUsage, v.Count, gallery.MaxRows)
+		return cli.Usagef("--count must be 1 to %[2]d, not %[1]d", v.Count, gallery.MaxRows)
 	case v.Dimension < 1 || v.Dimension > gallery.MaxDimension:
-		return fmt.Errorf("%w: --dimension must be 1 to %[3]d, not %[2]d", cli.ErrUsage, v.Dimension, gallery.MaxDimension)
+		return cli.Usagef("--dimension must be 1 to %[2]d, not %[1]d", v.Dimension, gallery.MaxDimension)
 	}
 	out, err := createAtomic(v.File)
 	if err != nil {
@@ -109,10 +108,6 @@ func (v *vectorsFlags) run(ctx context.Context, c *cli.Call, args []string) (err
 	if err := out.commit(); err != nil {
 		return err
 	}
-	if c.JSON || c.JSONL {
-		c.Print(v)
-		return nil
-	}
-	fmt.Fprintf(c.Out, "%s: %d vectors of %d dimensions\n", v.File, v.Count, v.Dimension)
+	c.Showf(v, "%s: %d vectors of %d dimensions\n", v.File, v.Count, v.Dimension)
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 )
 
 func benchGalleryCommand() cli.Command {
+	var o galleryBench
 	return cli.Command{
 		Name: "bench gallery", Args: "--base FILE --query FILE", Summary: "measure the 1:N search on your own vectors",
 		Manual: `
@@ -50,23 +51,22 @@ Example:
   gatehouse bench vectors --count 1000 --picture 1 --out query.fvecs
   gatehouse bench gallery --base base.fvecs --query query.fvecs --out truth.ivecs
   gatehouse bench gallery --base base.fvecs --query query.fvecs --engine graph --effort 200 --truth truth.ivecs --json`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var b galleryBench
-			fs.StringVar(&b.base, "base", "", "enrol the vectors of this `FILE`")
-			fs.StringVar(&b.query, "query", "", "search for the vectors of this `FILE`")
-			fs.StringVar(&b.out, "out", "", "write the rows found to this `FILE`")
-			fs.StringVar(&b.truth, "truth", "", "`FILE` with the correct results")
-			fs.IntVar(&b.K, "k", 10, "find `K` rows for each query")
-			fs.StringVar(&b.Engine, "engine", string(gallery.Exact), "search with this `ENGINE`: exact or graph")
-			fs.IntVar(&b.Threads, "threads", 0, "use `N` cores (default: all)")
-			fs.IntVar(&b.Batch, "batch", 1, "search for `N` probes per call")
-			fs.StringVar(&b.Kernel, "kernel", "", "use the kernel `NAME`: "+strings.Join(gallery.Kernels(), ", ")+" (default: the first)")
-			fs.IntVar(&b.effort, "effort", 0, "keep `N` candidates while searching the HNSW index: efSearch (default: the engine's)")
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.base, "base", "", "enrol the vectors of this `FILE`")
+			fs.StringVar(&o.query, "query", "", "search for the vectors of this `FILE`")
+			fs.StringVar(&o.out, "out", "", "write the rows found to this `FILE`")
+			fs.StringVar(&o.truth, "truth", "", "`FILE` with the correct results")
+			fs.IntVar(&o.K, "k", 10, "find `K` rows for each query")
+			fs.StringVar(&o.Engine, "engine", string(gallery.Exact), "search with this `ENGINE`: exact or graph")
+			fs.IntVar(&o.Threads, "threads", 0, "use `N` cores (default: all)")
+			fs.IntVar(&o.Batch, "batch", 1, "search for `N` probes per call")
+			fs.StringVar(&o.Kernel, "kernel", "", "use the kernel `NAME`: "+strings.Join(gallery.Kernels(), ", ")+" (default: the first)")
+			fs.IntVar(&o.effort, "effort", 0, "keep `N` candidates while searching the HNSW index: efSearch (default: the engine's)")
 			cli.AliasFlag(fs, "ef-search", "effort")
-			fs.IntVar(&b.m, "m", 0, "`N` links per row of the HNSW index (default: the engine's)")
-			fs.IntVar(&b.construction, "construction", 0, "keep `N` candidates while building the HNSW index (default: the engine's)")
-			return b.run
+			fs.IntVar(&o.m, "m", 0, "`N` links per row of the HNSW index (default: the engine's)")
+			fs.IntVar(&o.construction, "construction", 0, "keep `N` candidates while building the HNSW index (default: the engine's)")
 		},
+		Requires: "--base FILE and --query FILE", Run: o.run,
 	}
 }
 
@@ -95,20 +95,18 @@ type galleryBench struct {
 // benchModel is the model name given to benchmark vectors.
 const benchModel = "bench"
 
-func (b *galleryBench) check(args []string) error {
+func (b *galleryBench) check() error {
 	switch {
-	case b.base == "" || b.query == "" || len(args) > 0:
-		return fmt.Errorf("%w: requires --base FILE and --query FILE", cli.ErrUsage)
 	case b.K < 1 || b.K > gallery.MaxK:
-		return fmt.Errorf("%w: --k must be 1 to %[3]d, not %[2]d", cli.ErrUsage, b.K, gallery.MaxK)
+		return cli.Usagef("--k must be 1 to %[2]d, not %[1]d", b.K, gallery.MaxK)
 	case b.Engine != string(gallery.Exact) && b.Engine != string(gallery.Graph):
-		return fmt.Errorf("%w: unknown engine %q; use exact or graph", cli.ErrUsage, b.Engine)
+		return cli.Usagef("unknown engine %q; use exact or graph", b.Engine)
 	case b.Kernel != "" && !slices.Contains(gallery.Kernels(), b.Kernel):
-		return fmt.Errorf("%w: this CPU has no kernel %q; it has %s", cli.ErrUsage, b.Kernel, strings.Join(gallery.Kernels(), ", "))
+		return cli.Usagef("this CPU has no kernel %q; it has %s", b.Kernel, strings.Join(gallery.Kernels(), ", "))
 	case b.Threads < 0 || b.Batch < 1:
-		return fmt.Errorf("%w: --threads and --batch must be at least 1", cli.ErrUsage)
+		return cli.Usagef("--threads and --batch must be at least 1")
 	case b.Engine == string(gallery.Exact) && (b.effort != 0 || b.m != 0 || b.construction != 0):
-		return fmt.Errorf("%w: --effort, --m and --construction require --engine graph", cli.ErrUsage)
+		return cli.Usagef("--effort, --m and --construction require --engine graph")
 	}
 	if b.Threads == 0 {
 		b.Threads = runtime.NumCPU()
@@ -116,8 +114,8 @@ func (b *galleryBench) check(args []string) error {
 	return nil
 }
 
-func (b *galleryBench) run(ctx context.Context, c *cli.Call, args []string) error {
-	if err := b.check(args); err != nil {
+func (b *galleryBench) run(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := b.check(); err != nil {
 		return err
 	}
 	var out *atomicFile
@@ -159,14 +157,14 @@ func (b *galleryBench) run(ctx context.Context, c *cli.Call, args []string) erro
 			return err
 		}
 	}
-	b.print(c)
+	cli.Show(c, b, (*galleryBench).describe)
 	return nil
 }
 
 // asUsageError turns the engine's range errors into usage errors, since the values came from flags.
 func asUsageError(err error) error {
 	if errors.Is(err, gallery.ErrConfig) || errors.Is(err, gallery.ErrQuery) {
-		return fmt.Errorf("%w: %w", cli.ErrUsage, err)
+		return cli.Usagef("%w", err)
 	}
 	return err
 }
@@ -312,16 +310,14 @@ func (b *galleryBench) computeRecall(found, truth [][]int32) {
 	b.RecallAt1, b.RecallAtK = share(first, len(truth)), share(hits, all)
 }
 
-func (b *galleryBench) print(c *cli.Call) {
-	if c.JSON || c.JSONL {
-		c.Print(b)
-		return
-	}
-	fmt.Fprintf(c.Out, "base      %d rows of %d dimensions, %.0f bytes each, built in %.2f s\n", b.Rows, b.Dimension, b.VectorBytes, b.BuildS)
-	fmt.Fprintf(c.Out, "engine    %s, kernel %s, %s\n", b.Engine, b.Kernel, cli.Plural(b.Threads, "thread"))
-	fmt.Fprintf(c.Out, "searches  %d for the nearest %d, %d per call: %.1f per second\n", b.Queries, b.K, b.Batch, b.QPS)
-	fmt.Fprintf(c.Out, "latency   p50 %.3f ms, p99 %.3f ms per call\n", b.P50, b.P99)
+func (b *galleryBench) describe() string {
+	var w cli.Text
+	w.Printf("base      %d rows of %d dimensions, %.0f bytes each, built in %.2f s\n", b.Rows, b.Dimension, b.VectorBytes, b.BuildS)
+	w.Printf("engine    %s, kernel %s, %s\n", b.Engine, b.Kernel, cli.Plural(b.Threads, "thread"))
+	w.Printf("searches  %d for the nearest %d, %d per call: %.1f per second\n", b.Queries, b.K, b.Batch, b.QPS)
+	w.Printf("latency   p50 %.3f ms, p99 %.3f ms per call\n", b.P50, b.P99)
 	if b.RecallAt1 != nil {
-		fmt.Fprintf(c.Out, "recall    @1 %.4f, @%d %.4f\n", *b.RecallAt1, b.K, *b.RecallAtK)
+		w.Printf("recall    @1 %.4f, @%d %.4f\n", *b.RecallAt1, b.K, *b.RecallAtK)
 	}
+	return w.String()
 }

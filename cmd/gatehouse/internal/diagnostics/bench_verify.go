@@ -6,6 +6,8 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -19,9 +21,11 @@ import (
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
+	"gatehouse/installer"
 )
 
 func benchVerifyCommand() cli.Command {
+	var o verifyBench
 	return cli.Command{
 		Name: "bench verify", Summary: "measure how many verifications a minute this machine can do",
 		Manual: `
@@ -45,12 +49,11 @@ pictures were refused.
 Examples:
   gatehouse bench verify
   gatehouse bench verify --device cuda:0 --runtime gatehouse-cuda.pack --json`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var b verifyBench
-			fs.DurationVar(&b.duration, "duration", time.Minute, "start verifications for this `TIME`, at most 24h")
-			fs.StringVar(&b.pictures, "pictures", "", "verify the pictures in this `DIR`")
-			return b.run
+		Flags: func(fs *flag.FlagSet) {
+			fs.DurationVar(&o.duration, "duration", time.Minute, "start verifications for this `TIME`, at most 24h")
+			fs.StringVar(&o.pictures, "pictures", "", "verify the pictures in this `DIR`")
 		},
+		Run: o.run,
 	}
 }
 
@@ -94,12 +97,9 @@ type deviceWork struct {
 	Problem  string `json:"problem,omitempty"`
 }
 
-func (b *verifyBench) run(ctx context.Context, c *cli.Call, args []string) (err error) {
-	if err := cli.CheckArgs(args); err != nil {
-		return err
-	}
+func (b *verifyBench) run(ctx context.Context, c *cli.Call, _ []string) (err error) {
 	if b.duration < time.Second || b.duration > 24*time.Hour {
-		return fmt.Errorf("%w: --duration must be 1s to 24h, not %s", cli.ErrUsage, b.duration)
+		return cli.Usagef("--duration must be 1s to 24h, not %s", b.duration)
 	}
 	var people []testPerson
 	if b.pictures != "" {
@@ -247,15 +247,15 @@ func (r *verifyReport) describeSetup(ctx context.Context, c *cli.Call, e *engine
 }
 
 func (r *verifyReport) text() string {
-	var w strings.Builder
+	var w cli.Text
 	row := func(name, format string, a ...any) {
-		fmt.Fprintf(&w, "%-10s %s\n", name, cli.OneLine(fmt.Sprintf(format, a...)))
+		w.Printf("%-10s %s\n", name, cli.OneLine(fmt.Sprintf(format, a...)))
 	}
 	var decisions []string
 	for _, d := range slices.Sorted(maps.Keys(r.Decisions)) {
 		decisions = append(decisions, fmt.Sprintf("%d %s", r.Decisions[d], d))
 	}
-	fmt.Fprintf(&w, "%.1f verifications a minute\n\n", r.PerMinute)
+	w.Printf("%.1f verifications a minute\n\n", r.PerMinute)
 	row("measured", "%d in %.1f s, %d at a time: %s", r.Verifications, r.Seconds, r.Concurrent, strings.Join(decisions, ", "))
 	if r.Pairs > 0 {
 		row("pictures", "%d of %s used", r.PairsUsed, cli.Plural(r.Pairs, "pair"))
@@ -275,4 +275,32 @@ func (r *verifyReport) text() string {
 		}
 	}
 	return w.String()
+}
+
+// machine describes the hardware that a benchmark ran on.
+type machine struct {
+	CPU    string          `json:"cpu"`
+	Cores  int             `json:"cores"`
+	Memory uint64          `json:"memory_bytes"`
+	GPUs   []installer.GPU `json:"gpus,omitempty"`
+}
+
+// describeMachine returns what can be found out. A missing detail is no reason to discard a measurement.
+func describeMachine(ctx context.Context, withGPUs bool) machine {
+	m := machine{CPU: "unknown CPU", Cores: runtime.NumCPU()}
+	cpuinfo, _ := os.ReadFile("/proc/cpuinfo")
+	for line := range strings.Lines(string(cpuinfo)) {
+		if key, name, _ := strings.Cut(line, ":"); strings.TrimSpace(key) == "model name" {
+			m.CPU = strings.TrimSpace(name)
+			break
+		}
+	}
+	var info syscall.Sysinfo_t
+	if syscall.Sysinfo(&info) == nil {
+		m.Memory = info.Totalram * uint64(info.Unit)
+	}
+	if withGPUs {
+		m.GPUs, _ = installer.ListGPUs(ctx)
+	}
+	return m
 }

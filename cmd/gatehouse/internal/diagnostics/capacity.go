@@ -2,9 +2,7 @@ package diagnostics
 
 import (
 	"context"
-	"flag"
 	"fmt"
-	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -34,14 +32,11 @@ those that arrived in the last week.
 
 Example:
   gatehouse capacity --server https://idv-1:8443,https://idv-2:8443,https://idv-3:8443`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return runCapacity },
+		Run: runCapacity,
 	}
 }
 
-func runCapacity(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args); err != nil {
-		return err
-	}
+func runCapacity(ctx context.Context, c *cli.Call, _ []string) error {
 	servers, err := c.Node.NamedServers()
 	if err != nil {
 		return err
@@ -72,12 +67,12 @@ func runCapacity(ctx context.Context, c *cli.Call, args []string) error {
 }
 
 func describeCapacity(e *capacity.Estimate) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "%s: %.0f verifications a minute", cli.Plural(e.Nodes, "node"), e.PerMinute)
+	var w cli.Text
+	w.Printf("%s: %.0f verifications a minute", cli.Plural(e.Nodes, "node"), e.PerMinute)
 	if e.Nodes > 1 {
-		fmt.Fprintf(&w, ", %.0f with one node down", e.WithoutOne)
+		w.Printf(", %.0f with one node down", e.WithoutOne)
 	}
-	fmt.Fprintf(&w, "\nLimited by: %s\n\n", e.Limit)
+	w.Printf("\nLimited by: %s\n\n", e.Limit)
 	t := tabwriter.NewWriter(&w, 0, 0, 2, ' ', 0)
 	for _, l := range e.Limits {
 		rate := "-"
@@ -87,22 +82,22 @@ func describeCapacity(e *capacity.Estimate) string {
 		fmt.Fprintf(t, "  %s\t%s\t%s\n", l.Resource, rate, l.Why)
 	}
 	_ = t.Flush() // writes to memory, so it cannot fail
-	fmt.Fprintf(&w, "\n  Busiest minute of the last 24 hours: %.0f, so %.0f %% was free.\n", e.Peak, 100*e.Headroom)
+	w.Printf("\n  Busiest minute of the last 24 hours: %.0f, so %.0f %% was free.\n", e.Peak, 100*e.Headroom)
 	if e.DiskFull != nil {
-		fmt.Fprintf(&w, "  The first disk will be full on %s.\n", e.DiskFull.Format("2006-01-02"))
+		w.Printf("  The first disk will be full on %s.\n", e.DiskFull.Format("2006-01-02"))
 	} else {
 		w.WriteString("  No disk is forecast to fill up.\n")
 	}
 	if f := e.Tier; f != nil {
 		size := func(bytes float64) string { return cli.GiB(int64(bytes)) }
-		fmt.Fprintf(&w, "  At %s of new pictures a day, those on each node level off at %s.\n", size(f.DailyBytes), size(f.NodeBytes))
-		fmt.Fprintf(&w, "  The storage tier holds %s, and will hold up to %s in a year.\n", size(f.Bytes), size(f.BytesInYear))
+		w.Printf("  At %s of new pictures a day, those on each node level off at %s.\n", size(f.DailyBytes), size(f.NodeBytes))
+		w.Printf("  The storage tier holds %s, and will hold up to %s in a year.\n", size(f.Bytes), size(f.BytesInYear))
 		if f.Full != nil {
-			fmt.Fprintf(&w, "  The storage tier will be full on %s.\n", f.Full.Format(time.DateOnly))
+			w.Printf("  The storage tier will be full on %s.\n", f.Full.Format(time.DateOnly))
 		}
 	}
 	if e.Measured < 50 {
-		fmt.Fprintf(&w, "  This is a rough estimate: it is based on only %s.\n", cli.Plural(int(e.Measured), "verification"))
+		w.Printf("  This is a rough estimate: it is based on only %s.\n", cli.Plural(int(e.Measured), "verification"))
 	}
 	return w.String()
 }

@@ -16,6 +16,7 @@ import (
 )
 
 func LoadTestCommand() cli.Command {
+	var o loadTest
 	return cli.Command{
 		Name: "loadtest", Args: "PROFILE", Online: true, Summary: "run a load test against a cluster",
 		Manual: `
@@ -56,15 +57,14 @@ Ctrl-C ends the test and prints the report so far.
 Exit codes: 0 the cluster met all requirements; 1 it did not (see the report), or
 the test was interrupted; 2 wrong usage; 3 the profile or the pictures were refused; 4 not
 allowed; 5 the node cannot be reached.`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var l loadTest
-			fs.DurationVar(&l.length, "for", 0, "let the test run for this `TIME`, at most 24h (default: see above)")
-			fs.Float64Var(&l.rate, "rate", 0, "verifications a minute, `N` (default: measured first)")
-			fs.StringVar(&l.pictures, "pictures", "", "send the pictures in this `DIR`")
-			fs.StringVar(&l.monitor, "monitor", "", "profile `FILE` of a client that may read the nodes' metrics")
-			fs.StringVar(&l.html, "html", "", "also write the report as one page to this `FILE`")
-			return l.run
+		Flags: func(fs *flag.FlagSet) {
+			fs.DurationVar(&o.length, "for", 0, "let the test run for this `TIME`, at most 24h (default: see above)")
+			fs.Float64Var(&o.rate, "rate", 0, "verifications a minute, `N` (default: measured first)")
+			fs.StringVar(&o.pictures, "pictures", "", "send the pictures in this `DIR`")
+			fs.StringVar(&o.monitor, "monitor", "", "profile `FILE` of a client that may read the nodes' metrics")
+			fs.StringVar(&o.html, "html", "", "also write the report as one page to this `FILE`")
 		},
+		Run: o.run,
 	}
 }
 
@@ -76,15 +76,12 @@ type loadTest struct {
 }
 
 func (l *loadTest) run(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args, "PROFILE"); err != nil {
-		return err
-	}
 	t := loadtest.Test{Profile: loadtest.Profile(args[0]), Rate: l.rate, Length: l.length}
 	if t.Length == 0 {
 		t.Length = t.Profile.Length()
 	}
 	if err := t.Check(); err != nil {
-		return fmt.Errorf("%w: %v", cli.ErrUsage, err)
+		return cli.Usagef("%v", err)
 	}
 	if l.html != "" {
 		if err := cli.CheckNotExist(l.html); err != nil {
@@ -193,8 +190,7 @@ func newNodeMonitor(ctx context.Context, c *cli.Call, path string) (func(context
 				continue
 			}
 			if _, sees := m[metricJobsWaiting]; !sees {
-				err = &cli.InputError{File: path,
-					Err: errors.New("the profile's client may not read all metrics; use a client of the platform tenant with the role monitor")}
+				err = cli.Refusef(path, "the profile's client may not read all metrics; use a client of the platform tenant with the role monitor")
 				continue
 			}
 			all = append(all, loadtest.Node{Name: n.Host(), Waiting: int(m[metricJobsWaiting] + m[metricBatchJobsWaiting]), Memory: m[metricMemory]})

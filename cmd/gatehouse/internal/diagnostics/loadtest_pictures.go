@@ -51,16 +51,13 @@ var pairFile = regexp.MustCompile(`(?is)^(.*)-(document|selfie)\.`)
 
 // readPeople reads each person's NAME-document.* and NAME-selfie.* from dir, and warns of the files that it leaves out.
 func readPeople(ctx context.Context, c *cli.Call, dir string) (all []testPerson, err error) {
-	refuse := func(format string, a ...any) ([]testPerson, error) {
-		return nil, &cli.InputError{File: dir, Err: fmt.Errorf(format, a...)}
-	}
 	const naming = "save each person's pictures as NAME-document.jpg and NAME-selfie.jpg"
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
-		return refuse("this is not a directory; %s in one", naming)
+		return nil, cli.Refusef(dir, "this is not a directory; %s in one", naming)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return refuse("cannot read the directory: %w", cli.UnwrapPathError(err))
+		return nil, cli.Refusef(dir, "cannot read the directory: %w", cli.UnwrapPathError(err))
 	}
 	var documents, unused []string
 	selfies, paired := map[string][]string{}, map[string]bool{}
@@ -76,7 +73,7 @@ func readPeople(ctx context.Context, c *cli.Call, dir string) (all []testPerson,
 		}
 	}
 	if len(documents) == 0 {
-		return refuse("the directory has no pictures of documents; %s", naming)
+		return nil, cli.Refusef(dir, "the directory has no pictures of documents; %s", naming)
 	}
 	for name, files := range selfies {
 		if !paired[name] {
@@ -95,7 +92,7 @@ func readPeople(ctx context.Context, c *cli.Call, dir string) (all []testPerson,
 	for _, d := range documents {
 		name := pairFile.FindStringSubmatch(d)[1]
 		if len(selfies[name]) != 1 {
-			return refuse("%s needs one selfie beside it, %s-selfie.jpg", d, name)
+			return nil, cli.Refusef(dir, "%s needs one selfie beside it, %s-selfie.jpg", d, name)
 		}
 		p := testPerson{name: filepath.Join(dir, name+"-*")}
 		if p.document, err = cli.ReadFile(ctx, filepath.Join(dir, d)); err != nil {
@@ -105,7 +102,7 @@ func readPeople(ctx context.Context, c *cli.Call, dir string) (all []testPerson,
 			return nil, err
 		}
 		if size += len(p.document) + len(p.selfie); size > maxPictures {
-			return refuse("the pictures total more than %d MB; use fewer pictures", maxPictures>>20)
+			return nil, cli.Refusef(dir, "the pictures total more than %d MB; use fewer pictures", maxPictures>>20)
 		}
 		all = append(all, p)
 	}

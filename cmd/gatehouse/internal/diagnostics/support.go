@@ -14,6 +14,7 @@ import (
 )
 
 func SupportCommand() cli.Command {
+	var o supportOptions
 	return cli.Command{
 		Name: "support-bundle", Online: true, Summary: "collect diagnostics for the vendor's support",
 		Manual: `
@@ -34,18 +35,17 @@ The client needs the role platform_admin. Unavailable items are listed as missin
 
 Example:
   gatehouse support-bundle --out bundle.zip`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var b supportFlags
-			fs.StringVar(&b.out, "out", "", "write the bundle to this `FILE` (default: gatehouse-support-TIME.zip)")
-			fs.StringVar(&b.data, "data", "", "add the state of the data directory `DIR` on this server")
-			fs.StringVar(&b.log, "log", "", "add the end of this log `FILE` (- is stdin)")
-			fs.BoolVar(&b.list, "list", false, "only list what the bundle would contain")
-			return b.run
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.out, "out", "", "write the bundle to this `FILE` (default: gatehouse-support-TIME.zip)")
+			fs.StringVar(&o.data, "data", "", "add the state of the data directory `DIR` on this server")
+			fs.StringVar(&o.log, "log", "", "add the end of this log `FILE` (- is stdin)")
+			fs.BoolVar(&o.list, "list", false, "only list what the bundle would contain")
 		},
+		Run: o.run,
 	}
 }
 
-type supportFlags struct {
+type supportOptions struct {
 	out, data, log string
 	list           bool
 }
@@ -63,10 +63,7 @@ type bundledFile struct {
 	What  string `json:"what"`
 }
 
-func (b *supportFlags) run(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args); err != nil {
-		return err
-	}
+func (b *supportOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
 	now := time.Now().UTC()
 	if b.out == "" {
 		b.out = "gatehouse-support-" + now.Format("20060102-150405") + ".zip"
@@ -122,21 +119,21 @@ func (b *supportFlags) run(ctx context.Context, c *cli.Call, args []string) erro
 	return nil
 }
 
-func (b *supportFlags) addLog(all *support.Bundle) error {
+func (b *supportOptions) addLog(all *support.Bundle) error {
 	if b.log == "-" {
 		all.AddLog(os.Stdin)
 		return nil
 	}
-	f, err := os.Open(b.log)
+	f, err := cli.Open(b.log)
 	if err != nil {
-		return &cli.InputError{File: b.log, Err: fmt.Errorf("the file cannot be opened: %w; check the path and its permissions", cli.UnwrapPathError(err))}
+		return err
 	}
 	defer f.Close()
 	all.AddLog(f)
 	return nil
 }
 
-func printBundleContents(c *cli.Call, b *supportFlags, all *support.Bundle) {
+func printBundleContents(c *cli.Call, b *supportOptions, all *support.Bundle) {
 	if !c.JSON {
 		fmt.Fprintf(c.Out, "Contents of the bundle:\n%s", all.Contents())
 		if b.data == "" && strings.Contains(strings.Join(all.Missing, " "), "cannot be reached") {

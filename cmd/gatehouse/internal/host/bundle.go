@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 	"os"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 )
 
 func bundleCommand() cli.Command {
+	var o bundleOptions
 	return cli.Command{
 		Name: "bundle verify", Args: "FILE", Plain: true, Summary: "verify the signatures and contents of a release bundle",
 		Manual: `
@@ -33,34 +33,35 @@ says why.
 
 Example:
   gatehouse bundle verify gatehouse-0.3.0.bundle`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			file := fs.String("keys", "", "trust the release keys in this `FILE` instead of this program's own")
-			return func(_ context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "FILE"); err != nil {
-					return err
-				}
-				text := c.Build.ReleaseKeys
-				if *file != "" {
-					b, err := cli.ReadSmall(*file, maxKeys)
-					if err != nil {
-						return err
-					}
-					text = string(b)
-				}
-				keys, err := bundle.ParseKeys(text)
-				if err != nil {
-					return &cli.InputError{File: *file, Err: err}
-				}
-				b, f, err := openRelease(args[0], keys)
-				if err != nil {
-					return err
-				}
-				defer f.Close()
-				cli.Show(c, &verifiedBundle{b.Version, b.SHA256, b.Signers, b.Files}, (*verifiedBundle).describe)
-				return nil
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.keys, "keys", "", "trust the release keys in this `FILE` instead of this program's own")
 		},
+		Run: o.run,
 	}
+}
+
+type bundleOptions struct{ keys string }
+
+func (o *bundleOptions) run(_ context.Context, c *cli.Call, args []string) error {
+	text := c.Build.ReleaseKeys
+	if o.keys != "" {
+		b, err := cli.ReadSmall(o.keys, maxKeys)
+		if err != nil {
+			return err
+		}
+		text = string(b)
+	}
+	keys, err := bundle.ParseKeys(text)
+	if err != nil {
+		return &cli.InputError{File: o.keys, Err: err}
+	}
+	b, f, err := openRelease(args[0], keys)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	cli.Show(c, &verifiedBundle{b.Version, b.SHA256, b.Signers, b.Files}, (*verifiedBundle).describe)
+	return nil
 }
 
 // maxKeys is the size limit of a keys file. Package note reads up to 100 signatures, and a key has 44 bytes
@@ -69,10 +70,9 @@ const maxKeys = 64 << 10
 
 // openRelease opens and verifies a release bundle. The caller closes the file.
 func openRelease(name string, keys *bundle.Keys) (*bundle.Bundle, *os.File, error) {
-	f, err := os.Open(name)
+	f, err := cli.Open(name)
 	if err != nil {
-		return nil, nil,
-			&cli.InputError{File: name, Err: fmt.Errorf("the file cannot be opened: %w; check the path and its permissions", cli.UnwrapPathError(err))}
+		return nil, nil, err
 	}
 	st, err := f.Stat()
 	if err == nil && !st.Mode().IsRegular() {
@@ -98,12 +98,12 @@ type verifiedBundle struct {
 }
 
 func (b *verifiedBundle) describe() string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "release %s\n", cli.OneLine(b.Version))
-	cli.WriteField(&w, "signed by", strings.Join(b.Signers, ", "))
-	cli.WriteField(&w, "sha256", b.SHA256)
+	var w cli.Text
+	w.Printf("release %s\n", cli.OneLine(b.Version))
+	w.Field("signed by", strings.Join(b.Signers, ", "))
+	w.Field("sha256", b.SHA256)
 	for _, f := range b.Files {
-		cli.WriteField(&w, "contains", fmt.Sprintf("%s, %d bytes", f.Name, f.Bytes))
+		w.Fieldf("contains", "%s, %d bytes", f.Name, f.Bytes)
 	}
 	return w.String()
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"slices"
@@ -18,6 +17,7 @@ import (
 )
 
 func ConfigCommands() []cli.Command {
+	var o configOptions
 	return []cli.Command{{
 		Name: "config check", Args: "[FILE]", Plain: true, Summary: "check a node's configuration file",
 		Manual: `
@@ -44,12 +44,10 @@ Exit codes: 0 the file is valid, possibly with warnings; 2 the file is invalid.
 
 Example:
   gatehouse config check && systemctl restart gatehouse`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			syntaxOnly := fs.Bool("syntax-only", false, "check only the syntax, for example of a file for another server")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				return checkConfig(ctx, c, args, *syntaxOnly)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.BoolVar(&o.syntaxOnly, "syntax-only", false, "check only the syntax, for example of a file for another server")
 		},
+		Run: o.runCheck,
 	}, {
 		Name: "config show", Args: "[FILE]", Plain: true, Summary: "show a node's settings and where each comes from",
 		Manual: `
@@ -58,21 +56,7 @@ the default. FILE is /etc/gatehouse/gatehouse.yaml unless you name another.
 
 Example:
   gatehouse config show --json`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(_ context.Context, c *cli.Call, args []string) error {
-				r, err := configFlagsForArgs(args)
-				if err != nil {
-					return err
-				}
-				where, err := r.loadSettings()
-				if err != nil {
-					return err
-				}
-				c.Warn(r.tolerated...)
-				showSettings(c, nodeSettings(r.flags), where)
-				return nil
-			}
-		},
+		Run: runConfigShow,
 	}, {
 		Name: "config example", Plain: true, Summary: "print a configuration file with every setting explained",
 		Manual: `
@@ -81,45 +65,54 @@ Prints a configuration file in which every setting is explained and commented ou
 
 Example:
   gatehouse config example >gatehouse.yaml`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(_ context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				text := exampleConfig(nodeSettings(newRunFlags().flags), nil)
-				if c.JSON {
-					c.Print(map[string]string{"config": text})
-					return nil
-				}
-				_, err := io.WriteString(c.Out, text)
-				return err
-			}
-		},
+		Run: runConfigExample,
 	}}
+}
+
+type configOptions struct{ syntaxOnly bool }
+
+func (o *configOptions) runCheck(ctx context.Context, c *cli.Call, args []string) error {
+	return checkConfig(ctx, c, args, o.syntaxOnly)
+}
+
+func runConfigShow(_ context.Context, c *cli.Call, args []string) error {
+	r, err := configFlagsForArgs(args)
+	if err != nil {
+		return err
+	}
+	where, err := r.loadSettings()
+	if err != nil {
+		return err
+	}
+	c.Warn(r.tolerated...)
+	showSettings(c, nodeSettings(r.flags), where)
+	return nil
+}
+
+func runConfigExample(_ context.Context, c *cli.Call, _ []string) error {
+	text := exampleConfig(nodeSettings(newRunFlags().flags), nil)
+	c.Showf(map[string]string{"config": text}, "%s", text)
+	return nil
 }
 
 // newRunFlags returns a node's settings with their default values.
 func newRunFlags() *runFlags {
 	r := &runFlags{call: &cli.Call{}}
-	Run := RunCommand()
-	r.define(Run.FlagSet(r.call))
+	run := RunCommand()
+	r.define(run.FlagSet(r.call))
 	return r
 }
 
 // configFlagsForArgs returns default settings that point at the file named in args, or at the service's file.
 // It does not read the file.
 func configFlagsForArgs(args []string) (*runFlags, error) {
-	if len(args) > 1 {
-		return nil, cli.CheckArgs(args, "FILE")
-	}
 	r := newRunFlags()
 	r.file = installer.ConfigFile
 	if len(args) == 1 {
 		r.file = args[0]
 	}
 	if _, err := os.Stat(r.file); errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("%w: %s does not exist; 'gatehouse install' creates the service's configuration, and 'gatehouse config example' prints one",
-			cli.ErrUsage, r.file)
+		return nil, cli.Usagef("%s does not exist; 'gatehouse install' creates the service's configuration, and 'gatehouse config example' prints one", r.file)
 	}
 	return r, nil
 }

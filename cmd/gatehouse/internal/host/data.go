@@ -12,6 +12,7 @@ import (
 )
 
 func DataCommands() []cli.Command {
+	var o dataOptions
 	return []cli.Command{{
 		Name: "data check", Plain: true, Summary: "check the data of a stopped node", Args: "--data DIR",
 		Manual: `
@@ -28,21 +29,16 @@ inconsistent.
 
 Example:
   gatehouse data check --data /var/lib/gatehouse --json`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			dir := fs.String("data", "", "the node's `DIR`")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if *dir == "" || len(args) > 0 {
-					return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
-				}
-				return checkData(c, ctx, *dir)
-			}
-		},
+		Flags:    func(fs *flag.FlagSet) { fs.StringVar(&o.data, "data", "", "the node's `DIR`") },
+		Requires: "--data DIR", Run: o.runCheck,
 	}, cluster.RecoverCommand()}
 }
 
-func checkData(c *cli.Call, ctx context.Context, dir string) error {
+type dataOptions struct{ data string }
+
+func (o *dataOptions) runCheck(ctx context.Context, c *cli.Call, _ []string) error {
 	shown := -1
-	r, err := offline.Check(ctx, dir, func(what string, done, total int) {
+	r, err := offline.Check(ctx, o.data, func(what string, done, total int) {
 		if percent := 100 * done / max(1, total); !c.JSON && !c.JSONL && percent/10 > shown {
 			shown = percent / 10
 			fmt.Fprintf(c.Err, "%s: %d %%\n", what, percent)
@@ -54,23 +50,25 @@ func checkData(c *cli.Call, ctx context.Context, dir string) error {
 	if len(r.Findings) > 0 {
 		c.Exit = appliance.ExitHistory
 	}
-	if c.JSON || c.JSONL {
-		c.Print(r)
-		return nil
-	}
-	fmt.Fprintf(c.Out, "cluster  %s\nnode     %s\nstate    entry %d, hash %.16s…\n", r.Cluster, r.Node, r.Index, r.Hash)
+	cli.Show(c, r, describeDataCheck)
+	return nil
+}
+
+func describeDataCheck(r *offline.Report) string {
+	var w cli.Text
+	w.Printf("cluster  %s\nnode     %s\nstate    entry %d, hash %.16s…\n", r.Cluster, r.Node, r.Index, r.Hash)
 	for _, l := range r.Logs {
-		fmt.Fprintf(c.Out, "log      %s: %d events, root %s\n", l.Origin, l.Size, l.Root)
+		w.Printf("log      %s: %d events, root %s\n", l.Origin, l.Size, l.Root)
 	}
-	fmt.Fprintf(c.Out, "blobs    %d, of them %d orphans\n", r.Blobs, r.Orphans)
+	w.Printf("blobs    %d, of them %d orphans\n", r.Blobs, r.Orphans)
 	for _, n := range r.Notes {
-		fmt.Fprintf(c.Out, "note     %s\n", n)
+		w.Printf("note     %s\n", n)
 	}
 	for _, f := range r.Findings {
-		fmt.Fprintf(c.Out, "FOUND    %s %s: %s\n", f.Kind, f.Where, f.What)
+		w.Printf("FOUND    %s %s: %s\n", f.Kind, f.Where, f.What)
 	}
 	if len(r.Findings) == 0 {
-		fmt.Fprintln(c.Out, "no problems found")
+		w.Printf("no problems found\n")
 	}
-	return nil
+	return w.String()
 }

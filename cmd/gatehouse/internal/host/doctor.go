@@ -17,11 +17,14 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/client"
+	"gatehouse/appliance/offline"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/installer"
+	"gatehouse/store/keys/hsm"
 )
 
 func DoctorCommand() cli.Command {
+	var o doctorOptions
 	return cli.Command{
 		Name: "doctor", Online: true, Summary: "check this server, and the node that runs on it",
 		Manual: `
@@ -50,48 +53,49 @@ Exit codes: 0 nothing failed; 1 at least one check failed.
 Examples:
   gatehouse doctor --json
   gatehouse doctor --device cuda:0 --runtime gatehouse-cuda.pack`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			config := fs.String("config", "", "check with the settings in this `FILE` (default: "+installer.ConfigFile+", if it exists)")
-			device := fs.String("device", "", "check this `DEVICE` instead of the configured one: cuda:0, or several: cuda:0,cuda:1")
-			pack := fs.String("runtime", "", "check this CUDA pack `FILE` instead of the configured one")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				if _, _, err := cli.ParseDevices(cmp.Or(*device, "cpu")); err != nil {
-					return err
-				}
-				r, err := loadServiceSettings(*config)
-				if err != nil {
-					return err
-				}
-				r.call.Device, r.call.CUDA.Pack = cmp.Or(*device, r.call.Device), cmp.Or(*pack, r.call.CUDA.Pack)
-				s, err := r.requirements(installer.Layout{})
-				if err != nil {
-					return err
-				}
-				all := append(s.Check(ctx), checkModels(r.call))
-				all = append(all, r.checkRuntime()...)
-				if *device == "" && len(s.GPUs) > 0 && r.call.CUDA.Pack == "" { // --device alone asks only about the GPU
-					all = append(all, installer.Check{Name: "CUDA pack", Verdict: installer.Fail, Found: "device names a GPU, but runtime is not set",
-						Remedy: "run 'gatehouse install --runtime FILE' with the CUDA pack of this release, or set runtime to its path"})
-				}
-				var running []installer.Check
-				switch {
-				case c.Node.Server == "" && s.IsRunning() && datadir.IsStandby(r.config.Data):
-					running = append(running, r.checkRunningStandby(ctx))
-				case c.Node.Server != "" || s.IsRunning():
-					running = r.checkNode(ctx, c)
-				}
-				all = slices.Concat(all, r.checkHSM(ctx), running) // checkHSM gives up root, so it runs last
-				showChecks(c, all)
-				if installer.AnyFailed(all) {
-					c.Exit = cli.ExitFailure
-				}
-				return nil
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.config, "config", "", "check with the settings in this `FILE` (default: "+installer.ConfigFile+", if it exists)")
+			fs.StringVar(&o.device, "device", "", "check this `DEVICE` instead of the configured one: cuda:0, or several: cuda:0,cuda:1")
+			fs.StringVar(&o.runtime, "runtime", "", "check this CUDA pack `FILE` instead of the configured one")
 		},
+		Run: o.run,
 	}
+}
+
+type doctorOptions struct{ config, device, runtime string }
+
+func (o *doctorOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
+	if _, _, err := cli.ParseDevices(cmp.Or(o.device, "cpu")); err != nil {
+		return err
+	}
+	r, err := loadServiceSettings(o.config)
+	if err != nil {
+		return err
+	}
+	r.call.Device, r.call.CUDA.Pack = cmp.Or(o.device, r.call.Device), cmp.Or(o.runtime, r.call.CUDA.Pack)
+	s, err := r.requirements(installer.Layout{})
+	if err != nil {
+		return err
+	}
+	all := append(s.Check(ctx), checkModels(r.call))
+	all = append(all, r.checkRuntime()...)
+	if o.device == "" && len(s.GPUs) > 0 && r.call.CUDA.Pack == "" { // --device alone asks only about the GPU
+		all = append(all, installer.Check{Name: "CUDA pack", Verdict: installer.Fail, Found: "device names a GPU, but runtime is not set",
+			Remedy: "run 'gatehouse install --runtime FILE' with the CUDA pack of this release, or set runtime to its path"})
+	}
+	var running []installer.Check
+	switch {
+	case c.Node.Server == "" && s.IsRunning() && datadir.IsStandby(r.config.Data):
+		running = append(running, r.checkRunningStandby(ctx))
+	case c.Node.Server != "" || s.IsRunning():
+		running = r.checkNode(ctx, c)
+	}
+	all = slices.Concat(all, r.checkHSM(ctx), running) // checkHSM gives up root, so it runs last
+	showChecks(c, all)
+	if installer.AnyFailed(all) {
+		c.Exit = cli.ExitFailure
+	}
+	return nil
 }
 
 // checkModels checks the model pack of this program, or the one that the node's settings name.
@@ -243,4 +247,45 @@ func (r *runFlags) nodeClient(c *cli.Call) (*client.Client, error) {
 		return nil, err
 	}
 	return client.New(client.Config{Server: "https://" + net.JoinHostPort(host, port), CA: ca})
+}
+
+// checkRunningStandby checks the standby that runs on this server. A standby is never ready, so the checks of a
+// node would fail.
+func (r *runFlags) checkRunningStandby(ctx context.Context) installer.Check {
+	s, err := (&offline.StandbyControl{Data: r.config.Data}).Status(ctx)
+	if err != nil {
+		return installer.Check{Name: "standby", Verdict: installer.Fail, Found: err.Error(), Remedy: "see its log: journalctl -u gatehouse"}
+	}
+	check := installer.Check{Name: "standby", Verdict: installer.Pass, Found: fmt.Sprintf("%s, %.0f s behind", s.Condition, s.LagSeconds)}
+	if s.Condition != offline.Following || s.Problem != "" || !s.Approvers {
+		check.Verdict, check.Remedy = installer.Fail, "'gatehouse standby status --data "+r.config.Data+"' says what is wrong"
+	}
+	return check
+}
+
+// checkHSM checks the configured HSM. It never logs in, so it cannot use up a PIN try. It gives up root for good,
+// because root can open a token that the node cannot.
+func (r *runFlags) checkHSM(ctx context.Context) []installer.Check {
+	c := r.config.HSM
+	if !c.IsSet() {
+		return nil
+	}
+	as, err := r.becomeNodeUser(ctx)
+	if err != nil {
+		return []installer.Check{{Name: "HSM", Verdict: installer.Fail, Found: "cannot check as the node's user: " + err.Error()}}
+	}
+	c.LoginFile = filepath.Join(r.config.Data, datadir.HSMLoginFile)
+	token, err := hsm.Inspect(ctx, c)
+	check := installer.Check{Name: "HSM", Verdict: installer.Pass,
+		Found: fmt.Sprintf("token %q (%s %s) is present; the PIN was not tried", c.Token, token.Manufacturer, token.Model)}
+	switch {
+	case err != nil && as != "":
+		check.Verdict, check.Found, check.Remedy = installer.Fail, err.Error(), "correct that, and let the user "+as+" use the library's files and the token"
+	case err != nil:
+		check.Verdict, check.Found, check.Remedy = installer.Fail, err.Error(), "correct that; run this check as root or as the node's user"
+	case token.CountLow:
+		check.Verdict, check.Found = installer.Warn, fmt.Sprintf("token %q has seen a wrong PIN since its last login", c.Token)
+		check.Remedy = "check the PIN file of every node and standby"
+	}
+	return []installer.Check{check}
 }

@@ -24,6 +24,8 @@ import (
 )
 
 func InstallCommands() []cli.Command {
+	var o installOptions
+	var in installFlags
 	return []cli.Command{{
 		Name: "install", Summary: "install this program as a systemd service",
 		Manual: `
@@ -72,8 +74,7 @@ Examples:
   gatehouse install --device cuda:0 --runtime gatehouse-cuda.pack
   gatehouse install --join ghj1.eyJ…
   gatehouse install --restore --from /mnt/backup --keys-from /mnt/keys`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var in installFlags
+		Flags: func(fs *flag.FlagSet) {
 			in.define(fs)
 			fs.StringVar(&in.token, "join", "", "join the cluster that issued this `TOKEN`")
 			fs.StringVar(&in.root,
@@ -82,8 +83,8 @@ Examples:
 			fs.BoolVar(&in.force, "force", false, "install even if a check fails")
 			fs.BoolVar(&in.place, "place", false, "only copy this release to /opt/gatehouse/releases, as a package does")
 			in.restore.define(fs)
-			return in.install
 		},
+		Run: in.install,
 	}, {
 		Name: "uninstall", Plain: true, Summary: "remove the service from this server and keep its data",
 		Manual: `
@@ -96,22 +97,26 @@ on another node first.
 
 Example:
   gatehouse uninstall --dry-run`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			dry := fs.Bool("dry-run", false, "print what would be done, and change nothing")
-			root := fs.String("root", "", "remove it from the system that is mounted at this `DIR`")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				i := installer.Installation{Layout: installer.Layout{Root: *root}, Run: runProgram}
-				steps, err := i.RemovalSteps()
-				if err != nil {
-					return err
-				}
-				return runSteps(c, ctx, steps, *dry, installResult{Next: "the data, the key file and " + installer.ConfigFile + " were kept"})
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.BoolVar(&o.dryRun, "dry-run", false, "print what would be done, and change nothing")
+			fs.StringVar(&o.root, "root", "", "remove it from the system that is mounted at this `DIR`")
 		},
+		Run: o.runUninstall,
 	}}
+}
+
+type installOptions struct {
+	dryRun bool
+	root   string
+}
+
+func (o *installOptions) runUninstall(ctx context.Context, c *cli.Call, _ []string) error {
+	i := installer.Installation{Layout: installer.Layout{Root: o.root}, Run: runProgram}
+	steps, err := i.RemovalSteps()
+	if err != nil {
+		return err
+	}
+	return runSteps(ctx, c, steps, o.dryRun, installResult{Next: "the data, the key file and " + installer.ConfigFile + " were kept"})
 }
 
 // installFlags holds the flags of 'gatehouse install', which include a node's settings.
@@ -134,13 +139,10 @@ type installResult struct {
 	Restored *json.RawMessage `json:"restored,omitempty"`
 }
 
-func (in *installFlags) install(ctx context.Context, c *cli.Call, args []string) (err error) {
+func (in *installFlags) install(ctx context.Context, c *cli.Call, _ []string) (err error) {
 	in.call = c
-	if err := cli.CheckArgs(args); err != nil {
-		return err
-	}
 	if in.root != "" && in.token != "" {
-		return fmt.Errorf("%w: --join works on the server itself, not with --root", cli.ErrUsage)
+		return cli.Usagef("--join works on the server itself, not with --root")
 	}
 	if err := in.checkRestore(); err != nil {
 		return err
@@ -154,7 +156,7 @@ func (in *installFlags) install(ctx context.Context, c *cli.Call, args []string)
 		if err != nil {
 			return err
 		}
-		return runSteps(c, ctx, steps, in.dry, installResult{})
+		return runSteps(ctx, c, steps, in.dry, installResult{})
 	}
 	if in.packSum, err = ownPackSum(); err != nil {
 		return err
@@ -202,14 +204,14 @@ func (in *installFlags) run(ctx context.Context, c *cli.Call, steps []installer.
 		showChecks(c, out.Checks)
 		fmt.Fprintln(c.Out)
 	}
-	return runSteps(c, ctx, steps, in.dry, out)
+	return runSteps(ctx, c, steps, in.dry, out)
 }
 
 // configure determines the node's settings, from the existing configuration file or from the flags.
 func (in *installFlags) configure(c *cli.Call, i *installer.Installation) error {
 	file := filepath.Join("/", in.root, installer.ConfigFile)
 	if in.file != "" {
-		return fmt.Errorf("%w: the service reads %s: copy the file there instead of using --config", cli.ErrUsage, installer.ConfigFile)
+		return cli.Usagef("the service reads %s: copy the file there instead of using --config", installer.ConfigFile)
 	}
 	changes, err := in.takeGPUFlags(i)
 	if err != nil {
@@ -270,8 +272,7 @@ func (in *installFlags) checkConflicts(there *runFlags) error {
 	if len(differ) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: %s already exists and conflicts with %s: edit the file, then run 'systemctl restart gatehouse'",
-		cli.ErrUsage, there.file, strings.Join(differ, ", "))
+	return cli.Usagef("%s already exists and conflicts with %s: edit the file, then run 'systemctl restart gatehouse'", there.file, strings.Join(differ, ", "))
 }
 
 // applyServiceDefaults fills in the defaults of a new service, and validates the settings like a
@@ -324,7 +325,7 @@ func (r *runFlags) applyServiceDefaults(l installer.Layout) error {
 		wrong = append(wrong, w.message)
 	}
 	if r.file = ""; len(wrong) > 0 {
-		return fmt.Errorf("%w: %s", cli.ErrUsage, strings.Join(wrong, "; "))
+		return cli.Usagef("%s", strings.Join(wrong, "; "))
 	}
 	return nil
 }
@@ -369,7 +370,7 @@ func (in *installFlags) prepareJoin(c *cli.Call, i *installer.Installation) erro
 	}
 	if in.config.Peer == "" {
 		_, err := detectHostAddress()
-		return fmt.Errorf("%w: requires --peer HOST:PORT, at which the other nodes reach this one: %v", cli.ErrUsage, err)
+		return cli.Usagef("requires --peer HOST:PORT, at which the other nodes reach this one: %v", err)
 	}
 	i.Join = func(ctx context.Context, as *syscall.Credential) error {
 		args := []string{"cluster", "join", in.token, "--data", i.Data, "--seal-file", i.KeyFile, "--peer", in.config.Peer, "--name", in.config.Name}
@@ -417,7 +418,7 @@ func (e *stepError) Error() string {
 func (e *stepError) Unwrap() error { return e.err }
 
 // runSteps runs the steps in order, or only prints them if dry is set.
-func runSteps(c *cli.Call, ctx context.Context, steps []installer.Step, dry bool, out installResult) error {
+func runSteps(ctx context.Context, c *cli.Call, steps []installer.Step, dry bool, out installResult) error {
 	out.Steps, out.DryRun = []string{}, dry
 	say := func(format string, a ...any) {
 		if !c.JSON {

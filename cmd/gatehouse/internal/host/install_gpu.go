@@ -2,7 +2,6 @@ package host
 
 import (
 	"flag"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -81,7 +80,7 @@ func changeSettings(file string, changes map[string]string, i *installer.Install
 		}
 		var ok bool
 		if text, ok = replaceSetting(text, key, value); !ok {
-			return nil, fmt.Errorf("%w: cannot change %s in %s: save the file as UTF-8, with one 'key: value' on each line", cli.ErrUsage, key, file)
+			return nil, cli.Usagef("cannot change %s in %s: save the file as UTF-8, with one 'key: value' on each line", key, file)
 		}
 	}
 	if text != string(b) {

@@ -61,13 +61,13 @@ func (in *installFlags) checkRestore() error {
 	}
 	switch r := in.restore; {
 	case !r.on && len(r.given) > 0:
-		return fmt.Errorf("%w: --%s needs --restore", cli.ErrUsage, slices.Sorted(maps.Keys(r.given))[0])
+		return cli.Usagef("--%s needs --restore", slices.Sorted(maps.Keys(r.given))[0])
 	case !r.on:
 		return nil
 	case in.token != "" || in.root != "" || in.place:
-		return fmt.Errorf("%w: --restore cannot be combined with --join, --root or --place", cli.ErrUsage)
+		return cli.Usagef("--restore cannot be combined with --join, --root or --place")
 	case r.given["from"] == "" || r.given["keys-from"] == "":
-		return fmt.Errorf("%w: --restore needs --from DIR and --keys-from DIR", cli.ErrUsage)
+		return cli.Usagef("--restore needs --from DIR and --keys-from DIR")
 	}
 	_, err := cli.ParseApprovals(in.restore.given["approved-by"])
 	return err
@@ -78,14 +78,14 @@ func (in *installFlags) checkStandby() error {
 	r := in.restore
 	for _, name := range []string{"accept-loss", "approved-by", "cluster-is-gone", "copy", "until"} {
 		if _, given := r.given[name]; given {
-			return fmt.Errorf("%w: --%s cannot be combined with --standby", cli.ErrUsage, name)
+			return cli.Usagef("--%s cannot be combined with --standby", name)
 		}
 	}
 	switch {
 	case r.on || in.token != "" || in.root != "" || in.place:
-		return fmt.Errorf("%w: --standby cannot be combined with --restore, --join, --root or --place", cli.ErrUsage)
+		return cli.Usagef("--standby cannot be combined with --restore, --join, --root or --place")
 	case r.given["from"] == "" || r.given["keys-from"] == "":
-		return fmt.Errorf("%w: --standby needs --from DIR and --keys-from DIR", cli.ErrUsage)
+		return cli.Usagef("--standby needs --from DIR and --keys-from DIR")
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (in *installFlags) installRestored(ctx context.Context, c *cli.Call, i *ins
 	for _, name := range []string{"from", "keys-from"} {
 		if (backup.Location{Address: r.flags[name]}).IsRemote() {
 			if r.flags["store-credentials"] == "" {
-				return fmt.Errorf("%w: a store needs --store-credentials FILE", cli.ErrUsage)
+				return cli.Usagef("a store needs --store-credentials FILE")
 			}
 			continue
 		}

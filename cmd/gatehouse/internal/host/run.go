@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+	"golang.org/x/text/language"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/base/egress"
@@ -26,9 +27,11 @@ import (
 	"gatehouse/appliance/web/capture"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/internal/assets"
+	"gatehouse/store/audit"
 )
 
 func RunCommand() cli.Command {
+	var r runFlags
 	return cli.Command{
 		Name: "run", Summary: "run a node in the foreground", Args: "--config FILE | --data DIR",
 		Manual: `
@@ -57,11 +60,8 @@ promoted standby has replaced the cluster. After 12 to 15, a restart does not he
 
 Example:
   gatehouse run --data /var/lib/gatehouse --listen 0.0.0.0:8443 --name idv.bank.example`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var r runFlags
-			r.define(fs)
-			return r.run
-		},
+		Flags: r.define,
+		Run:   r.run,
 	}
 }
 
@@ -188,11 +188,8 @@ type startupInfo struct {
 	DemoLink     string   `json:"demo_link,omitempty"`
 }
 
-func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
+func (r *runFlags) run(ctx context.Context, c *cli.Call, _ []string) error {
 	r.call = c
-	if err := cli.CheckArgs(args); err != nil {
-		return err
-	}
 	reload := newReloader(r.file, r.flags)
 	where, err := r.loadSettings()
 	if err != nil {
@@ -208,7 +205,7 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 		// An error, so that no log level hides it.
 		log.Error("ambiguous setting; the node interprets it as earlier releases did", "mistake", mistake)
 	}
-	if r.config.AcceptSpecimens, err = cli.AcceptsSpecimens(r.flags); err != nil {
+	if r.config.AcceptSpecimens, err = c.AcceptsSpecimens(); err != nil {
 		return err
 	}
 	// Set the number of engine workers before GOMAXPROCS is changed.
@@ -347,7 +344,7 @@ func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
 func (r *runFlags) newLogger(w io.Writer) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(r.level)); err != nil {
-		return nil, fmt.Errorf("%w: --log-level %q; use debug, info, warn or error", cli.ErrUsage, r.level)
+		return nil, cli.Usagef("--log-level %q; use debug, info, warn or error", r.level)
 	}
 	options := &slog.HandlerOptions{Level: level}
 	switch r.format {
@@ -356,5 +353,36 @@ func (r *runFlags) newLogger(w io.Writer) (*slog.Logger, error) {
 	case "json":
 		return slog.New(slog.NewJSONHandler(w, options)), nil
 	}
-	return nil, fmt.Errorf("%w: --log-format %q; use text or json", cli.ErrUsage, r.format)
+	return nil, cli.Usagef("--log-format %q; use text or json", r.format)
+}
+
+// defineLocation defines the flags that say where a node runs.
+func defineLocation(fs *flag.FlagSet, l *audit.Location) {
+	fs.Var(&validatedFlag{check: func(s string) error {
+		l.Zone = s
+		return audit.Location{Zone: s}.Check()
+	}}, "zone", "`NAME` of the servers that can fail together with this one, such as a rack or a server room")
+	fs.Var(&validatedFlag{check: func(s string) error {
+		l.Site = s
+		return audit.Location{Site: s}.Check()
+	}}, "site", "`NAME` of the data centre, which is recorded with every decision")
+	fs.Var(&validatedFlag{check: func(s string) error {
+		l.Country = strings.ToUpper(s)
+		return checkCountry(l.Country)
+	}}, "country", "ISO 3166-1 `CODE` of the server's country, such as DE, which is recorded with every decision")
+}
+
+// checkCountry returns an error unless code is empty or a current alpha-2 code of ISO 3166-1.
+func checkCountry(code string) error {
+	if code == "" {
+		return nil
+	}
+	r, err := language.ParseRegion(code)
+	if r = r.Canonicalize(); err != nil || !r.IsCountry() || r.ISO3() == "ZZZ" {
+		return errors.New("this is not a country: use its two letters of ISO 3166-1, such as DE")
+	}
+	if r.String() != code {
+		return fmt.Errorf("use the country's two letters of ISO 3166-1: %s", r)
+	}
+	return nil
 }

@@ -54,7 +54,7 @@ func (r *runFlags) loadSettings() (map[string]*yaml.Node, error) {
 		r.tolerated = append(r.tolerated, bad.lines()...)
 	}
 	if len(flags) > 0 {
-		return where, fmt.Errorf("%w: %s", cli.ErrUsage, strings.Join(flags, "; "))
+		return where, cli.Usagef("%s", strings.Join(flags, "; "))
 	}
 	return where, nil
 }

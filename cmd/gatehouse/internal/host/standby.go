@@ -2,7 +2,6 @@ package host
 
 import (
 	"context"
-	"flag"
 	"fmt"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -15,6 +14,7 @@ import (
 
 // StandbyCommand is 'gatehouse run' for a directory that must be a standby's.
 func StandbyCommand() cli.Command {
+	r := runFlags{standby: true}
 	return cli.Command{
 		Name: "standby", Summary: "follow the backup at a second site, and take over", Args: "--config FILE | --data DIR",
 		Manual: `
@@ -33,11 +33,8 @@ upgrade, or it stops with 13.
 
 Example:
   gatehouse standby --data /var/lib/gatehouse --listen 0.0.0.0:8443 --name idv.bank.example`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			r := runFlags{standby: true}
-			r.define(fs)
-			return r.run
-		},
+		Flags: r.define,
+		Run:   r.run,
 	}
 }
 

@@ -19,11 +19,8 @@ import (
 )
 
 func UpgradeCommands() []cli.Command {
-	return []cli.Command{bundleCommand(), upgradeStageCommand(), upgradeApplyCommand(), upgradeStatusCommand(), upgradeBackCommand()}
-}
-
-func upgradeStageCommand() cli.Command {
-	return cli.Command{
+	var u upgradeOptions
+	return []cli.Command{bundleCommand(), {
 		Name: "upgrade stage", Args: "FILE", Plain: true, Summary: "stage a release on this server without activating it",
 		Manual: `
 Checks a release bundle like 'gatehouse bundle verify', and unpacks its program to
@@ -40,106 +37,12 @@ pack: the message says why.
 
 Example:
   gatehouse upgrade stage gatehouse-0.3.0.bundle`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			root, pack := defineRoot(fs), defineRuntime(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "FILE"); err != nil {
-					return err
-				}
-				return stageRelease(c, ctx, installer.Layout{Root: *root}, args[0], *pack)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			u.defineRoot(fs)
+			u.defineRuntime(fs)
 		},
-	}
-}
-
-func defineRoot(fs *flag.FlagSet) *string {
-	return fs.String("root", "", "use the releases in `DIR`/opt/gatehouse (default: those in /opt/gatehouse)")
-}
-
-func defineRuntime(fs *flag.FlagSet) *string {
-	return fs.String("runtime", "", "the release's CUDA pack, a `FILE`, for a node with a GPU")
-}
-
-// stageResult is the output of 'upgrade stage'.
-type stageResult struct {
-	Version string `json:"version"`
-	Program string `json:"program"`
-}
-
-func stageRelease(c *cli.Call, ctx context.Context, l installer.Layout, name, pack string) error {
-	keys, err := bundle.ParseKeys(c.Build.ReleaseKeys)
-	if err != nil {
-		return err
-	}
-	b, f, err := openRelease(name, keys)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	now, err := l.Current()
-	if err != nil {
-		return err
-	}
-	if now != "" && upgrade.CompareVersions(b.Version, now) < 0 {
-		return &cli.InputError{File: name,
-			Err: fmt.Errorf("release %s is older than %s, which this server runs; to go back to the release before, use 'gatehouse upgrade back'",
-				b.Version, now)}
-	}
-	program, err := b.File(bundle.Program)
-	if err != nil {
-		return &cli.InputError{File: name, Err: err}
-	}
-	err = l.InstallRelease(b.Version, program)
-	isNew := err == nil
-	if errors.Is(err, fs.ErrExist) {
-		err = checkSameProgram(l, b)
-	}
-	if errors.Is(err, installer.ErrVersion) || errors.Is(err, bundle.ErrChanged) {
-		return &cli.InputError{File: name, Err: err}
-	}
-	if errors.Is(err, syscall.ENOSPC) {
-		return fmt.Errorf("there is no room for the release: free disk space, for example by deleting unneeded releases in %s: %w",
-			filepath.Dir(l.Release(b.Version)), err)
-	}
-	if err == nil {
-		err = l.Relabel(ctx, runProgram, l.Home())
-	}
-	if err == nil {
-		if err = provideCUDAPack(ctx, l, b.Version, pack); err != nil && isNew {
-			err = errors.Join(err, os.RemoveAll(l.Release(b.Version)))
-		}
-	}
-	if errors.Is(err, upgrade.ErrUnfit) {
-		return c.FailWithCode(err, cli.ExitRefused)
-	}
-	if err != nil {
-		return err
-	}
-	cli.Show(c, &stageResult{b.Version, l.Binary(b.Version)}, func(s *stageResult) string {
-		return fmt.Sprintf("Release %s is on this server. To use it, run 'gatehouse upgrade apply'.\n", s.Version)
-	})
-	return nil
-}
-
-// checkSameProgram returns an error if the already staged program differs from the bundle's.
-func checkSameProgram(l installer.Layout, b *bundle.Bundle) error {
-	for _, f := range b.Files {
-		if f.Name != bundle.Program {
-			continue
-		}
-		sum, err := cli.FileSum(l.Binary(b.Version))
-		if err != nil {
-			return err
-		}
-		if sum != f.SHA256 {
-			return fmt.Errorf("%s is another build of release %s: remove that directory, unless the node runs it", l.Release(b.Version), b.Version)
-		}
-	}
-	return nil
-}
-
-func upgradeApplyCommand() cli.Command {
-	return cli.Command{
+		Run: u.runStage,
+	}, {
 		Name: "upgrade apply", Online: true, Summary: "upgrade this node to the newest staged release",
 		Manual: `
 Changes the release of this server's node, while the other nodes keep serving:
@@ -171,18 +74,17 @@ rollback; 3 refused, nothing was changed: the message says why; 5 no node can be
 
 Example:
   gatehouse upgrade apply`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			u := defineUpgrade(fs)
-			u.pack = defineRuntime(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				return u.run(ctx, c, args, (*upgrade.Server).Apply, (*upgrade.Server).ApplyToStandby)
-			}
-		},
-	}
-}
+		Flags: u.defineChange, Run: u.runApply,
+	}, {
+		Name: "upgrade status", Online: true, Summary: "show the releases on this server and on each node",
+		Manual: `
+Prints the releases on this server, the release that each node of the cluster runs, and
+what to do next here.
 
-func upgradeBackCommand() cli.Command {
-	return cli.Command{
+Example:
+  gatehouse upgrade status`,
+		Flags: u.defineNode, Run: u.runStatus,
+	}, {
 		Name: "upgrade back", Online: true, Summary: "roll this node back to the previous release",
 		Manual: `
 Rolls this server's node back to its previous release, with the same steps as 'gatehouse
@@ -198,51 +100,118 @@ Exit codes: like 'gatehouse upgrade apply'.
 
 Example:
   gatehouse upgrade back`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			u := defineUpgrade(fs)
-			u.pack = defineRuntime(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				return u.run(ctx, c, args, (*upgrade.Server).RollBackToPrevious, (*upgrade.Server).RollBackStandby)
-			}
-		},
-	}
+		Flags: u.defineChange, Run: u.runBack,
+	}}
 }
 
-func upgradeStatusCommand() cli.Command {
-	return cli.Command{
-		Name: "upgrade status", Online: true, Summary: "show the releases on this server and on each node",
-		Manual: `
-Prints the releases on this server, the release that each node of the cluster runs, and
-what to do next here.
+// upgradeOptions holds this server's paths and its restart command.
+type upgradeOptions struct{ root, pack, data, restart string }
 
-Example:
-  gatehouse upgrade status`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			u := defineUpgrade(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args); err != nil {
-					return err
-				}
-				return u.printStatus(ctx, c)
-			}
-		},
-	}
+func (u *upgradeOptions) defineRoot(fs *flag.FlagSet) {
+	fs.StringVar(&u.root, "root", "", "use the releases in `DIR`/opt/gatehouse (default: those in /opt/gatehouse)")
 }
 
-// upgradeFlags holds this server's paths and its restart command.
-type upgradeFlags struct {
-	root, pack    *string
-	data, restart string
+func (u *upgradeOptions) defineRuntime(fs *flag.FlagSet) {
+	fs.StringVar(&u.pack, "runtime", "", "the release's CUDA pack, a `FILE`, for a node with a GPU")
 }
 
-func defineUpgrade(fs *flag.FlagSet) *upgradeFlags {
-	u := &upgradeFlags{root: defineRoot(fs)}
+func (u *upgradeOptions) defineNode(fs *flag.FlagSet) {
+	u.defineRoot(fs)
 	fs.StringVar(&u.data, "data", installer.Data, "the data `DIR` of this server's node")
 	fs.StringVar(&u.restart, "restart", "systemctl restart gatehouse", "restart the node with this shell `COMMAND`")
-	return u
 }
 
-func (u *upgradeFlags) connectUpgradeServer(ctx context.Context, c *cli.Call) (*upgrade.Server, error) {
+func (u *upgradeOptions) defineChange(fs *flag.FlagSet) {
+	u.defineNode(fs)
+	u.defineRuntime(fs)
+}
+
+func (u *upgradeOptions) runApply(ctx context.Context, c *cli.Call, _ []string) error {
+	return u.change(ctx, c, (*upgrade.Server).Apply, (*upgrade.Server).ApplyToStandby)
+}
+
+func (u *upgradeOptions) runBack(ctx context.Context, c *cli.Call, _ []string) error {
+	return u.change(ctx, c, (*upgrade.Server).RollBackToPrevious, (*upgrade.Server).RollBackStandby)
+}
+
+// stageResult is the output of 'upgrade stage'.
+type stageResult struct {
+	Version string `json:"version"`
+	Program string `json:"program"`
+}
+
+func (u *upgradeOptions) runStage(ctx context.Context, c *cli.Call, args []string) error {
+	l, name := installer.Layout{Root: u.root}, args[0]
+	keys, err := bundle.ParseKeys(c.Build.ReleaseKeys)
+	if err != nil {
+		return err
+	}
+	b, f, err := openRelease(name, keys)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	now, err := l.Current()
+	if err != nil {
+		return err
+	}
+	if now != "" && upgrade.CompareVersions(b.Version, now) < 0 {
+		return cli.Refusef(name,
+			"release %s is older than %s, which this server runs; to go back to the release before, use 'gatehouse upgrade back'",
+			b.Version, now)
+	}
+	program, err := b.File(bundle.Program)
+	if err != nil {
+		return &cli.InputError{File: name, Err: err}
+	}
+	err = l.InstallRelease(b.Version, program)
+	isNew := err == nil
+	if errors.Is(err, fs.ErrExist) {
+		err = checkSameProgram(l, b)
+	}
+	if errors.Is(err, installer.ErrVersion) || errors.Is(err, bundle.ErrChanged) {
+		return &cli.InputError{File: name, Err: err}
+	}
+	if errors.Is(err, syscall.ENOSPC) {
+		return fmt.Errorf("there is no room for the release: free disk space, for example by deleting unneeded releases in %s: %w",
+			filepath.Dir(l.Release(b.Version)), err)
+	}
+	if err == nil {
+		err = l.Relabel(ctx, runProgram, l.Home())
+	}
+	if err == nil {
+		if err = provideCUDAPack(ctx, l, b.Version, u.pack); err != nil && isNew {
+			err = errors.Join(err, os.RemoveAll(l.Release(b.Version)))
+		}
+	}
+	if errors.Is(err, upgrade.ErrUnfit) {
+		return c.FailWithCode(err, cli.ExitRefused)
+	}
+	if err != nil {
+		return err
+	}
+	c.Showf(stageResult{b.Version, l.Binary(b.Version)}, "Release %s is on this server. To use it, run 'gatehouse upgrade apply'.\n", b.Version)
+	return nil
+}
+
+// checkSameProgram returns an error if the already staged program differs from the bundle's.
+func checkSameProgram(l installer.Layout, b *bundle.Bundle) error {
+	for _, f := range b.Files {
+		if f.Name != bundle.Program {
+			continue
+		}
+		sum, err := cli.FileSum(l.Binary(b.Version))
+		if err != nil {
+			return err
+		}
+		if sum != f.SHA256 {
+			return fmt.Errorf("%s is another build of release %s: remove that directory, unless the node runs it", l.Release(b.Version), b.Version)
+		}
+	}
+	return nil
+}
+
+func (u *upgradeOptions) connectUpgradeServer(ctx context.Context, c *cli.Call) (*upgrade.Server, error) {
 	nodes, err := newUpgradeCluster(c, u.data)
 	if err == nil {
 		err = nodes.checkReachable(ctx)
@@ -253,28 +222,25 @@ func (u *upgradeFlags) connectUpgradeServer(ctx context.Context, c *cli.Call) (*
 	return u.newServer(c, nodes), nil
 }
 
-func (u *upgradeFlags) newServer(c *cli.Call, nodes *upgradeCluster) *upgrade.Server {
+func (u *upgradeOptions) newServer(c *cli.Call, nodes *upgradeCluster) *upgrade.Server {
 	var progress io.Writer = c.Out
 	if c.JSON {
 		progress = c.Err
 	}
 	return &upgrade.Server{
-		Layout:     installer.Layout{Root: *u.root},
+		Layout:     installer.Layout{Root: u.root},
 		Nodes:      nodes,
 		Restart:    func(ctx context.Context) error { return runProgram(ctx, "sh", "-c", u.restart) },
 		MaxVersion: readCommandVersion,
 		Test:       func(ctx context.Context, binary string) error { return runProgram(ctx, binary, "models", "verify") },
 		Prepare: func(ctx context.Context, version string) error {
-			return provideCUDAPack(ctx, installer.Layout{Root: *u.root}, version, *u.pack)
+			return provideCUDAPack(ctx, installer.Layout{Root: u.root}, version, u.pack)
 		},
 		Logf: func(format string, args ...any) { fmt.Fprintln(progress, cli.OneLine(fmt.Sprintf(format, args...))) },
 	}
 }
 
-func (u *upgradeFlags) run(ctx context.Context, c *cli.Call, args []string, do, onStandby func(*upgrade.Server, context.Context) error) (err error) {
-	if err := cli.CheckArgs(args); err != nil {
-		return err
-	}
+func (u *upgradeOptions) change(ctx context.Context, c *cli.Call, do, onStandby func(*upgrade.Server, context.Context) error) (err error) {
 	var s *upgrade.Server
 	if datadir.IsStandby(u.data) {
 		s, do = u.newServer(c, nil), onStandby

@@ -28,12 +28,12 @@ func newUpgradeCluster(c *cli.Call, data string) (*upgradeCluster, error) {
 	file := filepath.Join(data, "node.json")
 	b, err := os.ReadFile(file)
 	if err != nil {
-		return nil, &cli.InputError{File: file,
-			Err: fmt.Errorf("the file cannot be read: %w; name the node's data directory with --data, and run this as root", cli.UnwrapPathError(err))}
+		return nil, cli.Refusef(file,
+			"the file cannot be read: %w; name the node's data directory with --data, and run this as root", cli.UnwrapPathError(err))
 	}
 	var of struct{ Node string }
 	if err := json.Unmarshal(b, &of); err != nil || of.Node == "" {
-		return nil, &cli.InputError{File: file, Err: errors.New("the file names no node")}
+		return nil, cli.Refusef(file, "the file names no node")
 	}
 	n := &upgradeCluster{self: of.Node}
 	if n.each, err = c.Node.AllServers(); err != nil {
@@ -69,7 +69,7 @@ func (n *upgradeCluster) checkReachable(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
-	return fmt.Errorf("%w: %w", cli.ErrUsage, errNoLocalAddress)
+	return cli.Usagef("%w", errNoLocalAddress)
 }
 
 // Ready asks this server's node whether it is ready.

@@ -28,7 +28,7 @@ type nodeRelease struct {
 	Changing bool `json:"changing"`
 }
 
-func (u *upgradeFlags) printStatus(ctx context.Context, c *cli.Call) error {
+func (u *upgradeOptions) runStatus(ctx context.Context, c *cli.Call, _ []string) error {
 	s, err := u.connectUpgradeServer(ctx, c)
 	if err != nil {
 		return err
@@ -58,10 +58,10 @@ func (u *upgradeFlags) printStatus(ctx context.Context, c *cli.Call) error {
 }
 
 func (r *upgradeStatus) describe() string {
-	var w strings.Builder
-	cli.WriteField(&w, "current", r.Current)
-	cli.WriteField(&w, "previous", r.Previous)
-	cli.WriteField(&w, "on this server", strings.Join(r.Staged, ", "))
+	var w cli.Text
+	w.Field("current", r.Current)
+	w.Field("previous", r.Previous)
+	w.Field("on this server", strings.Join(r.Staged, ", "))
 	fmt.Fprintln(&w)
 	t := tabwriter.NewWriter(&w, 0, 0, 2, ' ', 0)
 	for _, n := range r.Nodes {
@@ -78,7 +78,7 @@ func (r *upgradeStatus) describe() string {
 	}
 	_ = t.Flush() // writes to memory, so it cannot fail
 	if r.Next != "" {
-		fmt.Fprintf(&w, "\n  * %s\n", cli.OneLine(r.Next))
+		w.Printf("\n  * %s\n", cli.OneLine(r.Next))
 	}
 	return w.String()
 }

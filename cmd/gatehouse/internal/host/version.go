@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"debug/elf"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -30,7 +29,7 @@ hosts where the built-in copy is used. It then lists the release keys that the p
 trusts for upgrades. With --json it also prints the newest command version that it
 supports, the glibc version that each embedded file needs, and the hash that identifies
 its CUDA pack.`,
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return printVersion },
+		WrongArgs: "expected no arguments", Run: printVersion,
 	}
 }
 
@@ -49,29 +48,21 @@ type versions struct {
 	CUDAPack string `json:"cuda_pack"`
 }
 
-func printVersion(_ context.Context, c *cli.Call, args []string) error {
-	if len(args) > 0 {
-		return fmt.Errorf("%w: expected no arguments", cli.ErrUsage)
-	}
+func printVersion(_ context.Context, c *cli.Call, _ []string) error {
 	v, err := readVersions(c.Build)
 	if err != nil {
 		return err
 	}
-	if c.JSON || c.JSONL {
-		c.Print(v)
-		return nil
-	}
-	fmt.Fprintf(c.Out, "gatehouse %s (%s)\nneeds glibc %s if the host has a C++ library, %s if not; this machine has %s\n",
-		v.Version, v.Go, v.Libc, v.LibcAlone, v.HostLibc)
 	keys, err := bundle.ParseKeys(c.Build.ReleaseKeys)
 	if err != nil {
 		return err
 	}
-	if keys.Threshold() == 0 {
-		fmt.Fprintln(c.Out, "development build: it trusts no release keys, so it accepts no release for an upgrade")
-	} else {
-		fmt.Fprintf(c.Out, "accepts releases that are signed by %d of: %s\n", keys.Threshold(), strings.Join(v.ReleaseKeys, ", "))
+	accepts := "development build: it trusts no release keys, so it accepts no release for an upgrade"
+	if keys.Threshold() > 0 {
+		accepts = fmt.Sprintf("accepts releases that are signed by %d of: %s", keys.Threshold(), strings.Join(v.ReleaseKeys, ", "))
 	}
+	c.Showf(v, "gatehouse %s (%s)\nneeds glibc %s if the host has a C++ library, %s if not; this machine has %s\n%s\n",
+		v.Version, v.Go, v.Libc, v.LibcAlone, v.HostLibc, accepts)
 	return nil
 }
 
@@ -170,25 +161,19 @@ func requiredGlibc(f *elf.File) (glibcVersion, error) {
 func LicencesCommand() cli.Command {
 	return cli.Command{
 		Name: "licences", Aliases: []string{"licenses"}, Summary: "print the licences of everything in this binary",
-		Manual: "\nPrints the licences and notices of all libraries and models in this program.",
-		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(_ context.Context, c *cli.Call, args []string) error {
-				if len(args) > 0 {
-					return fmt.Errorf("%w: expected no arguments", cli.ErrUsage)
-				}
-				b, err := assets.ThirdParty.Open()
-				if err != nil {
-					return err
-				}
-				if c.JSON || c.JSONL {
-					c.Print(map[string]string{"licences": toUTF8(b)})
-				} else {
-					fmt.Fprint(c.Out, toUTF8(b))
-				}
-				return nil
-			}
-		},
+		Manual:    "\nPrints the licences and notices of all libraries and models in this program.",
+		WrongArgs: "expected no arguments", Run: runLicences,
 	}
+}
+
+func runLicences(_ context.Context, c *cli.Call, _ []string) error {
+	b, err := assets.ThirdParty.Open()
+	if err != nil {
+		return err
+	}
+	text := toUTF8(b)
+	c.Showf(map[string]string{"licences": text}, "%s", text)
+	return nil
 }
 
 // toUTF8 converts b to UTF-8, reading invalid bytes as Latin-1, the encoding of FreeType's licence.

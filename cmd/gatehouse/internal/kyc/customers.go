@@ -2,10 +2,9 @@ package kyc
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
-	"strings"
+	"io"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -14,10 +13,10 @@ import (
 
 // CustomerCommands returns the commands for customers who were not verified here.
 func CustomerCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "customers screen", Args: "FILE --out RESULT", Online: true, Summary: "screen a file of customers, and optionally monitor them",
-			Manual: `
+	var o customerOptions
+	return []cli.Command{{
+		Name: "customers screen", Args: "FILE --out RESULT", Online: true, Summary: "screen a file of customers, and optionally monitor them",
+		Manual: `
 FILE is a CSV or .xlsx file with a header. Only a column with the name is required;
 reference, type, birth_date, nationalities, documents and aliases are used if they are
 there. The command prints which columns it has used and ignored. RESULT is a CSV file with
@@ -31,26 +30,16 @@ names stay on file and are still screened.
 
 Example:
   gatehouse customers screen customers.xlsx --out result.csv --monitor`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				var o client.FileScreening
-				out := fs.String("out", "", "write the result to this `FILE`")
-				force := fs.Bool("force", false, "overwrite an existing file")
-				fs.BoolVar(&o.Monitor, "monitor", false, "keep the customers under monitoring")
-				fs.BoolVar(&o.Semicolon, "semicolon", false, "separate the result's columns by semicolons")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "FILE"); err != nil {
-						return err
-					}
-					if *out == "" {
-						return fmt.Errorf("%w: requires --out FILE", cli.ErrUsage)
-					}
-					return runFileScreening(ctx, c, args[0], *out, *force, o)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.out, "out", "", "write the result to this `FILE`")
+			fs.BoolVar(&o.force, "force", false, "overwrite an existing file")
+			fs.BoolVar(&o.screening.Monitor, "monitor", false, "keep the customers under monitoring")
+			fs.BoolVar(&o.screening.Semicolon, "semicolon", false, "separate the result's columns by semicolons")
 		},
-		{
-			Name: "customers unmonitor", Args: "[SUBJECT]", Online: true, Summary: "end the monitoring of a customer",
-			Manual: `
+		Run: o.runScreen,
+	}, {
+		Name: "customers unmonitor", Args: "[SUBJECT]", Online: true, Summary: "end the monitoring of a customer",
+		Manual: `
 The customer is no longer compared with changed lists, and the retention periods begin.
 An open case stays open. SUBJECT is in the result of 'gatehouse customers screen'.
 To name the customer by your own reference, give --subject-ref-file instead.
@@ -58,25 +47,53 @@ Sending the customer again with --monitor resumes the monitoring.
 
 Example:
   gatehouse customers unmonitor sub_06c2t0e6o1qk5f3b2a1s9d8f7g`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				file := fs.String("subject-ref-file", "", "the customer whose reference is in this `FILE` (- is stdin)")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					return runUnmonitor(ctx, c, args, *file)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.subjectRefFile, "subject-ref-file", "", "the customer whose reference is in this `FILE` (- is stdin)")
 		},
-	}
+		OwnArgs: true, Run: o.runUnmonitor,
+	}}
 }
 
-func runUnmonitor(ctx context.Context, c *cli.Call, args []string, referenceFile string) (err error) {
+type customerOptions struct {
+	screening           client.FileScreening
+	out, subjectRefFile string
+	force               bool
+}
+
+func (o *customerOptions) runScreen(ctx context.Context, c *cli.Call, args []string) error {
+	if o.out == "" {
+		return cli.Usagef("requires --out FILE")
+	}
+	files, done, err := openUploads([]string{args[0]})
+	defer done()
+	if err != nil {
+		return err
+	}
+	o.screening.Progress = c.Progress("screening")
+	var sum *client.FileSummary
+	err = cli.SaveAndPrint(c, o.out, o.force, func(n *client.Client, w io.Writer) (_ *fileScreeningResult, err error) {
+		sum, err = n.ScreenFile(ctx, files[0], o.screening, w)
+		return &fileScreeningResult{o.out, sum}, err
+	}, (*fileScreeningResult).describe)
+	if err != nil {
+		return err
+	}
+	c.Warn(sum.Warnings...)
+	if sum.NotScreened > 0 {
+		c.Warn("some customers were not screened: the column note says why")
+	}
+	return nil
+}
+
+func (o *customerOptions) runUnmonitor(ctx context.Context, c *cli.Call, args []string) (err error) {
 	q := client.SessionQuery{Monitored: true}
 	switch {
-	case referenceFile == "":
+	case o.subjectRefFile == "":
 		err = cli.CheckArgs(args, "SUBJECT")
 	case len(args) > 0:
-		err = fmt.Errorf("%w: give either SUBJECT or --subject-ref-file", cli.ErrUsage)
+		err = cli.Usagef("give either SUBJECT or --subject-ref-file")
 	default:
-		q.SubjectRef, err = readReference(referenceFile)
+		q.SubjectRef, err = readReference(o.subjectRefFile)
 	}
 	if err != nil {
 		return err
@@ -90,7 +107,7 @@ func runUnmonitor(ctx context.Context, c *cli.Call, args []string, referenceFile
 			return nil, err
 		}
 		if len(found.Sessions) == 0 {
-			return nil, &cli.InputError{File: referenceFile, Err: errors.New("no customer with this reference was put under monitoring")}
+			return nil, cli.Refusef(o.subjectRefFile, "no customer with this reference was put under monitoring")
 		}
 		return n.EndMonitoring(ctx, found.Sessions[0].Subject)
 	}, func(e *api.EndedMonitoring) string {
@@ -104,56 +121,24 @@ type fileScreeningResult struct {
 	*client.FileSummary
 }
 
-func runFileScreening(ctx context.Context, c *cli.Call, in, out string, force bool, o client.FileScreening) error {
-	files, done, err := openUploads([]string{in})
-	defer done()
-	if err != nil {
-		return err
+func (r *fileScreeningResult) describe() string {
+	var w cli.Text
+	w.Printf("%s: %s; %d clear, %d with an alert, %d not screened\n", cli.OneLine(r.File), cli.Plural(r.Rows, "row"),
+		r.Clear, r.Alerts, r.NotScreened)
+	writeListReading(&w, &api.ListReading{Columns: r.Columns})
+	if r.NameDiffers > 0 {
+		w.Field("OTHER NAME", cli.Plural(r.NameDiffers, "row")+" with a wholly different name than is on file: see the column name_differs")
 	}
-	result, err := cli.NewPrivateFile(out, force)
-	if err != nil {
-		return err
-	}
-	defer result.Discard()
-	o.Progress = c.Progress("screening")
-	var sum *client.FileSummary
-	err = cli.CallAndPrint(c, func(n *client.Client) (_ *fileScreeningResult, err error) {
-		if sum, err = n.ScreenFile(ctx, files[0], o, result.Temp); err != nil {
-			return nil, err
-		}
-		return &fileScreeningResult{out, sum}, result.Commit(nil)
-	}, func(r *fileScreeningResult) string {
-		var w strings.Builder
-		fmt.Fprintf(&w, "%s: %s; %d clear, %d with an alert, %d not screened\n", cli.OneLine(r.File), cli.Plural(r.Rows, "row"),
-			r.Clear, r.Alerts, r.NotScreened)
-		writeListReading(&w, &api.ListReading{Columns: r.Columns})
-		if r.NameDiffers > 0 {
-			cli.WriteField(&w, "OTHER NAME", cli.Plural(r.NameDiffers, "row")+" with a wholly different name than is on file: see the column name_differs")
-		}
-		return w.String()
-	})
-	if err != nil {
-		return err
-	}
-	c.Warn(sum.Warnings...)
-	if sum.NotScreened > 0 {
-		c.Warn("some customers were not screened: the column note says why")
-	}
-	return nil
+	return w.String()
 }
 
-func describeMonitoredCustomer(w *strings.Builder, c *api.MonitoredCustomer) {
+func describeMonitoredCustomer(w *cli.Text, c *api.MonitoredCustomer) {
 	w.WriteString("\nCustomer from a file, not verified here:\n")
-	write := func(field string, values []string) {
-		for _, v := range values {
-			cli.WriteField(w, field, v)
-		}
-	}
-	write("name", c.Names)
-	write("born", cli.ValueOr(c.Births, nil))
-	write("nationality", cli.ValueOr(c.Nationalities, nil))
-	write("document", cli.ValueOr(c.Documents, nil))
-	write("also screened", cli.ValueOr(c.AlsoScreened, nil))
+	w.Each("name", c.Names)
+	w.Each("born", cli.ValueOr(c.Births, nil))
+	w.Each("nationality", cli.ValueOr(c.Nationalities, nil))
+	w.Each("document", cli.ValueOr(c.Documents, nil))
+	w.Each("also screened", cli.ValueOr(c.AlsoScreened, nil))
 }
 
 // notVerified labels a monitoring record wherever it could be taken for a verification.

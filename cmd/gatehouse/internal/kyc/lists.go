@@ -18,10 +18,10 @@ import (
 )
 
 func ListCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "lists import", Args: "FILE…", Online: true, Summary: "import a screening list, pending activation",
-			Manual: `
+	var o listOptions
+	return []cli.Command{{
+		Name: "lists import", Args: "FILE…", Online: true, Summary: "import a screening list, pending activation",
+		Manual: `
 Uploads a screening list. Pass all of the list's files, exactly as they were published.
 The node detects the format from their content:
 
@@ -50,32 +50,14 @@ Exit codes: 3 a file is refused: the message names file, line and cause.
 
 Example:
   gatehouse lists import sdn.csv add.csv alt.csv sdn_comments.csv`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				name := fs.String("name", "", "`NAME` of the list: a–z, 0–9 and dashes (default: derived from the publisher or the file name)")
-				var sums []string
-				fs.Func("sha256", "published `HASH` of a file; repeat it for each file", func(s string) error {
-					sums = append(sums, s)
-					return nil
-				})
-				key := cli.DefineIdempotencyKey(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if len(args) == 0 {
-						return cli.CheckArgs(args, "FILE…")
-					}
-					files, done, err := openUploads(args)
-					defer done()
-					if err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.ScreeningList, error) {
-						return n.ImportList(ctx, *key, *name, sums, files...)
-					}, describeList)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.name, "name", "", "`NAME` of the list: a–z, 0–9 and dashes (default: derived from the publisher or the file name)")
+			cli.ListVar(fs, &o.sums, "sha256", "published `HASH` of a file; repeat it for each file")
 		},
-		{
-			Name: "lists status", Online: true, Summary: "show the screening lists and their age",
-			Manual: `
+		Idempotent: true, Run: o.runImport,
+	}, {
+		Name: "lists status", Online: true, Summary: "show the screening lists and their age",
+		Manual: `
 Prints each list with its active version, its pending version, and any undo that awaits
 a second approver. A list becomes stale 48 hours after its last import, and too old
 after 14 days. While a list is too old, names count as not screened. Import the
@@ -89,29 +71,10 @@ Exit codes: 0 all are up to date, or there is none; 1 one is stale, too old or o
 
 Example:
   gatehouse lists status`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.ScreeningLists, error) {
-						all, err := n.Lists(ctx)
-						if err != nil {
-							return nil, err
-						}
-						for _, l := range all.Lists {
-							if v := l.Active; v != nil && (cli.ValueOr(v.State, api.ListStateCurrent) != api.ListStateCurrent || v.Outdated != nil) {
-								c.Exit = cli.ExitFailure
-							}
-						}
-						return all, nil
-					}, describeLists)
-				}
-			},
-		},
-		{
-			Name: "lists show", Args: "LIST [ENTRY]", Online: true, Summary: "show a list with its pending changes, or one entry",
-			Manual: `
+		Run: cli.Online(runListsStatus, describeLists),
+	}, {
+		Name: "lists show", Args: "LIST [ENTRY]", Online: true, Summary: "show a list with its pending changes, or one entry",
+		Manual: `
 Prints the versions of the list, and up to 200 entries that the pending version adds,
 changes or removes. It compares the customers with that version, and says how many cases
 its activation would open. If you give ENTRY (the publisher's id of an entry), it prints
@@ -119,22 +82,10 @@ that entry from the active version instead.
 
 Example:
   gatehouse lists show ofac-sdn 306`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if len(args) == 2 {
-						return cli.CallAndPrint(c, func(n *client.Client) (*api.ListEntry, error) { return n.ListEntry(ctx, args[0], args[1]) },
-							describeListEntry)
-					}
-					if err := cli.CheckArgs(args, "LIST"); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.ScreeningList, error) { return n.List(ctx, args[0]) }, describeList)
-				}
-			},
-		},
-		{
-			Name: "lists activate", Args: "LIST [VERSION]", Online: true, Summary: "activate the imported version of a list",
-			Manual: `
+		Run: runListsShow,
+	}, {
+		Name: "lists activate", Args: "LIST [VERSION]", Online: true, Summary: "activate the imported version of a list",
+		Manual: `
 Activates the pending version. If other people import lists too, pass the VERSION that
 'lists import' printed, so that you activate the one you reviewed.
 
@@ -145,12 +96,10 @@ that is renamed or expires sooner also counts as lost.
 
 Example:
   gatehouse lists activate ofac-sdn`,
-			Flags: listVersionAction(func(l *api.ScreeningList) *api.ListVersion { return l.Waiting },
-				"no version is pending activation", (*client.Client).ActivateList),
-		},
-		{
-			Name: "lists undo", Args: "LIST [VERSION]", Online: true, Summary: "reactivate the previous version of a list",
-			Manual: `
+		Idempotent: true, Run: cli.Online(runListsActivate, describeList),
+	}, {
+		Name: "lists undo", Args: "LIST [VERSION]", Online: true, Summary: "reactivate the previous version of a list",
+		Manual: `
 Reactivates the previous version, or deactivates the list if there is none. Running the
 command again reverses the undo.
 
@@ -161,59 +110,89 @@ second person runs the same command within 24 hours.
 
 Example:
   gatehouse lists undo ofac-sdn`,
-			Flags: listVersionAction(func(l *api.ScreeningList) *api.ListVersion { return l.Active }, "no version is active", (*client.Client).UndoList),
-		},
-		{
-			Name: "lists remove", Args: "LIST", Online: true, Summary: "remove an inactive list",
-			Manual: `
+		Idempotent: true, Run: cli.Online(runListsUndo, describeList),
+	}, {
+		Name: "lists remove", Args: "LIST", Online: true, Summary: "remove an inactive list",
+		Manual: `
 Deletes the files of a list that has no active version. A list has no active version if
 it was never activated, or if 'lists undo' deactivated it.
 
 Example:
   gatehouse lists remove watch`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "LIST"); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.ScreeningList, error) { return n.RemoveList(ctx, args[0]) },
-						func(l *api.ScreeningList) string {
-							return fmt.Sprintf("List %s: removed\n", cli.OneLine(l.Name))
-						})
-				}
-			},
-		},
-	}
+		Run: cli.MethodOnArg((*client.Client).RemoveList, describeRemovedList),
+	}}
 }
 
-// listVersionAction builds a command that calls do on the list version given as an argument. Without that
-// argument, the function of selects the version.
-func listVersionAction(of func(*api.ScreeningList) *api.ListVersion, none string, do func(*client.Client, context.Context,
-	string, string, string) (*api.ScreeningList, error)) func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-	return func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-		key := cli.DefineIdempotencyKey(fs)
-		return func(ctx context.Context, c *cli.Call, args []string) error {
-			if len(args) != 2 {
-				if err := cli.CheckArgs(args, "LIST"); err != nil {
-					return err
-				}
-			}
-			return cli.CallAndPrint(c, func(n *client.Client) (*api.ScreeningList, error) {
-				if len(args) == 2 {
-					return do(n, ctx, *key, args[0], args[1])
-				}
-				l, err := findList(ctx, n, args[0])
-				if err != nil {
-					return nil, err
-				}
-				v := of(l)
-				if v == nil {
-					return nil, &cli.InputError{File: args[0], Err: errors.New(none)}
-				}
-				return do(n, ctx, *key, args[0], v.Id)
-			}, describeList)
+type listOptions struct {
+	name string
+	sums []string
+}
+
+func (o *listOptions) runImport(ctx context.Context, c *cli.Call, args []string) error {
+	files, done, err := openUploads(args)
+	defer done()
+	if err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.ScreeningList, error) {
+		return n.ImportList(ctx, c.Key, o.name, o.sums, files...)
+	}, describeList)
+}
+
+func runListsStatus(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.ScreeningLists, error) {
+	all, err := n.Lists(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range all.Lists {
+		if v := l.Active; v != nil && (cli.ValueOr(v.State, api.ListStateCurrent) != api.ListStateCurrent || v.Outdated != nil) {
+			c.Exit = cli.ExitFailure
 		}
 	}
+	return all, nil
+}
+
+func runListsShow(ctx context.Context, c *cli.Call, args []string) error {
+	if len(args) == 2 {
+		return cli.CallAndPrint(c, func(n *client.Client) (*api.ListEntry, error) { return n.ListEntry(ctx, args[0], args[1]) },
+			describeListEntry)
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.ScreeningList, error) { return n.List(ctx, args[0]) }, describeList)
+}
+
+func runListsActivate(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.ScreeningList, error) {
+	version, err := chooseVersion(ctx, n, args, func(l *api.ScreeningList) *api.ListVersion { return l.Waiting }, "no version is pending activation")
+	if err != nil {
+		return nil, err
+	}
+	return n.ActivateList(ctx, c.Key, args[0], version)
+}
+
+func runListsUndo(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.ScreeningList, error) {
+	version, err := chooseVersion(ctx, n, args, func(l *api.ScreeningList) *api.ListVersion { return l.Active }, "no version is active")
+	if err != nil {
+		return nil, err
+	}
+	return n.UndoList(ctx, c.Key, args[0], version)
+}
+
+func describeRemovedList(l *api.ScreeningList) string {
+	return fmt.Sprintf("List %s: removed\n", cli.OneLine(l.Name))
+}
+
+// chooseVersion returns the version that follows the list in args. Without that argument, the function of selects it.
+func chooseVersion(ctx context.Context, n *client.Client, args []string, of func(*api.ScreeningList) *api.ListVersion, none string) (string, error) {
+	if len(args) == 2 {
+		return args[1], nil
+	}
+	l, err := findList(ctx, n, args[0])
+	if err != nil {
+		return "", err
+	}
+	if of(l) == nil {
+		return "", cli.Refusef(args[0], "%s", none)
+	}
+	return of(l).Id, nil
 }
 
 // findList returns a list without the details of its pending version, which take long to compute.
@@ -239,7 +218,7 @@ func openUploads(names []string) (files []*client.File, done func(), err error) 
 	for _, name := range names {
 		f, err := os.Open(name)
 		if err != nil {
-			return nil, done, &cli.InputError{File: name, Err: fmt.Errorf("the file cannot be opened: %w", errors.Unwrap(err))}
+			return nil, done, cli.Refusef(name, "the file cannot be opened: %w", errors.Unwrap(err))
 		}
 		open = append(open, f)
 		st, err := f.Stat()
@@ -247,7 +226,7 @@ func openUploads(names []string) (files []*client.File, done func(), err error) 
 			return nil, done, &cli.InputError{File: name, Err: err}
 		}
 		if !st.Mode().IsRegular() {
-			return nil, done, &cli.InputError{File: name, Err: errors.New("not a regular file")}
+			return nil, done, cli.Refusef(name, "not a regular file")
 		}
 		files = append(files, &client.File{Name: filepath.Base(name), Body: io.NewSectionReader(f, 0, st.Size())})
 	}
@@ -258,22 +237,20 @@ func describeLists(all *api.ScreeningLists) string {
 	if len(all.Lists) == 0 {
 		return "There are no screening lists: customers are not screened. 'gatehouse lists import' adds one.\n"
 	}
-	var w strings.Builder
-	if all.NotScreened != nil {
-		fmt.Fprintf(&w, "Customers are not screened: %s.\n", cli.OneLine(*all.NotScreened))
-	}
+	var w cli.Text
+	w.PrintOptional("Customers are not screened: %s.\n", all.NotScreened)
 	for _, l := range all.Lists {
 		w.WriteString(describeList(&l))
 	}
 	if f := all.Rescreening; f != nil {
-		fmt.Fprintf(&w, "\n%s\nSee 'gatehouse rescreening status'.\n", cli.OneLine(f.Summary))
+		w.Printf("\n%s\nSee 'gatehouse rescreening status'.\n", cli.OneLine(f.Summary))
 	}
 	return w.String()
 }
 
 func describeList(l *api.ScreeningList) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "List %s\n", cli.OneLine(l.Name))
+	var w cli.Text
+	w.Printf("List %s\n", cli.OneLine(l.Name))
 	in := "none: names are not compared with this list"
 	if v := l.Active; v != nil {
 		checked := ", up to date "
@@ -291,11 +268,10 @@ func describeList(l *api.ScreeningList) string {
 			in += ", LEFT OUT by the settings"
 		}
 	}
-	cli.WriteField(&w, "in force", in)
+	w.Field("in force", in)
 	writeListContent(&w, l.Active)
-	writeListWarnings(&w, l.Active)
 	if u := l.Undo; u != nil && l.Active != nil {
-		cli.WriteField(&w, "undo", "proposed "+cli.FormatTime(u.ProposedAt)+" by "+u.ProposedBy+
+		w.Field("undo", "proposed "+cli.FormatTime(u.ProposedAt)+" by "+u.ProposedBy+
 			"; another person confirms it with: gatehouse lists undo "+l.Name+" "+l.Active.Id)
 	}
 	if r := l.Repeat; r != nil {
@@ -303,22 +279,17 @@ func describeList(l *api.ScreeningList) string {
 		if r.FinishedAt == nil {
 			text += "; not finished yet"
 		}
-		cli.WriteField(&w, "customers", text)
+		w.Field("customers", text)
 	}
-	if l.Salt != nil {
-		cli.WriteField(&w, "audit salt", *l.Salt)
-	}
+	w.Optional("audit salt", l.Salt)
 	if v := l.Waiting; v != nil {
-		cli.WriteField(&w, "waiting", describeVersion(v))
+		w.Field("waiting", describeVersion(v))
 		writeListContent(&w, v)
-		writeListWarnings(&w, v)
-		cli.WriteField(&w, "imported", cli.FormatTime(v.ImportedAt)+" by "+v.ImportedBy)
-		cli.WriteField(&w, "changes", fmt.Sprintf("%d added, %d changed, %d removed", v.Added, v.Changed, v.Removed))
+		w.Field("imported", cli.FormatTime(v.ImportedAt)+" by "+v.ImportedBy)
+		w.Fieldf("changes", "%d added, %d changed, %d removed", v.Added, v.Changed, v.Removed)
 		if n := cli.ValueOr(v.UnreadDates, 0); n > 0 {
-			cli.WriteField(&w, "not read", cli.Plural(n, "date")+" of birth")
-			for _, where := range cli.ValueOr(l.Unread, nil) {
-				cli.WriteField(&w, "", where)
-			}
+			w.Field("not read", cli.Plural(n, "date")+" of birth")
+			w.Each("", cli.ValueOr(l.Unread, nil))
 		}
 		if f := l.Forecast; f != nil {
 			whom := "customers in a sample"
@@ -327,51 +298,40 @@ func describeList(l *api.ScreeningList) string {
 			} else if f.Invented { // from a node of 0.3.0
 				whom = "invented people, as there are few customers"
 			}
-			cli.WriteField(&w, "forecast", fmt.Sprintf("would raise alerts for %d of %d %s", f.Alerts, f.Compared, whom))
+			w.Fieldf("forecast", "would raise alerts for %d of %d %s", f.Alerts, f.Compared, whom)
 			if f.Cases != nil {
-				cli.WriteField(&w, "", "would open "+cli.Plural(*f.Cases, "case")+" among them")
+				w.Field("", "would open "+cli.Plural(*f.Cases, "case")+" among them")
 			}
 		}
 		next := "gatehouse lists activate " + l.Name + " " + v.Id
 		if v.SecondPerson {
 			next += ", by another person than the importer"
 		}
-		cli.WriteField(&w, "next", next)
+		w.Field("next", next)
 	}
 	if l.Reading != nil {
 		writeListReading(&w, l.Reading)
 	}
-	if l.Changes != nil {
-		for _, c := range *l.Changes {
-			text := c.Entry + "  " + c.Name
-			if c.Detail != nil {
-				text += "  (" + *c.Detail + ")"
-			}
-			cli.WriteField(&w, string(c.Change), text)
+	for _, c := range cli.ValueOr(l.Changes, nil) {
+		text := c.Entry + "  " + c.Name
+		if c.Detail != nil {
+			text += "  (" + *c.Detail + ")"
 		}
+		w.Field(string(c.Change), text)
 	}
 	return w.String()
 }
 
-// writeListContent writes the hash by which the audit log identifies the files of a version, which may be nil.
-func writeListContent(w *strings.Builder, v *api.ListVersion) {
-	if v != nil && v.Content != nil {
-		cli.WriteField(w, "content", *v.Content)
-	}
-}
-
-// writeListWarnings writes the warnings about a version, which may be nil.
-func writeListWarnings(w *strings.Builder, v *api.ListVersion) {
-	if v == nil {
-		return
-	}
-	for _, warning := range cli.ValueOr(v.Warnings, nil) {
-		cli.WriteField(w, "WARNING", warning)
+// writeListContent writes the hash by which the audit log identifies the files of a version, and the warnings about it. v may be nil.
+func writeListContent(w *cli.Text, v *api.ListVersion) {
+	if v != nil {
+		w.Optional("content", v.Content)
+		w.Each("WARNING", cli.ValueOr(v.Warnings, nil))
 	}
 }
 
 // writeListReading says how the file of a bank's own list was understood.
-func writeListReading(w *strings.Builder, r *api.ListReading) {
+func writeListReading(w *cli.Text, r *api.ListReading) {
 	var used, ignored []string
 	for _, c := range r.Columns {
 		switch {
@@ -386,15 +346,12 @@ func writeListReading(w *strings.Builder, r *api.ListReading) {
 	for _, sheet := range cli.ValueOr(r.IgnoredSheets, nil) {
 		ignored = append(ignored, fmt.Sprintf("sheet %q", sheet))
 	}
-	for _, field := range [][2]string{{"encoding", cli.ValueOr(r.Encoding, "")}, {"sheet", cli.ValueOr(r.Sheet, "")},
-		{"columns", strings.Join(used, ", ")}, {"ignored", strings.Join(ignored, ", ")}, {"dates", cli.ValueOr(r.DateOrder, "")}} {
-		if field[1] != "" {
-			cli.WriteField(w, field[0], field[1])
-		}
-	}
-	for _, note := range cli.ValueOr(r.Notes, nil) {
-		cli.WriteField(w, "NOTE", note)
-	}
+	w.NonEmpty("encoding", cli.ValueOr(r.Encoding, ""))
+	w.NonEmpty("sheet", cli.ValueOr(r.Sheet, ""))
+	w.NonEmpty("columns", strings.Join(used, ", "))
+	w.NonEmpty("ignored", strings.Join(ignored, ", "))
+	w.NonEmpty("dates", cli.ValueOr(r.DateOrder, ""))
+	w.Each("NOTE", cli.ValueOr(r.Notes, nil))
 	for i, e := range r.FirstRows {
 		cells := []string{e.Id, string(e.Kind), strings.Join(e.Names, "; ")}
 		for _, all := range []*[]string{e.Births, e.Nationalities, e.Documents, e.Programs} {
@@ -402,7 +359,7 @@ func writeListReading(w *strings.Builder, r *api.ListReading) {
 				cells = append(cells, strings.Join(*all, "; "))
 			}
 		}
-		cli.WriteField(w, map[bool]string{true: "first rows"}[i == 0], strings.Join(cells, " | "))
+		w.Field(map[bool]string{true: "first rows"}[i == 0], strings.Join(cells, " | "))
 	}
 }
 
@@ -415,32 +372,26 @@ func describeVersion(v *api.ListVersion) string {
 }
 
 func describeListEntry(e *api.ListEntry) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Entry %s\n", cli.OneLine(e.Id))
+	var w cli.Text
+	w.Printf("Entry %s\n", cli.OneLine(e.Id))
 	writeListEntryFields(&w, e)
 	return w.String()
 }
 
-func writeListEntryFields(w *strings.Builder, e *api.ListEntry) {
-	cli.WriteField(w, "kind", string(e.Kind))
-	if e.Category != nil { // not sent by nodes of earlier releases
-		cli.WriteField(w, "category", *e.Category)
-	}
+func writeListEntryFields(w *cli.Text, e *api.ListEntry) {
+	w.Field("kind", string(e.Kind))
+	w.Optional("category", e.Category) // not sent by nodes of earlier releases
 	for i, n := range e.Names {
-		cli.WriteField(w, map[bool]string{true: "name", false: "also"}[i == 0], n)
+		w.Field(map[bool]string{true: "name", false: "also"}[i == 0], n)
 	}
 	for _, one := range []struct {
 		name string
 		all  *[]string
 	}{{"born", e.Births}, {"nationality", e.Nationalities}, {"documents", e.Documents}, {"programmes", e.Programs}} {
 		if one.all != nil {
-			cli.WriteField(w, one.name, strings.Join(*one.all, "; "))
+			w.Field(one.name, strings.Join(*one.all, "; "))
 		}
 	}
-	if e.ValidUntil != nil {
-		cli.WriteField(w, "valid until", *e.ValidUntil)
-	}
-	if e.Remarks != nil {
-		cli.WriteField(w, "remarks", *e.Remarks)
-	}
+	w.Optional("valid until", e.ValidUntil)
+	w.Optional("remarks", e.Remarks)
 }

@@ -10,45 +10,41 @@ import (
 )
 
 func describeModels(m *api.Models) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Models: %s\n", describeStage(m))
-	cli.WriteField(&w, "active", describePack(&m.Active))
+	var w cli.Text
+	w.Printf("Models: %s\n", describeStage(m))
+	w.Field("active", describePack(&m.Active))
 	if m.Stage == api.ModelStagePromoted {
-		cli.WriteField(&w, "previous pack", describePack(m.Other))
+		w.Field("previous pack", describePack(m.Other))
 	} else if m.Other != nil {
-		cli.WriteField(&w, "next pack", describePack(m.Other))
+		w.Field("next pack", describePack(m.Other))
 	}
 	if r := m.Retired; r != nil {
-		cli.WriteField(&w, "retired", fmt.Sprintf("%s; %s stopped being searchable", r.Pack, cli.Plural(int(r.FacesLost), "face")))
+		w.Fieldf("retired", "%s; %s stopped being searchable", r.Pack, cli.Plural(int(r.FacesLost), "face"))
 	}
 	for _, n := range m.Nodes {
-		cli.WriteField(&w, "node", describeModelNode(n))
+		w.Field("node", describeModelNode(n))
 		if n.Warning != nil {
-			cli.WriteField(&w, "WARNING", n.Name+": "+*n.Warning)
+			w.Field("WARNING", n.Name+": "+*n.Warning)
 		}
 	}
 	if r := m.Recomputation; r != nil {
-		cli.WriteField(&w, "recomputation", describeRecomputation(r))
+		w.Field("recomputation", describeRecomputation(r))
 		if t := r.Total; t.WithoutPicture > 0 {
-			cli.WriteField(&w, "no picture", fmt.Sprintf("%s, %d of them on the blocklist; searched with the pack that enrolled them",
-				cli.Plural(int(t.WithoutPicture), "face"), t.BlockedWithoutPicture))
+			w.Fieldf("no picture", "%s, %d of them on the blocklist; searched with the pack that enrolled them",
+				cli.Plural(int(t.WithoutPicture), "face"), t.BlockedWithoutPicture)
 		}
 	}
 	writeModelFigures(&w, "shadow", m.Shadow)
 	writeModelFigures(&w, "canary", m.Canary)
 	if r := m.Rollback; r != nil {
-		cli.WriteField(&w, "rolled back", "automatically, "+cli.FormatTime(r.At)+": "+r.Reason)
+		w.Field("rolled back", "automatically, "+cli.FormatTime(r.At)+": "+r.Reason)
 	}
 	if p := m.Proposal; p != nil {
-		cli.WriteField(&w, "PROPOSED", fmt.Sprintf("%s, by %s (%s), %s; not in effect yet", p.Text, p.ProposerName, p.ProposedBy, cli.FormatTime(p.ProposedAt)))
-		if p.Own {
-			cli.WriteField(&w, "", "you proposed it, so repeating the command does not count as the approval")
-		}
+		w.Fieldf("PROPOSED", "%s, by %s (%s), %s; not in effect yet", p.Text, p.ProposerName, p.ProposedBy, cli.FormatTime(p.ProposedAt))
+		w.FieldIf(p.Own, "", "you proposed it, so repeating the command does not count as the approval")
 	}
-	if m.Recommendation != nil {
-		cli.WriteField(&w, "note", *m.Recommendation)
-	}
-	cli.WriteField(&w, "to do", m.Next)
+	w.Optional("note", m.Recommendation)
+	w.Field("to do", m.Next)
 	return w.String()
 }
 
@@ -116,7 +112,7 @@ func describeRecomputation(r *api.ModelRecomputation) string {
 }
 
 // writeModelFigures writes the comparison of both packs under a name. f may be nil.
-func writeModelFigures(w *strings.Builder, name string, f *api.ModelFigures) {
+func writeModelFigures(w *cli.Text, name string, f *api.ModelFigures) {
 	if f == nil {
 		return
 	}
@@ -125,23 +121,21 @@ func writeModelFigures(w *strings.Builder, name string, f *api.ModelFigures) {
 	if f.Decided > 0 {
 		text += fmt.Sprintf("; the canary decided %d, %d over its time budget", f.Decided, f.OverBudget)
 	}
-	cli.WriteField(w, name, text)
+	w.Field(name, text)
 	if f.Compared == 0 {
 		return
 	}
 	for _, o := range f.Outcomes {
-		if o.Active != o.Next {
-			cli.WriteField(w, "", fmt.Sprintf("%s -> %s: %d", o.Active, o.Next, o.Sessions))
-		}
+		w.FieldIf(o.Active != o.Next, "", "%s -> %s: %d", o.Active, o.Next, o.Sessions)
 	}
-	cli.WriteField(w, "", fmt.Sprintf("old / new pack: only it matched %d / %d, only it found a known face %d / %d, %d / %d ms; score shift %+.2f",
-		f.MatchOnlyActive, f.MatchOnlyNext, f.DuplicateOnlyActive, f.DuplicateOnlyNext, f.ActiveMs, f.NextMs, f.ScoreShift))
+	w.Fieldf("", "old / new pack: only it matched %d / %d, only it found a known face %d / %d, %d / %d ms; score shift %+.2f",
+		f.MatchOnlyActive, f.MatchOnlyNext, f.DuplicateOnlyActive, f.DuplicateOnlyNext, f.ActiveMs, f.NextMs, f.ScoreShift)
 }
 
 func describeModelDryRun(d *api.ModelDryRun) string {
-	var w strings.Builder
+	var w cli.Text
 	for _, t := range d.Tenants {
-		fmt.Fprintf(&w, "Tenant %s (%s): %s -> %s\n", cli.OneLine(t.Name), cli.OneLine(t.Tenant), cli.OneLine(t.Before.Pack), cli.OneLine(t.After.Pack))
+		w.Printf("Tenant %s (%s): %s -> %s\n", cli.OneLine(t.Name), cli.OneLine(t.Tenant), cli.OneLine(t.Before.Pack), cli.OneLine(t.After.Pack))
 		for _, row := range []struct {
 			name, rate    string
 			before, after api.ModelThreshold
@@ -150,13 +144,11 @@ func describeModelDryRun(d *api.ModelDryRun) string {
 			{"other person", "FMR", t.Before.OtherPerson, t.After.OtherPerson},
 			{"search", "FPIR", t.Before.Search, t.After.Search},
 		} {
-			cli.WriteField(&w, row.name, describeThreshold(row.before, row.rate)+" -> "+describeThreshold(row.after, row.rate))
+			w.Field(row.name, describeThreshold(row.before, row.rate)+" -> "+describeThreshold(row.after, row.rate))
 		}
-		cli.WriteField(&w, "faces", fmt.Sprintf("%d of customers; %d on any list have no picture, and stay with the old pack", t.Faces, t.FacesLeft))
+		w.Fieldf("faces", "%d of customers; %d on any list have no picture, and stay with the old pack", t.Faces, t.FacesLeft)
 		writeModelFigures(&w, "decisions", t.Evidence)
-		for _, warning := range t.Warnings {
-			cli.WriteField(&w, "WARNING", warning)
-		}
+		w.Each("WARNING", t.Warnings)
 		w.WriteString("\n")
 	}
 	return w.String()

@@ -1,7 +1,6 @@
 package kyc
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -16,10 +15,10 @@ import (
 )
 
 func RetentionCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "retention show", Online: true, Summary: "show the retention periods",
-			Manual: `
+	var o retentionOptions
+	return []cli.Command{{
+		Name: "retention show", Online: true, Summary: "show the retention periods",
+		Manual: `
 Prints the retention periods and any pending change to them. The periods define how long
 pictures, face templates and results are kept after the relationship with a person has
 ended. Until retention periods are set, data is kept indefinitely. Only the pictures of
@@ -31,11 +30,10 @@ person's last session.
 
 Example:
   gatehouse retention show`,
-			Flags: retentionAction((*client.Client).Retention),
-		},
-		{
-			Name: "retention set", Args: "[--pictures TIME] [--templates TIME] [--results TIME]", Online: true, Summary: "change the retention periods",
-			Manual: `
+		Run: cli.Method((*client.Client).Retention, describeRetention),
+	}, {
+		Name: "retention set", Args: "[--pictures TIME] [--templates TIME] [--results TIME]", Online: true, Summary: "change the retention periods",
+		Manual: `
 Each period is a number of months (18m) or years (5y). The period for results must be 5
 to 10 years. When it ends, all of the person's data is erased. Pictures and templates
 can have shorter periods, of at least one month.
@@ -46,20 +44,12 @@ Run 'retention preview' first to see what would be deleted.
 
 Example:
   gatehouse retention set --pictures 5y --templates 2y --results 5y`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				p := definePeriods(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Retention, error) { return n.SetRetention(ctx, *p) }, describeRetention)
-				}
-			},
-		},
-		{
-			Name: "retention approve", Args: "[--pictures TIME] [--templates TIME] [--results TIME]", Online: true,
-			Summary: "approve proposed retention periods",
-			Manual: `
+		Flags: func(fs *flag.FlagSet) { definePeriods(fs, &o.periods) },
+		Run:   cli.Online(o.runSet, describeRetention),
+	}, {
+		Name: "retention approve", Args: "[--pictures TIME] [--templates TIME] [--results TIME]", Online: true,
+		Summary: "approve proposed retention periods",
+		Manual: `
 Approves the retention periods that were proposed with 'retention set'. Repeat the
 proposed periods in the flags, so that you cannot approve a different proposal by
 mistake. The periods take effect a day later. Until then, 'retention withdraw' cancels
@@ -71,34 +61,20 @@ reset yours.
 
 Example:
   gatehouse retention approve --pictures 5y --templates 2y --results 5y`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				p, key := definePeriods(fs), cli.DefineIdempotencyKey(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Retention, error) { return n.ApproveRetention(ctx, *key, *p) }, describeRetention)
-				}
-			},
-		},
-		{
-			Name: "retention withdraw", Online: true, Summary: "withdraw proposed retention periods, even if approved",
-			Manual: `
+		Flags:      func(fs *flag.FlagSet) { definePeriods(fs, &o.periods) },
+		Idempotent: true, Run: cli.Online(o.runApprove, describeRetention),
+	}, {
+		Name: "retention withdraw", Online: true, Summary: "withdraw proposed retention periods, even if approved",
+		Manual: `
 Withdraws the pending change. This is possible until the periods take effect.
 
 Example:
   gatehouse retention withdraw`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				key := cli.DefineIdempotencyKey(fs)
-				return retentionAction(func(n *client.Client, ctx context.Context) (*api.Retention, error) {
-					return n.WithdrawRetention(ctx, *key)
-				})(fs)
-			},
-		},
-		{
-			Name: "retention preview", Args: "[--pictures TIME --templates TIME --results TIME] [--until TIME]", Online: true,
-			Summary: "show what would be deleted, without deleting it",
-			Manual: `
+		Idempotent: true, Run: cli.Online(runRetentionWithdraw, describeRetention),
+	}, {
+		Name: "retention preview", Args: "[--pictures TIME --templates TIME --results TIME] [--until TIME]", Online: true,
+		Summary: "show what would be deleted, without deleting it",
+		Manual: `
 Prints a line for each person whose data is due for deletion, followed by the totals.
 --until includes data that will be due by that time. If you give no retention periods,
 the command uses the active periods, or 5 years if none are set. With --json, each
@@ -106,61 +82,80 @@ person is printed as one line.
 
 Example:
   gatehouse retention preview --pictures 5y --templates 2y --results 5y --until 2027-01-01T00:00:00Z`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				var until *cli.OptionalTime
-				p := definePeriods(fs)
-				fs.Var(cli.TimeFlag{To: &until}, "until", "look ahead to this `TIME` (default: now)")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					given := p
-					if fs.Lookup("pictures").Value.String()+fs.Lookup("templates").Value.String()+fs.Lookup("results").Value.String() == "" {
-						given = nil
-					}
-					return runRetentionPreview(ctx, c, given, time.Time(cli.ValueOr(until, cli.OptionalTime{})))
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			definePeriods(fs, &o.periods)
+			cli.TimeVar(fs, &o.until, "until", "look ahead to this `TIME` (default: now)")
 		},
-	}
+		Run: o.runPreview,
+	}}
 }
 
-// retentionAction builds a retention command that takes no arguments.
-func retentionAction(do func(*client.Client, context.Context) (*api.Retention, error)) func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-	return func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-		return func(ctx context.Context, c *cli.Call, args []string) error {
-			if err := cli.CheckArgs(args); err != nil {
-				return err
-			}
-			return cli.CallAndPrint(c, func(n *client.Client) (*api.Retention, error) { return do(n, ctx) }, describeRetention)
+type retentionOptions struct {
+	periods api.RetentionPeriods
+	until   *time.Time
+}
+
+func (o *retentionOptions) runSet(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*api.Retention, error) {
+	return n.SetRetention(ctx, o.periods)
+}
+
+func (o *retentionOptions) runApprove(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.Retention, error) {
+	return n.ApproveRetention(ctx, c.Key, o.periods)
+}
+
+func runRetentionWithdraw(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.Retention, error) {
+	return n.WithdrawRetention(ctx, c.Key)
+}
+
+func (o *retentionOptions) runPreview(ctx context.Context, c *cli.Call, _ []string) error {
+	var given *api.RetentionPeriods
+	if c.IsSet("pictures") || c.IsSet("templates") || c.IsSet("results") {
+		given = &o.periods
+	}
+	n, err := c.Node.Client()
+	if err != nil {
+		return err
+	}
+	c.JSONL = c.JSON // one JSON object per line
+	people, pictures, bytes := 0, 0, int64(0)
+	for cursor := ""; ; {
+		page, err := n.PreviewRetention(ctx, given, cli.ValueOr(o.until, time.Time{}), cursor)
+		if err != nil {
+			return err
 		}
+		for _, u := range page.Subjects {
+			people++
+			pictures, bytes = pictures+u.Pictures, bytes+u.Bytes
+			cli.Show(c, &u, func(u *api.SubjectDue) string { return describeDueDeletion(u, page.Until) })
+		}
+		if page.Next == nil {
+			if !c.JSON {
+				fmt.Fprintf(c.Out, "%s, %s, %s; kept: %s\n", cli.Plural(people, "subject"), cli.Plural(pictures, "picture"),
+					cli.GiB(bytes), describePeriods(&page.Periods))
+			}
+			return nil
+		}
+		cursor = *page.Next
 	}
 }
 
-// monthsFlag parses a period such as 18m or 5y into months.
-type monthsFlag struct {
-	to   *int
-	text string
-}
-
-func (m *monthsFlag) String() string { return m.text }
-
-func (m *monthsFlag) Set(text string) error {
-	unit := map[string]int{"m": 1, "y": 12}[text[max(0, len(text)-1):]]
-	n, err := strconv.Atoi(text[:max(0, len(text)-1)])
-	if err != nil || unit == 0 || n < 1 || n > 1200 {
-		return errors.New("expected a number of months or years like 18m or 5y")
+// definePeriods defines the flags that take a period such as 18m or 5y, in months.
+func definePeriods(fs *flag.FlagSet, p *api.RetentionPeriods) {
+	period := func(months *int, name, usage string) {
+		*months = 60
+		fs.Func(name, usage, func(text string) error {
+			unit := map[string]int{"m": 1, "y": 12}[text[max(0, len(text)-1):]]
+			n, err := strconv.Atoi(text[:max(0, len(text)-1)])
+			if err != nil || unit == 0 || n < 1 || n > 1200 {
+				return errors.New("expected a number of months or years like 18m or 5y")
+			}
+			*months = n * unit
+			return nil
+		})
 	}
-	*m.to, m.text = n*unit, text
-	return nil
-}
-
-func definePeriods(fs *flag.FlagSet) *api.RetentionPeriods {
-	p := &api.RetentionPeriods{Pictures: 60, Templates: 60, Results: 60}
-	fs.Var(&monthsFlag{to: &p.Pictures}, "pictures", "keep pictures for this `TIME` (default: 5y)")
-	fs.Var(&monthsFlag{to: &p.Templates}, "templates", "keep faces in the gallery for this `TIME` (default: 5y)")
-	fs.Var(&monthsFlag{to: &p.Results}, "results", "keep results for this `TIME`, then erase the person (default: 5y)")
-	return p
+	period(&p.Pictures, "pictures", "keep pictures for this `TIME` (default: 5y)")
+	period(&p.Templates, "templates", "keep faces in the gallery for this `TIME` (default: 5y)")
+	period(&p.Results, "results", "keep results for this `TIME`, then erase the person (default: 5y)")
 }
 
 func describePeriods(p *api.RetentionPeriods) string {
@@ -186,48 +181,20 @@ func RetentionSummary(r *api.Retention) string {
 }
 
 func describeRetention(r *api.Retention) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Retention: %s\n", RetentionSummary(r))
+	var w cli.Text
+	w.Printf("Retention: %s\n", RetentionSummary(r))
 	if p := r.Proposal; p != nil {
-		cli.WriteField(&w, "proposed", describePeriods(&p.Periods))
-		cli.WriteField(&w, "by", fmt.Sprintf("%s, %s", p.ProposedBy, cli.FormatTime(p.ProposedAt)))
+		w.Field("proposed", describePeriods(&p.Periods))
+		w.Fieldf("by", "%s, %s", p.ProposedBy, cli.FormatTime(p.ProposedAt))
 		if p.ApprovedBy == nil {
-			cli.WriteField(&w, "waits for", fmt.Sprintf("another person: 'gatehouse retention approve --pictures %dm --templates %dm --results %dm'",
-				p.Periods.Pictures, p.Periods.Templates, p.Periods.Results))
+			w.Fieldf("waits for", "another person: 'gatehouse retention approve --pictures %dm --templates %dm --results %dm'",
+				p.Periods.Pictures, p.Periods.Templates, p.Periods.Results)
 		} else {
-			cli.WriteField(&w, "approved by", *p.ApprovedBy)
-			cli.WriteField(&w, "takes effect", cli.FormatTime(cli.ValueOr(p.EffectiveAt, time.Time{})))
+			w.Field("approved by", *p.ApprovedBy)
+			w.Field("takes effect", cli.FormatTime(cli.ValueOr(p.EffectiveAt, time.Time{})))
 		}
 	}
 	return w.String()
-}
-
-func runRetentionPreview(ctx context.Context, c *cli.Call, p *api.RetentionPeriods, until time.Time) error {
-	n, err := c.Node.Client()
-	if err != nil {
-		return err
-	}
-	c.JSONL = c.JSON // one JSON object per line
-	people, pictures, bytes := 0, 0, int64(0)
-	for cursor := ""; ; {
-		page, err := n.PreviewRetention(ctx, p, until, cursor)
-		if err != nil {
-			return err
-		}
-		for _, u := range page.Subjects {
-			people++
-			pictures, bytes = pictures+u.Pictures, bytes+u.Bytes
-			cli.Show(c, &u, func(u *api.SubjectDue) string { return describeDueDeletion(u, page.Until) })
-		}
-		if page.Next == nil {
-			if !c.JSON {
-				fmt.Fprintf(c.Out, "%s, %s, %s; kept: %s\n", cli.Plural(people, "subject"), cli.Plural(pictures, "picture"),
-					cli.GiB(bytes), describePeriods(&page.Periods))
-			}
-			return nil
-		}
-		cursor = *page.Next
-	}
 }
 
 func describeDueDeletion(u *api.SubjectDue, until time.Time) string {
@@ -249,10 +216,10 @@ func describeDueDeletion(u *api.SubjectDue, until time.Time) string {
 }
 
 func HoldCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "hold set", Args: "SUBJECT|SESSION --reason-file FILE", Online: true, Summary: "place a legal hold on a person or session",
-			Manual: `
+	var o holdOptions
+	return []cli.Command{{
+		Name: "hold set", Args: "SUBJECT|SESSION --reason-file FILE", Online: true, Summary: "place a legal hold on a person or session",
+		Manual: `
 Places a legal hold on a subject or session, replacing any earlier hold on it. While the
 hold lasts, the data is kept even after its retention period ends, and the subject
 cannot be erased. A hold on a session also prevents erasing that session's subject. The
@@ -261,94 +228,77 @@ file or stdin, and stored encrypted.
 
 Example:
   gatehouse hold set sub_06c2t0e6o1qk5f3b2a1s9d8f7g --reason-file reason.txt`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				var until *cli.OptionalTime
-				reason := fs.String("reason-file", "", "read the reason from this `FILE` (- is stdin)")
-				fs.Var(cli.TimeFlag{To: &until}, "until", "keep the hold until this `TIME` (default: until it is lifted)")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "SUBJECT|SESSION"); err != nil {
-						return err
-					}
-					if *reason == "" {
-						return fmt.Errorf("%w: requires --reason-file FILE", cli.ErrUsage)
-					}
-					why, err := readReason(*reason)
-					if err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Hold, error) {
-						return n.SetHold(ctx, args[0], api.HoldRequest{Reason: why, Until: until.Time()})
-					}, describeHold)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.reasonFile, "reason-file", "", "read the reason from this `FILE` (- is stdin)")
+			cli.TimeVar(fs, &o.until, "until", "keep the hold until this `TIME` (default: until it is lifted)")
 		},
-		{
-			Name: "hold list", Online: true, Summary: "list the legal holds",
-			Manual: `
+		Run: o.runSet,
+	}, {
+		Name: "hold list", Online: true, Summary: "list the legal holds",
+		Manual: `
 Prints one page of legal holds, without their reasons. To see the reason for a hold, use
 'hold show'.
 
 Example:
   gatehouse hold list`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				cursor := fs.String("cursor", "", "continue at `NEXT`, as printed with the previous page")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Holds, error) { return n.Holds(ctx, *cursor) }, describeHolds)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.cursor, "cursor", "", "continue at `NEXT`, as printed with the previous page")
 		},
-		{
-			Name: "hold show", Args: "SUBJECT|SESSION --purpose WHY", Online: true, Summary: "show a legal hold with its reason",
-			Manual: `
+		Run: cli.Online(o.runList, describeHolds),
+	}, {
+		Name: "hold show", Args: "SUBJECT|SESSION --purpose WHY", Online: true, Summary: "show a legal hold with its reason",
+		Manual: `
 Prints the legal hold and its reason. The access and its purpose are logged before the
 node answers.
 
 Example:
   gatehouse hold show sub_06c2t0e6o1qk5f3b2a1s9d8f7g --purpose legal`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				purpose := cli.DefinePurpose(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cmp.Or(cli.CheckArgs(args, "SUBJECT|SESSION"), cli.CheckPurpose(*purpose)); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Hold, error) { return n.Hold(ctx, args[0], api.Purpose(*purpose)) }, describeHold)
-				}
-			},
-		},
-		{
-			Name: "hold lift", Args: "SUBJECT|SESSION", Online: true, Summary: "lift a legal hold",
-			Manual: `
+		Purpose: true, Run: cli.MethodForPurpose((*client.Client).Hold, describeHold),
+	}, {
+		Name: "hold lift", Args: "SUBJECT|SESSION", Online: true, Summary: "lift a legal hold",
+		Manual: `
 Ends the legal hold. Data whose retention period ended during the hold is then deleted
 within minutes.
 
 Example:
   gatehouse hold lift sub_06c2t0e6o1qk5f3b2a1s9d8f7g`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "SUBJECT|SESSION"); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Hold, error) { return n.ClearHold(ctx, args[0]) }, func(h *api.Hold) string {
-						return fmt.Sprintf("Hold on %s: lifted\n", cli.OneLine(h.Held))
-					})
-				}
-			},
-		},
+		Run: cli.MethodOnArg((*client.Client).ClearHold, describeLiftedHold),
+	}}
+}
+
+type holdOptions struct {
+	until              *time.Time
+	reasonFile, cursor string
+}
+
+func (o *holdOptions) runSet(ctx context.Context, c *cli.Call, args []string) error {
+	if o.reasonFile == "" {
+		return cli.Usagef("requires --reason-file FILE")
 	}
+	why, err := readReason(o.reasonFile)
+	if err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Hold, error) {
+		return n.SetHold(ctx, args[0], api.HoldRequest{Reason: why, Until: o.until})
+	}, describeHold)
+}
+
+func (o *holdOptions) runList(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*api.Holds, error) {
+	return n.Holds(ctx, o.cursor)
+}
+
+func describeLiftedHold(h *api.Hold) string {
+	return fmt.Sprintf("Hold on %s: lifted\n", cli.OneLine(h.Held))
 }
 
 func describeHold(h *api.Hold) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Hold on %s\n", cli.OneLine(h.Held))
-	cli.WriteField(&w, "subject", h.Subject)
-	cli.WriteField(&w, "since", fmt.Sprintf("%s, by %s", cli.FormatTime(h.CreatedAt), h.CreatedBy))
-	cli.WriteField(&w, "until", formatHoldEnd(h))
-	if h.Reason != nil {
-		cli.WriteField(&w, "reason", *h.Reason)
-	}
+	var w cli.Text
+	w.Printf("Hold on %s\n", cli.OneLine(h.Held))
+	w.Field("subject", h.Subject)
+	w.Fieldf("since", "%s, by %s", cli.FormatTime(h.CreatedAt), h.CreatedBy)
+	w.Field("until", formatHoldEnd(h))
+	w.Optional("reason", h.Reason)
 	return w.String()
 }
 
@@ -360,12 +310,10 @@ func formatHoldEnd(h *api.Hold) string {
 }
 
 func describeHolds(all *api.Holds) string {
-	var w strings.Builder
+	var w cli.Text
 	for _, h := range all.Holds {
-		fmt.Fprintf(&w, "%s  since %s  by %s  until %s\n", cli.OneLine(h.Held), cli.FormatTime(h.CreatedAt), cli.OneLine(h.CreatedBy), formatHoldEnd(&h))
+		w.Printf("%s  since %s  by %s  until %s\n", cli.OneLine(h.Held), cli.FormatTime(h.CreatedAt), cli.OneLine(h.CreatedBy), formatHoldEnd(&h))
 	}
-	if all.Next != nil {
-		fmt.Fprintf(&w, "more: gatehouse hold list --cursor %s\n", cli.OneLine(*all.Next))
-	}
+	w.PrintOptional("more: gatehouse hold list --cursor %s\n", all.Next)
 	return w.String()
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -18,6 +17,7 @@ import (
 )
 
 func ScreenCommand() cli.Command {
+	var o screenOptions
 	return cli.Command{
 		Name: "screen", Args: "[NAME]", Online: true, Summary: "screen a name against the sanctions and PEP lists",
 		Manual: `
@@ -34,87 +34,82 @@ Examples:
   gatehouse screen "Maria Mustermann" --kind person --born 1964-08-12
   gatehouse screen "Mustermann" --threshold 0.7
   gatehouse screen --document C01X00T47`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			kind := fs.String("kind", "", "only this `KIND`: person, organisation (or company), vessel or aircraft")
-			born := fs.String("born", "", "`DATE` of birth, as far as it is known: 1964-08-12, 12.08.1964, 1964-08 or 1964")
-			var nations, documents []string
-			add := func(to *[]string) func(string) error {
-				return func(s string) error { *to = append(*to, s); return nil }
-			}
-			fs.Func("nationality", "`COUNTRY`, such as DE, DEU or Germany; may be repeated", add(&nations))
-			fs.Func("document", "`NUMBER` of a document; may be repeated", add(&documents))
-			var threshold *float64
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.kind, "kind", "", "only this `KIND`: person, organisation (or company), vessel or aircraft")
+			fs.StringVar(&o.born, "born", "", "`DATE` of birth, as far as it is known: 1964-08-12, 12.08.1964, 1964-08 or 1964")
+			cli.ListVar(fs, &o.nations, "nationality", "`COUNTRY`, such as DE, DEU or Germany; may be repeated")
+			cli.ListVar(fs, &o.documents, "document", "`NUMBER` of a document; may be repeated")
 			fs.Func("threshold", "`SCORE` from 0.5 to 1 from which a hit is an alert (default: the tenant's, usually 0.91)", func(s string) error {
 				t, err := strconv.ParseFloat(s, 64)
-				if threshold = &t; err != nil || !(t >= screening.MinThreshold && t <= 1) {
+				if o.threshold = &t; err != nil || !(t >= screening.MinThreshold && t <= 1) {
 					return errors.New("expected a score from 0.5 to 1, such as 0.8")
 				}
 				return nil
 			})
-			key := cli.DefineIdempotencyKey(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				q := api.ScreeningRequest{Threshold: threshold}
-				if len(args) > 0 || len(documents) == 0 {
-					if err := cli.CheckArgs(args, "NAME"); err != nil {
-						return err
-					}
-					q.Name = args[0]
-				}
-				if *kind != "" {
-					q.Kind = new(api.ListedKind(cmp.Or(string(list.ParseKind(*kind)), *kind)))
-				}
-				if *born != "" {
-					q.BirthDate = born
-					if d, ok := list.ParseTypedDate(*born); ok {
-						q.BirthDate = new(d.String())
-					}
-				}
-				for i, n := range nations {
-					nations[i] = cmp.Or(list.CountryCode(n), n)
-				}
-				if len(nations) > 0 {
-					q.Nationalities = &nations
-				}
-				if len(documents) > 0 {
-					q.Documents = &documents
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Screening, error) { return n.Screen(ctx, *key, q) }, describeScreening)
-			}
 		},
+		Idempotent: true, OwnArgs: true, Run: o.run,
 	}
+}
+
+type screenOptions struct {
+	kind, born         string
+	nations, documents []string
+	threshold          *float64
+}
+
+func (o *screenOptions) run(ctx context.Context, c *cli.Call, args []string) error {
+	q := api.ScreeningRequest{Threshold: o.threshold}
+	if len(args) > 0 || len(o.documents) == 0 {
+		if err := cli.CheckArgs(args, "NAME"); err != nil {
+			return err
+		}
+		q.Name = args[0]
+	}
+	if o.kind != "" {
+		q.Kind = new(api.ListedKind(cmp.Or(string(list.ParseKind(o.kind)), o.kind)))
+	}
+	if o.born != "" {
+		q.BirthDate = &o.born
+		if d, ok := list.ParseTypedDate(o.born); ok {
+			q.BirthDate = new(d.String())
+		}
+	}
+	for i, n := range o.nations {
+		o.nations[i] = cmp.Or(list.CountryCode(n), n)
+	}
+	q.Nationalities, q.Documents = cli.NonEmpty(o.nations), cli.NonEmpty(o.documents)
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Screening, error) { return n.Screen(ctx, c.Key, q) }, describeScreening)
 }
 
 func describeScreening(s *api.Screening) string {
 	if len(s.Lists) == 0 {
 		return "No screening list is in force: the name was compared with nothing.\n"
 	}
-	var w strings.Builder
+	var w cli.Text
 	var lists []string
 	for _, l := range s.Lists {
 		lists = append(lists, cli.OneLine(l.List))
 	}
-	fmt.Fprintf(&w, "%s among %s, on %s\n", cli.Plural(s.Alerts, "alert"), cli.Plural(len(s.Hits), "hit"), strings.Join(lists, ", "))
-	if s.Missing != nil {
-		cli.WriteField(&w, "NOT compared", *s.Missing)
-	}
+	w.Printf("%s among %s, on %s\n", cli.Plural(s.Alerts, "alert"), cli.Plural(len(s.Hits), "hit"), strings.Join(lists, ", "))
+	w.Optional("NOT compared", s.Missing)
 	for _, h := range s.Hits {
-		fmt.Fprintf(&w, "%s %s  score %.2f  %s\n", cli.OneLine(h.List), cli.OneLine(h.Entry), h.Score, hitStatus(&h))
+		w.Printf("%s %s  score %.2f  %s\n", cli.OneLine(h.List), cli.OneLine(h.Entry), h.Score, hitStatus(&h))
 		if others := sameParty(s.Hits, &h); others != "" {
-			cli.WriteField(&w, "group", *h.Group+" (the same party as "+others+")")
+			w.Field("group", *h.Group+" (the same party as "+others+")")
 		}
 		writeJudgement(&w, &h)
 		writeListEntryFields(&w, &h.Listed)
 		for _, p := range h.Parts {
 			part := match.Part{What: match.Attribute(p.What), How: match.MatchType(p.How), Asked: cli.ValueOr(p.Asked, ""),
 				Listed: cli.ValueOr(p.Listed, ""), Bits: p.Bits}
-			cli.WriteField(&w, "", screening.Explain(part)+": "+screening.DescribeWeight(part))
+			w.Field("", screening.Explain(part)+": "+screening.DescribeWeight(part))
 		}
 	}
 	for i, h := range cli.ValueOr(s.Candidates, nil) {
 		if i == 0 {
 			w.WriteString("Weaker candidates:\n")
 		}
-		fmt.Fprintf(&w, "  %.2f  %s %s  %s\n", h.Score, cli.OneLine(h.List), cli.OneLine(h.Entry), cli.OneLine(h.Listed.Names[0]))
+		w.Printf("  %.2f  %s %s  %s\n", h.Score, cli.OneLine(h.List), cli.OneLine(h.Entry), cli.OneLine(h.Listed.Names[0]))
 	}
 	return w.String()
 }

@@ -11,11 +11,9 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/gatehouse/internal/local"
 	"gatehouse/engine/chip"
@@ -32,11 +30,11 @@ func pictureSlotNames() string {
 }
 
 func SessionCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "session create", Args: "--capture | --consent-text VERSION --consent-channel CHANNEL", Online: true,
-			Summary: "create a session for a verification",
-			Manual: `
+	var o sessionOptions
+	return []cli.Command{{
+		Name: "session create", Args: "--capture | --consent-text VERSION --consent-channel CHANNEL", Online: true,
+		Summary: "create a session for a verification",
+		Manual: `
 Creates a session and prints its id. Then upload the evidence with 'session put' and
 start the verification with 'session submit'. 'session verify' does all of this at
 once.
@@ -55,25 +53,41 @@ customer consents on the page.
 
 Example:
   echo customer-4711 | gatehouse session create --consent-text 2026-03 --consent-channel branch --subject-ref-file -`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				var s sessionFlags
-				var l linkFlags
-				s.define(fs)
-				l.define(fs)
-				fs.BoolVar(&s.capture, "capture", false, "also print a link with which the customer consents and takes the pictures")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return runSessionCreate(ctx, c, &s, &l)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			o.session.define(fs)
+			o.link.define(fs)
+			fs.BoolVar(&o.session.capture, "capture", false, "also print a link with which the customer consents and takes the pictures")
 		},
-		sessionLinkCommand(),
-		sessionConsentCommand(),
-		{
-			Name: "session put", Args: "SESSION SLOT FILE", Online: true, Summary: "upload a picture or chip data as evidence",
-			Manual: `
+		Idempotent: true, Run: o.runCreate,
+	}, {
+		Name: "session link", Args: "SESSION", Online: true, Summary: "issue a link for the customer's own phone",
+		Manual: `
+Prints a link with which the customer consents and takes the pictures of an open
+session. In a terminal, it also shows the link as a QR code. The earlier link stops
+working, also in a browser that has opened it. The consent and the pictures are kept.
+
+The link works in one browser. Whoever has it can add the session's pictures, so give
+it only to the customer. To get a link with a new session, use 'session create --capture'.
+
+Example:
+  gatehouse session link ses_06c2t0e6o1qk5f3b2a1s9d8f7g --expires-in 2h`,
+		Flags:      o.link.define,
+		Idempotent: true, Run: o.runLink,
+	}, {
+		Name: "session consent", Args: "SESSION --consent-text VERSION --consent-channel CHANNEL", Online: true,
+		Summary: "record a consent that staff have obtained",
+		Manual: `
+A session with a capture link accepts no pictures until the customer has consented. If
+staff take over before that, record the consent here, then use 'session put' and
+'session submit'. A consent that the session already has is kept.
+
+Example:
+  gatehouse session consent ses_06c2t0e6o1qk5f3b2a1s9d8f7g --consent-text 2026-03 --consent-channel branch`,
+		Flags:      o.consent.define,
+		Idempotent: true, Run: o.runConsent,
+	}, {
+		Name: "session put", Args: "SESSION SLOT FILE", Online: true, Summary: "upload a picture or chip data as evidence",
+		Manual: `
 Uploads a picture of at most 100 MiB into a slot: document_front, document_back, selfie,
 or liveness_frame_1 to liveness_frame_5. It may be a ` + format.Names() + `.
 Uploading the same picture again does not count as another attempt, unless it was
@@ -88,11 +102,10 @@ also exits with 3 if a selfie must be retaken.
 
 Example:
   gatehouse session put ses_06c2t0e6o1qk5f3b2a1s9d8f7g selfie selfie.jpg`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return runSessionPut },
-		},
-		{
-			Name: "session attend", Args: "SESSION", Online: true, Summary: "vouch that the customer is with your staff",
-			Manual: `
+		Run: runSessionPut,
+	}, {
+		Name: "session attend", Args: "SESSION", Online: true, Summary: "vouch that the customer is with your staff",
+		Manual: `
 States that the customer is with your staff, who see the selfie being taken. The
 decision then has the presence 'attended'. The statement is recorded in the audit log
 and cannot be withdrawn. Make it before the session is submitted, or create the
@@ -100,39 +113,33 @@ session with --attended.
 
 Example:
   gatehouse session attend ses_06c2t0e6o1qk5f3b2a1s9d8f7g`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "SESSION"); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Session, error) { return n.AttendSession(ctx, args[0]) }, describeSession)
-				}
-			},
-		},
-		{
-			Name: "session submit", Args: "SESSION", Online: true, Summary: "start the verification of the evidence",
-			Manual: `
+		Run: cli.MethodOnArg((*client.Client).AttendSession, describeSession),
+	}, {
+		Name: "session submit", Args: "SESSION", Online: true, Summary: "start the verification of the evidence",
+		Manual: `
 Submits the session and prints its state. With --wait, it first waits up to that time
 for the automatic decision. With --until final, it also waits for a reviewer's decision.
 
 Example:
   gatehouse session submit ses_06c2t0e6o1qk5f3b2a1s9d8f7g --wait 10s`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				wait, until, key := cli.DefineWait(fs), cli.DefineUntil(fs), cli.DefineIdempotencyKey(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cmp.Or(cli.CheckArgs(args, "SESSION"), cli.CheckWait(*wait), cli.CheckUntil(*until, *wait)); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Session, error) {
-						return n.SubmitUntil(ctx, *key, args[0], *wait, *until)
-					}, describeSession)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			defineWait(fs, &o.wait)
+			defineUntil(fs, &o.until)
 		},
-		cancelCommand(),
-		{
-			Name: "session verify", Args: "--document FILE [--document-back FILE] --selfie FILE", Online: true, Summary: "run a whole verification in one call",
-			Manual: `
+		Idempotent: true, Run: o.runSubmit,
+	}, {
+		Name: "session cancel", Args: "SESSION", Online: true, Summary: "cancel a session that waits for pictures",
+		Manual: `
+Ends the session as if it had expired; its capture link stops working. Cancelling again
+changes nothing. A session that is submitted, decided or has a case cannot be cancelled.
+With --json its state is expired, or with --api-version 3 cancelled.
+
+Example:
+  gatehouse session cancel ses_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+		Run: cli.MethodOnArg((*client.Client).CancelSession, describeSession),
+	}, {
+		Name: "session verify", Args: "--document FILE [--document-back FILE] --selfie FILE", Online: true, Summary: "run a whole verification in one call",
+		Manual: `
 Creates a session, uploads the pictures, submits it, waits for the decision and
 prints it, like 'gatehouse verify' does without a node. If the decision takes longer
 than --wait (default 10s), fetch it later with 'session get'.
@@ -159,187 +166,134 @@ If the node's response was lost, run the same command again with the same
 
 Example:
   gatehouse session verify --document passport.jpg --selfie selfie.jpg --consent-text 2026-03 --consent-channel branch`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				var s sessionFlags
-				var files local.VerifyFiles
-				s.define(fs)
-				fs.StringVar(&files.Document, "document", "", "`FILE` with a picture of the document's data page or front")
-				fs.StringVar(&files.Back, "document-back", "", "`FILE` with a picture of the document's back")
-				fs.StringVar(&files.Selfie, "selfie", "", "`FILE` with a picture of the person")
-				chipDir := fs.String("chip", "", "`DIR` with EF.SOD and the data groups of the document's chip")
-				wait, until := cli.DefineWait(fs), cli.DefineUntil(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cmp.Or(checkFilesOfKind(s.kind, files, *chipDir), cli.CheckArgs(args), cli.CheckWait(*wait)); err != nil {
-						return err
-					}
-					return runSessionVerify(ctx, c, &s, files, *chipDir, *wait, *until)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			o.session.define(fs)
+			fs.StringVar(&o.files.Document, "document", "", "`FILE` with a picture of the document's data page or front")
+			fs.StringVar(&o.files.Back, "document-back", "", "`FILE` with a picture of the document's back")
+			fs.StringVar(&o.files.Selfie, "selfie", "", "`FILE` with a picture of the person")
+			fs.StringVar(&o.chip, "chip", "", "`DIR` with EF.SOD and the data groups of the document's chip")
+			defineWait(fs, &o.wait)
+			defineUntil(fs, &o.until)
 		},
-	}
+		Idempotent: true, OwnArgs: true, Run: o.runVerify,
+	}}
 }
 
-// sessionFlags holds the flags that describe a new session.
-type sessionFlags struct {
-	reference, priority string
-	consent             consentFlags
-	capture, attended   bool
-	kind, subject       string
-	metadata            map[string]string
-	expected            local.ExpectedFlags
-	key                 *string
+type sessionOptions struct {
+	session sessionFlags
+	link    linkFlags
+	consent consentFlags
+	wait    time.Duration
+	until   api.WaitUntil
+	files   local.VerifyFiles
+	chip    string
 }
 
-func (s *sessionFlags) define(fs *flag.FlagSet) {
-	fs.StringVar(&s.reference, "subject-ref-file", "", "read your reference for the person from this `FILE` (- is stdin)")
-	fs.StringVar(&s.kind, "kind", state.KindIdentity, "`KIND` of session: identity, reauthentication or document")
-	fs.StringVar(&s.subject, "subject", "", "re-authenticate this `SUBJECT`, in place of --subject-ref-file")
-	s.consent.define(fs)
-	fs.StringVar(&s.priority, "priority", "", "verify with this `PRIORITY`: interactive (processed first) or batch")
-	fs.Func("metadata", "your own `KEY=VALUE` about the session, stored encrypted; may be repeated up to 16 times", func(text string) error {
-		key, value, err := parseMetadataPair(text)
-		if err != nil {
-			return err
-		}
-		if s.metadata == nil {
-			s.metadata = map[string]string{}
-		}
-		s.metadata[key] = value
-		return nil
-	})
-	fs.BoolVar(&s.attended, "attended", false, "vouch that the customer is with your staff, who see the selfie being taken")
-	s.expected.Define(fs)
-	s.key = cli.DefineIdempotencyKey(fs)
-}
-
-// consentFlags holds the flags that describe a consent.
-type consentFlags struct{ text, channel, given string }
-
-func (f *consentFlags) define(fs *flag.FlagSet) {
-	fs.StringVar(&f.text, "consent-text", "", "`VERSION` of the consent text that the person agreed to")
-	fs.StringVar(&f.channel, "consent-channel", "", "`CHANNEL` of the consent: branch, web, app, phone or paper")
-	fs.StringVar(&f.given, "consent-given-at", "", "`TIME` of the consent, in RFC 3339 (default: now)")
-}
-
-func (f *consentFlags) build(now time.Time) (c api.Consent, err error) {
-	given := now.UTC().Truncate(time.Second)
-	if f.given != "" {
-		if given, err = time.Parse(time.RFC3339, f.given); err != nil {
-			return c, fmt.Errorf("%w: --consent-given-at must be a time like 2026-11-24T09:00:00Z, not %q", cli.ErrUsage, f.given)
-		}
+func (o *sessionOptions) runCreate(ctx context.Context, c *cli.Call, _ []string) error {
+	if !o.session.capture && o.link != (linkFlags{}) {
+		return cli.Usagef("--return-url, --page-language, --expires-in and --qr require --capture")
 	}
-	if f.text == "" || !api.ConsentChannel(f.channel).Valid() {
-		return c, fmt.Errorf("%w: requires --consent-text VERSION and --consent-channel (branch, web, app, phone or paper): a verification requires consent",
-			cli.ErrUsage)
-	}
-	return api.Consent{TextVersion: f.text, GivenAt: given.UTC(), Channel: api.ConsentChannel(f.channel)}, nil
-}
-
-// maxReference is the API's limit on a subject reference, in characters.
-const maxReference = 256
-
-func (s *sessionFlags) buildRequest(now time.Time) (r api.SessionRequest, err error) {
-	var consent api.Consent
-	if !s.capture || s.consent != (consentFlags{}) { // with a link, the customer may consent on the page
-		if consent, err = s.consent.build(now); err != nil {
-			return r, err
-		}
-	}
-	switch {
-	case !api.SessionKind(s.kind).Valid():
-		return r, kindError(s.kind)
-	case s.kind == state.KindReauthentication && (s.subject == "") == (s.reference == ""):
-		return r, fmt.Errorf("%w: --kind reauthentication requires either --subject-ref-file or --subject", cli.ErrUsage)
-	case s.kind != state.KindReauthentication && s.subject != "":
-		return r, fmt.Errorf("%w: --subject requires --kind reauthentication", cli.ErrUsage)
-	case s.priority != "" && !api.SessionPriority(s.priority).Valid():
-		return r, fmt.Errorf("%w: --priority must be interactive or batch, not %q", cli.ErrUsage, s.priority)
-	}
-	r = api.SessionRequest{Kind: api.SessionKind(s.kind), Consent: consent}
-	if s.priority != "" {
-		p := api.SessionPriority(s.priority)
-		r.Priority = &p
-	}
-	if s.subject != "" {
-		r.Subject = &s.subject
-	}
-	if s.attended {
-		r.Attended = &s.attended
-	}
-	if s.metadata != nil {
-		own := api.Metadata(s.metadata)
-		r.Metadata = &own
-	}
-	expected, err := s.expected.Read(now)
-	if err != nil {
-		return r, err
-	}
-	if expected != (measurement.ExpectedIdentity{}) {
-		r.Expected = &api.ExpectedIdentity{}
-		if expected.Name != "" {
-			r.Expected.Name = &expected.Name
-		}
-		if expected.Birth != "" {
-			r.Expected.BirthDate = &expected.Birth
-		}
-	}
-	if s.reference != "" {
-		text, err := readReference(s.reference)
-		if err != nil {
-			return r, err
-		}
-		r.SubjectRef = &text
-	}
-	return r, nil
-}
-
-// readReference reads a subject reference from a file.
-func readReference(file string) (string, error) { return readLine(file, "reference") }
-
-// readLine reads personal data of at most the length of a reference. what names it in errors.
-func readLine(file, what string) (string, error) {
-	b, err := cli.ReadSmall(file, maxReference*utf8.UTFMax+2) // plus a line ending
-	if err != nil {
-		return "", err
-	}
-	text := strings.TrimRight(string(b), "\r\n")
-	if n := utf8.RuneCountInString(text); n == 0 || n > maxReference || !utf8.ValidString(text) {
-		return "", &cli.InputError{File: file, Err: fmt.Errorf("the %s must be one UTF-8 line of 1 to %d characters", what, maxReference)}
-	}
-	return text, nil
-}
-
-func runSessionCreate(ctx context.Context, c *cli.Call, s *sessionFlags, l *linkFlags) error {
-	if !s.capture && *l != (linkFlags{}) {
-		return fmt.Errorf("%w: --return-url, --page-language, --expires-in and --qr require --capture", cli.ErrUsage)
-	}
-	request, err := s.buildRequest(time.Now())
-	if err == nil && s.capture {
-		request.Capture, err = l.buildRequest()
+	request, err := o.session.buildRequest(time.Now())
+	if err == nil && o.session.capture {
+		request.Capture, err = o.link.buildRequest()
 	}
 	if err != nil {
 		return err
 	}
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.Session, error) {
-		return n.CreateSession(ctx, *s.key, request)
+		return n.CreateSession(ctx, c.Key, request)
 	}, func(made *api.Session) string {
 		if made.CaptureLink == nil {
 			return describeSession(made)
 		}
-		return describeSession(made) + "\n" + l.describe(c, made.CaptureLink)
+		return describeSession(made) + "\n" + o.link.describe(c, made.CaptureLink)
 	})
 }
 
-func runSessionPut(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args, "SESSION", "SLOT", "FILE"); err != nil {
+func (o *sessionOptions) runLink(ctx context.Context, c *cli.Call, args []string) error {
+	request, err := o.link.buildRequest()
+	if err != nil {
 		return err
 	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.CaptureLink, error) {
+		return n.IssueCaptureLink(ctx, c.Key, args[0], *request)
+	}, func(link *api.CaptureLink) string { return o.link.describe(c, link) })
+}
+
+func (o *sessionOptions) runConsent(ctx context.Context, c *cli.Call, args []string) error {
+	consent, err := o.consent.build(time.Now())
+	if err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Session, error) {
+		return n.RecordConsent(ctx, c.Key, args[0], consent)
+	}, describeSession)
+}
+
+func (o *sessionOptions) runSubmit(ctx context.Context, c *cli.Call, args []string) error {
+	if err := cmp.Or(checkWait(o.wait), checkUntil(o.until, o.wait)); err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Session, error) {
+		return n.SubmitUntil(ctx, c.Key, args[0], o.wait, o.until)
+	}, describeSession)
+}
+
+func (o *sessionOptions) runVerify(ctx context.Context, c *cli.Call, args []string) error {
+	if err := cmp.Or(checkFilesOfKind(o.session.kind, o.files, o.chip), cli.CheckArgs(args), checkWait(o.wait)); err != nil {
+		return err
+	}
+	request, err := o.session.buildRequest(time.Now())
+	if err != nil {
+		return err
+	}
+	v := client.Verification{Session: request}
+	for _, f := range []struct {
+		name string
+		to   **client.Picture
+	}{{o.files.Document, &v.DocumentFront}, {o.files.Back, &v.DocumentBack}, {o.files.Selfie, &v.Selfie}} {
+		if f.name == "" {
+			continue
+		}
+		p, done, err := openPicture(ctx, f.name)
+		if err != nil {
+			return err
+		}
+		defer done()
+		*f.to = p
+	}
+	read := &chipDir{}
+	if o.chip != "" {
+		if read, err = readChipDir(o.chip); err != nil {
+			return err
+		}
+		v.Chip = read.reading()
+	}
+	if read.specimen == nil && len(read.files.Response) > 0 {
+		fmt.Fprintf(c.Err, "gatehouse: %s is left out, because it cannot answer the nonce of a new session\n", chip.ResponseFile)
+	}
+	var done *api.Session
+	err = cli.CallAndPrint(c, func(n *client.Client) (_ *api.Session, err error) {
+		if read.specimen != nil {
+			done, err = read.verifyInSteps(ctx, n, c.Key, o.wait, o.until, v)
+		} else {
+			done, err = n.VerifyUntil(ctx, c.Key, o.wait, o.until, v)
+		}
+		return done, err
+	}, describeSession)
+	if err != nil || c.Node.Version1 { // 0.2.0 exits with 0 if a picture is returned
+		return err
+	}
+	return reportRetakes(&o.files, c, done)
+}
+
+func runSessionPut(ctx context.Context, c *cli.Call, args []string) error {
 	if args[1] == state.SlotChip {
 		return runSessionPutChip(ctx, c, args[0], args[2])
 	}
 	slot := api.Slot(args[1])
 	if !slot.Valid() {
-		return fmt.Errorf("%w: unknown slot %q; use one of %s, %s", cli.ErrUsage, args[1], pictureSlotNames(), state.SlotChip)
+		return cli.Usagef("unknown slot %q; use one of %s, %s", args[1], pictureSlotNames(), state.SlotChip)
 	}
 	p, done, err := openPicture(ctx, args[2])
 	if err != nil {
@@ -359,52 +313,6 @@ func runSessionPut(ctx context.Context, c *cli.Call, args []string) error {
 		}
 		return text
 	})
-}
-
-func runSessionVerify(ctx context.Context, c *cli.Call, s *sessionFlags, files local.VerifyFiles, dir string, wait time.Duration,
-	until api.WaitUntil) error {
-	request, err := s.buildRequest(time.Now())
-	if err != nil {
-		return err
-	}
-	v := client.Verification{Session: request}
-	for _, f := range []struct {
-		name string
-		to   **client.Picture
-	}{{files.Document, &v.DocumentFront}, {files.Back, &v.DocumentBack}, {files.Selfie, &v.Selfie}} {
-		if f.name == "" {
-			continue
-		}
-		p, done, err := openPicture(ctx, f.name)
-		if err != nil {
-			return err
-		}
-		defer done()
-		*f.to = p
-	}
-	read := &chipDir{}
-	if dir != "" {
-		if read, err = readChipDir(dir); err != nil {
-			return err
-		}
-		v.Chip = read.reading()
-	}
-	if read.specimen == nil && len(read.files.Response) > 0 {
-		fmt.Fprintf(c.Err, "gatehouse: %s is left out, because it cannot answer the nonce of a new session\n", chip.ResponseFile)
-	}
-	var done *api.Session
-	err = cli.CallAndPrint(c, func(n *client.Client) (_ *api.Session, err error) {
-		if read.specimen != nil {
-			done, err = read.verifyInSteps(ctx, n, *s.key, wait, until, v)
-		} else {
-			done, err = n.VerifyUntil(ctx, *s.key, wait, until, v)
-		}
-		return done, err
-	}, describeSession)
-	if err != nil || c.Node.Version1 { // 0.2.0 exits with 0 if a picture is returned
-		return err
-	}
-	return reportRetakes(&files, c, done)
 }
 
 // reportRetakes prints which files the node could not use, whether the session now awaits a retake or has
@@ -457,7 +365,7 @@ func openPicture(ctx context.Context, name string) (*client.Picture, func(), err
 	p, err := client.NewPicture(from, size)
 	if err != nil {
 		done()
-		return nil, nil, &cli.InputError{File: name, Err: fmt.Errorf("%w; save it as %s of at most 100 MiB", err, format.Names())}
+		return nil, nil, cli.Refusef(name, "%w; save it as %s of at most 100 MiB", err, format.Names())
 	}
 	return p, done, nil
 }

@@ -1,8 +1,6 @@
 package kyc
 
 import (
-	"cmp"
-	"context"
 	"flag"
 	"fmt"
 	"image"
@@ -14,68 +12,9 @@ import (
 	"github.com/boombuler/barcode/qr"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/client"
 	"gatehouse/appliance/kyc/capture"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
-
-func sessionLinkCommand() cli.Command {
-	return cli.Command{
-		Name: "session link", Args: "SESSION", Online: true, Summary: "issue a link for the customer's own phone",
-		Manual: `
-Prints a link with which the customer consents and takes the pictures of an open
-session. In a terminal, it also shows the link as a QR code. The earlier link stops
-working, also in a browser that has opened it. The consent and the pictures are kept.
-
-The link works in one browser. Whoever has it can add the session's pictures, so give
-it only to the customer. To get a link with a new session, use 'session create --capture'.
-
-Example:
-  gatehouse session link ses_06c2t0e6o1qk5f3b2a1s9d8f7g --expires-in 2h`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var l linkFlags
-			l.define(fs)
-			key := cli.DefineIdempotencyKey(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				request, err := l.buildRequest()
-				if err := cmp.Or(cli.CheckArgs(args, "SESSION"), err); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.CaptureLink, error) {
-					return n.IssueCaptureLink(ctx, *key, args[0], *request)
-				}, func(link *api.CaptureLink) string { return l.describe(c, link) })
-			}
-		},
-	}
-}
-
-func sessionConsentCommand() cli.Command {
-	return cli.Command{
-		Name: "session consent", Args: "SESSION --consent-text VERSION --consent-channel CHANNEL", Online: true,
-		Summary: "record a consent that staff have obtained",
-		Manual: `
-A session with a capture link accepts no pictures until the customer has consented. If
-staff take over before that, record the consent here, then use 'session put' and
-'session submit'. A consent that the session already has is kept.
-
-Example:
-  gatehouse session consent ses_06c2t0e6o1qk5f3b2a1s9d8f7g --consent-text 2026-03 --consent-channel branch`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var f consentFlags
-			f.define(fs)
-			key := cli.DefineIdempotencyKey(fs)
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				consent, err := f.build(time.Now())
-				if err := cmp.Or(cli.CheckArgs(args, "SESSION"), err); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Session, error) {
-					return n.RecordConsent(ctx, *key, args[0], consent)
-				}, describeSession)
-			}
-		},
-	}
-}
 
 // linkFlags holds the flags that describe a capture link.
 type linkFlags struct {
@@ -92,18 +31,12 @@ func (l *linkFlags) define(fs *flag.FlagSet) {
 }
 
 func (l *linkFlags) buildRequest() (*api.CaptureRequest, error) {
-	r := &api.CaptureRequest{}
-	if l.returnURL != "" {
-		r.ReturnUrl = &l.returnURL
-	}
-	if l.language != "" {
-		r.Language = &l.language
-	}
+	r := &api.CaptureRequest{ReturnUrl: cli.NonZero(l.returnURL), Language: cli.NonZero(l.language)}
 	if l.life == 0 {
 		return r, nil
 	}
 	if l.life < capture.MinLife || l.life > capture.MaxLife {
-		return nil, fmt.Errorf("%w: --expires-in must be 1m to 24h, not %s", cli.ErrUsage, l.life)
+		return nil, cli.Usagef("--expires-in must be 1m to 24h, not %s", l.life)
 	}
 	r.ExpiresIn = new(int(l.life.Seconds()))
 	return r, nil

@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -19,10 +21,10 @@ import (
 
 // SessionReadCommands returns the commands that read sessions.
 func SessionReadCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "session get", Args: "SESSION", Online: true, Summary: "show the state, signals and decision of a session",
-			Manual: `
+	var o sessionReadOptions
+	return []cli.Command{{
+		Name: "session get", Args: "SESSION", Online: true, Summary: "show the state, signals and decision of a session",
+		Manual: `
 Prints the state, the evidence, the decision with its reasons, every signal with its
 threshold, the time of each stage, and the position in the audit log. The output
 contains no personal data. With --wait, the command first waits up to that time for the
@@ -30,21 +32,14 @@ automatic decision. With --until final, it also waits for a reviewer's decision.
 
 Example:
   gatehouse session get ses_06c2t0e6o1qk5f3b2a1s9d8f7g --wait 10s --json`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				wait, until := cli.DefineWait(fs), cli.DefineUntil(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cmp.Or(cli.CheckArgs(args, "SESSION"), cli.CheckWait(*wait), cli.CheckUntil(*until, *wait)); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Session, error) {
-						return n.SessionUntil(ctx, args[0], *wait, *until)
-					}, describeSession)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			defineWait(fs, &o.wait)
+			defineUntil(fs, &o.until)
 		},
-		{
-			Name: "session list", Online: true, Summary: "list the sessions, oldest first",
-			Manual: `
+		Run: o.runGet,
+	}, {
+		Name: "session list", Online: true, Summary: "list the sessions, oldest first",
+		Manual: `
 Prints one page of sessions, each with its id, state, creation time and subject. If
 there are more sessions, the last line shows how to get the next page. A session must
 match all the filters that you give. With filters, a page may be short or even empty
@@ -55,27 +50,15 @@ Example:
   gatehouse session list --state review --created-after 2026-11-01T00:00:00Z --order newest
   gatehouse session list --metadata branch=0042
   gatehouse session list --monitored --state rejected`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				cursor := fs.String("cursor", "", "continue at `NEXT`, as printed with the previous page")
-				limit := fs.Int("limit", 0, "at most `N` sessions, 1 to 200")
-				var s sessionFilterFlags
-				s.define(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					q, err := s.query()
-					if err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Sessions, error) { return n.FindSessions(ctx, q, *cursor, *limit) },
-						describeSessions)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.cursor, "cursor", "", "continue at `NEXT`, as printed with the previous page")
+			fs.IntVar(&o.limit, "limit", 0, "at most `N` sessions, 1 to 200")
+			o.filter.define(fs)
 		},
-		{
-			Name: "session events", Args: "SESSION", Online: true, Summary: "follow a session until it is decided",
-			Manual: `
+		Run: o.runList,
+	}, {
+		Name: "session events", Args: "SESSION", Online: true, Summary: "follow a session until it is decided",
+		Manual: `
 Prints the session's current state and every change, and ends when the session is
 decided. With --until final, it continues while the session is in review. With --json,
 each event is printed as one line. After ten minutes, the node ends the stream and the
@@ -83,66 +66,119 @@ command prints a message on stderr.
 
 Example:
   gatehouse session events ses_06c2t0e6o1qk5f3b2a1s9d8f7g`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				until := cli.DefineUntil(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					return runSessionEvents(ctx, c, args, *until)
-				}
-			},
-		},
-		{
-			Name: "session result", Args: "SESSION --purpose WHY", Online: true, Summary: "show the document data and face measurements of a session",
-			Manual: `
+		Flags: func(fs *flag.FlagSet) { defineUntil(fs, &o.until) },
+		Run:   o.runEvents,
+	}, {
+		Name: "session result", Args: "SESSION --purpose WHY", Online: true, Summary: "show the document data and face measurements of a session",
+		Manual: `
 Prints personal data: what was read from the document, the faces, the similar
 faces found at the time of the decision, and the screening hits. The access and its
 purpose are logged before the node answers.
 
 Example:
   gatehouse session result ses_06c2t0e6o1qk5f3b2a1s9d8f7g --purpose verification --json`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				purpose := cli.DefinePurpose(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cmp.Or(cli.CheckArgs(args, "SESSION"), cli.CheckPurpose(*purpose)); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Result, error) {
-						return n.Result(ctx, args[0], api.Purpose(*purpose))
-					}, describeResult)
-				}
-			},
-		},
-		{
-			Name: "session evidence", Args: "SESSION SLOT --purpose WHY --out FILE", Online: true, Summary: "fetch an uploaded picture or chip data",
-			Manual: `
+		Purpose: true, Run: cli.MethodForPurpose((*client.Client).Result, describeResult),
+	}, {
+		Name: "session evidence", Args: "SESSION SLOT --purpose WHY --out FILE", Online: true, Summary: "fetch an uploaded picture or chip data",
+		Manual: `
 Writes the picture to a file that only this user can read (mode 0600). The file is
 written completely or not at all. The access and its purpose are logged before the node
 sends the first byte. The slot chip gives a ZIP archive of the chip's files.
 
 Example:
   gatehouse session evidence ses_06c2t0e6o1qk5f3b2a1s9d8f7g selfie --purpose review --out selfie.jpg`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				purpose := cli.DefinePurpose(fs)
-				out := fs.String("out", "", "write the picture to this `FILE`")
-				force := fs.Bool("force", false, "overwrite an existing file")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cmp.Or(cli.CheckArgs(args, "SESSION", "SLOT"), cli.CheckPurpose(*purpose)); err != nil {
-						return err
-					}
-					if *out == "" || state.LookupSlot(args[1]).Name == "" {
-						return fmt.Errorf("%w: requires --out FILE and one of the slots %s, chip", cli.ErrUsage, pictureSlotNames())
-					}
-					return runSessionEvidence(ctx, c, args[0], api.Slot(args[1]), api.Purpose(*purpose), *out, *force)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.out, "out", "", "write the picture to this `FILE`")
+			fs.BoolVar(&o.force, "force", false, "overwrite an existing file")
 		},
+		Purpose: true, Run: o.runEvidence,
+	}, {
+		Name: "session pins", Online: true, Summary: "print the keys that an app pins for capture links",
+		Manual: `
+Prints the SHA-256 of the public key of each certificate that the node serves to
+customers, in the form that Android and iOS take: first the node's own, then its
+issuers'. Ask each node that has a certificate of its own (--server).
+
+If a reverse proxy ends TLS, apps see the proxy's certificate, and must pin that instead.
+
+Example:
+  gatehouse session pins --json`,
+		Run: cli.Method((*client.Client).CapturePins, formatPins),
+	}}
+}
+
+type sessionReadOptions struct {
+	wait        time.Duration
+	until       api.WaitUntil
+	cursor, out string
+	limit       int
+	filter      sessionFilterFlags
+	force       bool
+}
+
+func (o *sessionReadOptions) runGet(ctx context.Context, c *cli.Call, args []string) error {
+	if err := cmp.Or(checkWait(o.wait), checkUntil(o.until, o.wait)); err != nil {
+		return err
 	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Session, error) {
+		return n.SessionUntil(ctx, args[0], o.wait, o.until)
+	}, describeSession)
+}
+
+func (o *sessionReadOptions) runList(ctx context.Context, c *cli.Call, _ []string) error {
+	q, err := o.filter.query()
+	if err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Sessions, error) { return n.FindSessions(ctx, q, o.cursor, o.limit) },
+		describeSessions)
+}
+
+func (o *sessionReadOptions) runEvents(ctx context.Context, c *cli.Call, args []string) error {
+	n, err := c.Node.Client()
+	if err != nil {
+		return err
+	}
+	c.JSONL = c.JSON // one JSON object per line
+	state := api.SessionState("")
+	for s, err := range n.EventsUntil(ctx, args[0], o.until) {
+		if err != nil {
+			return err
+		}
+		state = s.State
+		cli.Show(c, s, func(s *api.Session) string {
+			return fmt.Sprintf("%-10s  %s of evidence%s\n", s.State, cli.Plural(len(s.Evidence), "piece"), reasonSuffix(s))
+		})
+	}
+	if !isDecided(state) || o.until == api.WaitUntilFinal && state == api.SessionStateReview {
+		fmt.Fprintln(c.Err, "gatehouse: the stream ended before the session was decided; run the command again to continue")
+	}
+	return nil
+}
+
+func (o *sessionReadOptions) runEvidence(ctx context.Context, c *cli.Call, args []string) error {
+	if o.out == "" || state.LookupSlot(args[1]).Name == "" {
+		return cli.Usagef("requires --out FILE and one of the slots %s, chip", pictureSlotNames())
+	}
+	session, slot := args[0], api.Slot(args[1])
+	return cli.SaveAndPrint(c, o.out, o.force, func(n *client.Client, w io.Writer) (saved *savedPicture, err error) {
+		saved = &savedPicture{File: o.out, Slot: slot}
+		if slot == state.SlotChip {
+			saved.MediaType, err = n.Chip(ctx, session, c.Purpose, w)
+		} else {
+			saved.MediaType, err = n.Evidence(ctx, session, slot, c.Purpose, w)
+		}
+		return saved, err
+	}, func(s *savedPicture) string {
+		return fmt.Sprintf("%s: %s, %s\n", s.File, s.Slot, cli.OneLine(s.MediaType))
+	})
 }
 
 // sessionFilterFlags holds the filters of 'session list'.
 type sessionFilterFlags struct {
 	reference, state, outcome, metadata, order string
 	kind                                       string
-	after, before                              *cli.OptionalTime
+	after, before                              *time.Time
 	monitored                                  bool
 }
 
@@ -153,8 +189,8 @@ func (s *sessionFilterFlags) define(fs *flag.FlagSet) {
 	fs.StringVar(&s.kind, "kind", "", "sessions of this `KIND`: identity, reauthentication or document")
 	fs.BoolVar(&s.monitored, "monitored", false, "customers from a file, whose states are monitored, review, rejected and unmonitored")
 	fs.StringVar(&s.outcome, "outcome", "", "sessions that were decided with this `OUTCOME`: approved, rejected or review")
-	fs.Var(cli.TimeFlag{To: &s.after}, "created-after", "sessions created at or after this `TIME`")
-	fs.Var(cli.TimeFlag{To: &s.before}, "created-before", "sessions created before this `TIME`")
+	cli.TimeVar(fs, &s.after, "created-after", "sessions created at or after this `TIME`")
+	cli.TimeVar(fs, &s.before, "created-before", "sessions created before this `TIME`")
 	fs.StringVar(&s.metadata, "metadata", "", "sessions with this `KEY=VALUE` in their metadata")
 	fs.StringVar(&s.order, "order", "oldest", "list in this `ORDER`: oldest or newest first")
 }
@@ -162,21 +198,16 @@ func (s *sessionFilterFlags) define(fs *flag.FlagSet) {
 func (s *sessionFilterFlags) query() (q client.SessionQuery, err error) {
 	switch {
 	case s.order != "oldest" && s.order != "newest":
-		return q, fmt.Errorf("%w: --order must be oldest or newest, not %q", cli.ErrUsage, s.order)
+		return q, cli.Usagef("--order must be oldest or newest, not %q", s.order)
 	case s.state != "" && !api.SessionFilter(s.state).Valid():
-		return q, fmt.Errorf("%w: --state: there is no state %q", cli.ErrUsage, s.state)
+		return q, cli.Usagef("--state: there is no state %q", s.state)
 	case s.kind != "" && !api.SessionKind(s.kind).Valid():
 		return q, kindError(s.kind)
 	case s.outcome != "" && !api.DecisionOutcome(s.outcome).Valid():
-		return q, fmt.Errorf("%w: --outcome must be approved, rejected or review, not %q", cli.ErrUsage, s.outcome)
+		return q, cli.Usagef("--outcome must be approved, rejected or review, not %q", s.outcome)
 	}
 	q = client.SessionQuery{State: s.state, Kind: s.kind, Outcome: s.outcome, Newest: s.order == "newest", Monitored: s.monitored}
-	if s.after != nil {
-		q.CreatedAfter = *s.after.Time()
-	}
-	if s.before != nil {
-		q.CreatedBefore = *s.before.Time()
-	}
+	q.CreatedAfter, q.CreatedBefore = cli.ValueOr(s.after, time.Time{}), cli.ValueOr(s.before, time.Time{})
 	if s.metadata != "" {
 		key, value, err := parseMetadataPair(s.metadata)
 		if err != nil {
@@ -194,49 +225,22 @@ func (s *sessionFilterFlags) query() (q client.SessionQuery, err error) {
 func parseMetadataPair(text string) (key, value string, err error) {
 	key, value, found := strings.Cut(text, "=")
 	if !found || key == "" || value == "" {
-		return "", "", fmt.Errorf("%w: --metadata must be KEY=VALUE, not %q", cli.ErrUsage, text)
+		return "", "", cli.Usagef("--metadata must be KEY=VALUE, not %q", text)
 	}
 	return key, value, nil
 }
 
 func describeSessions(all *api.Sessions) string {
-	var w strings.Builder
+	var w cli.Text
 	for _, s := range all.Sessions {
-		fmt.Fprintf(&w, "%s  %-10s  %s  %s", s.Id, shownState(&s), cli.FormatTime(s.CreatedAt), s.Subject)
+		w.Printf("%s  %-10s  %s  %s", s.Id, shownState(&s), cli.FormatTime(s.CreatedAt), s.Subject)
 		if s.Kind == string(api.SessionKindReauthentication) || s.Kind == string(api.SessionKindDocument) {
 			w.WriteString("  " + s.Kind)
 		}
 		w.WriteString("\n")
 	}
-	if all.Next != nil {
-		fmt.Fprintf(&w, "more: gatehouse session list --cursor %s, with the same filters\n", cli.OneLine(*all.Next))
-	}
+	w.PrintOptional("more: gatehouse session list --cursor %s, with the same filters\n", all.Next)
 	return w.String()
-}
-
-func runSessionEvents(ctx context.Context, c *cli.Call, args []string, until api.WaitUntil) error {
-	if err := cli.CheckArgs(args, "SESSION"); err != nil {
-		return err
-	}
-	n, err := c.Node.Client()
-	if err != nil {
-		return err
-	}
-	c.JSONL = c.JSON // one JSON object per line
-	state := api.SessionState("")
-	for s, err := range n.EventsUntil(ctx, args[0], until) {
-		if err != nil {
-			return err
-		}
-		state = s.State
-		cli.Show(c, s, func(s *api.Session) string {
-			return fmt.Sprintf("%-10s  %s of evidence%s\n", s.State, cli.Plural(len(s.Evidence), "piece"), reasonSuffix(s))
-		})
-	}
-	if !isDecided(state) || until == api.WaitUntilFinal && state == api.SessionStateReview {
-		fmt.Fprintln(c.Err, "gatehouse: the stream ended before the session was decided; run the command again to continue")
-	}
-	return nil
 }
 
 // isDecided reports whether a session in state s changes no further without a person's action.
@@ -260,16 +264,14 @@ func reasonSuffix(s *api.Session) string {
 }
 
 func describeResult(r *api.Result) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Session %s\n", r.Session)
+	var w cli.Text
+	w.Printf("Session %s\n", r.Session)
 	if e := r.Expected; e != nil {
-		cli.WriteField(&w, "expected", strings.TrimSpace(cli.ValueOr(e.Name, "")+" "+cli.ValueOr(e.BirthDate, "")))
+		w.Field("expected", strings.TrimSpace(cli.ValueOr(e.Name, "")+" "+cli.ValueOr(e.BirthDate, "")))
 	}
-	if r.NotScreened != nil {
-		cli.WriteField(&w, "not screened", *r.NotScreened)
-	}
+	w.Optional("not screened", r.NotScreened)
 	if r.EarlierSession != nil {
-		cli.WriteField(&w, "other identity", "in session "+*r.EarlierSession)
+		w.Field("other identity", "in session "+*r.EarlierSession)
 	}
 	var printed []measurement.PrintedField
 	for _, f := range cli.ValueOr(r.Print, nil) {
@@ -296,7 +298,7 @@ func describeResult(r *api.Result) string {
 }
 
 // writeJSONLeaves writes each scalar in a JSON value on its own line, with its path.
-func writeJSONLeaves(w *strings.Builder, path string, v any) {
+func writeJSONLeaves(w *cli.Text, path string, v any) {
 	inside := func(name string) string { return strings.TrimPrefix(path+"."+name, ".") }
 	switch v := v.(type) {
 	case map[string]any:
@@ -308,9 +310,9 @@ func writeJSONLeaves(w *strings.Builder, path string, v any) {
 			writeJSONLeaves(w, inside(fmt.Sprint(i)), e)
 		}
 	case string:
-		fmt.Fprintf(w, "  %-34s %s\n", path, cli.OneLine(v))
+		w.Printf("  %-34s %s\n", path, cli.OneLine(v))
 	case json.Number, bool:
-		fmt.Fprintf(w, "  %-34s %v\n", path, v)
+		w.Printf("  %-34s %v\n", path, v)
 	}
 }
 
@@ -321,24 +323,11 @@ type savedPicture struct {
 	MediaType string   `json:"media_type"`
 }
 
-func runSessionEvidence(ctx context.Context, c *cli.Call, session string, slot api.Slot, why api.Purpose, out string, force bool) error {
-	file, err := cli.NewPrivateFile(out, force)
-	if err != nil {
-		return err
+func formatPins(all *api.CapturePins) string {
+	var w cli.Text
+	fmt.Fprintln(&w, cli.OneLine(all.Url))
+	for _, p := range all.Pins {
+		w.Printf("  sha256/%s  until %s  %s\n", cli.OneLine(p.SpkiSha256), p.ExpiresAt.Format(time.DateOnly), cli.OneLine(p.Subject))
 	}
-	defer file.Discard()
-	return cli.CallAndPrint(c, func(n *client.Client) (*savedPicture, error) {
-		var kind string
-		if slot == state.SlotChip {
-			kind, err = n.Chip(ctx, session, why, file.Temp)
-		} else {
-			kind, err = n.Evidence(ctx, session, slot, why, file.Temp)
-		}
-		if err != nil {
-			return nil, err
-		}
-		return &savedPicture{out, slot, kind}, file.Commit(nil)
-	}, func(s *savedPicture) string {
-		return fmt.Sprintf("%s: %s, %s\n", s.File, s.Slot, cli.OneLine(s.MediaType))
-	})
+	return w.String()
 }

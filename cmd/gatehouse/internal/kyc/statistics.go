@@ -15,6 +15,7 @@ import (
 
 // StatisticsCommand returns the command that prints a tenant's figures.
 func StatisticsCommand() cli.Command {
+	o := &statisticsOptions{}
 	return cli.Command{
 		Name: "report statistics", Online: true, Summary: "show volume, rates, reasons and cost, by time and branch",
 		Manual: `
@@ -25,33 +26,29 @@ month, and the score histograms. Operators and monitors get no fraud signals.
 Example:
   gatehouse report statistics --from 2026-11-01 --to 2026-11-30 --zone Europe/Berlin
   gatehouse report statistics --branch Harbour --bucket week --csv > harbour.csv`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			f := &statisticsFlags{}
-			fs.StringVar(&f.query.From, "from", "", "first `DAY`, as YYYY-MM-DD (default: 29 days before the last)")
-			fs.StringVar(&f.query.To, "to", "", "last `DAY`, as YYYY-MM-DD (default: today)")
-			fs.StringVar(&f.query.Zone, "zone", "", "time `ZONE` in which days begin, such as Europe/Berlin (default: UTC)")
-			fs.StringVar(&f.query.Branch, "branch", "", "count only the branch with this `LABEL`")
-			fs.StringVar((*string)(&f.query.Bucket), "bucket", "", "`LENGTH` of the series' intervals: hour, day, week or month (default: by the range)")
-			fs.BoolVar(&f.csv, "csv", false, "print CSV")
-			return f.run
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.query.From, "from", "", "first `DAY`, as YYYY-MM-DD (default: 29 days before the last)")
+			fs.StringVar(&o.query.To, "to", "", "last `DAY`, as YYYY-MM-DD (default: today)")
+			fs.StringVar(&o.query.Zone, "zone", "", "time `ZONE` in which days begin, such as Europe/Berlin (default: UTC)")
+			fs.StringVar(&o.query.Branch, "branch", "", "count only the branch with this `LABEL`")
+			fs.StringVar((*string)(&o.query.Bucket), "bucket", "", "`LENGTH` of the series' intervals: hour, day, week or month (default: by the range)")
+			fs.BoolVar(&o.csv, "csv", false, "print CSV")
 		},
+		Run: o.run,
 	}
 }
 
-type statisticsFlags struct {
+type statisticsOptions struct {
 	query client.StatisticsQuery
 	csv   bool
 }
 
-func (f *statisticsFlags) run(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args); err != nil {
-		return err
-	}
+func (f *statisticsOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
 	if !f.csv {
 		return cli.CallAndPrint(c, func(n *client.Client) (*api.Statistics, error) { return n.Statistics(ctx, f.query) }, describeStatistics)
 	}
 	if c.JSON || c.JSONL {
-		return fmt.Errorf("%w: choose either --csv or --json", cli.ErrUsage)
+		return cli.Usagef("choose either --csv or --json")
 	}
 	node, err := c.Node.Client()
 	if err != nil {

@@ -1,12 +1,12 @@
 package kyc
 
 import (
-	"cmp"
 	"context"
 	"flag"
 	"fmt"
+	"io"
 	"strconv"
-	"strings"
+	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -14,35 +14,43 @@ import (
 )
 
 func SubjectCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "subject get", Args: "SUBJECT --purpose WHY", Online: true, Summary: "show what is stored about a person",
-			Manual: `
+	var o subjectOptions
+	return []cli.Command{{
+		Name: "subject get", Args: "SUBJECT --purpose WHY", Online: true, Summary: "show what is stored about a person",
+		Manual: `
 Prints your reference for the person and the person's sessions. The access and its
 purpose are logged before the node answers.
 
 Example:
   gatehouse subject get sub_06c2t0e6o1qk5f3b2a1s9d8f7g --purpose subject_request`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				purpose := cli.DefinePurpose(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "SUBJECT"); err != nil {
-						return err
-					}
-					if err := cli.CheckPurpose(*purpose); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Subject, error) {
-						return n.Subject(ctx, args[0], api.Purpose(*purpose))
-					}, describeSubject)
-				}
-			},
-		},
-		subjectSearchCommand(),
-		subjectScreeningCommand(),
-		{
-			Name: "subject export", Args: "SUBJECT --purpose WHY --out FILE", Online: true, Summary: "export a person's data for a subject access request",
-			Manual: `
+		Purpose: true, Run: cli.MethodForPurpose((*client.Client).Subject, describeSubject),
+	}, {
+		Name: "subject search", Args: "FILE --purpose WHY", Online: true, Summary: "find people by name, date of birth, document number or reference",
+		Manual: `
+Reads one line of search text from FILE (- is stdin), so that it stays out of the shell's
+history and the process list. Every word must match the beginning of a name, document
+number, reference or metadata value, or be a date of birth or an id. Case, accents and
+punctuation are ignored. Prints at most 50 people, the best matches first. The access and
+its purpose are logged, but not the text.
+
+A node builds its index at the first search. Until it is complete, the output says so.
+
+Example:
+  gatehouse subject search - --purpose support`,
+		Purpose: true, Run: runSubjectSearch,
+	}, {
+		Name: "subject screening", Args: "SUBJECT --purpose WHY", Online: true, Summary: "show a person's screening alerts and judgements",
+		Manual: `
+Prints every alert, judgement, reversal and acceptance of the person, oldest first, with
+the list version, the entry, the score, the reviewer and the rationale. The access and
+its purpose are logged before the node answers.
+
+Example:
+  gatehouse subject screening sub_06c2t0e6o1qk5f3b2a1s9d8f7g --purpose compliance`,
+		Purpose: true, Run: cli.MethodForPurpose((*client.Client).ScreeningHistory, describeScreeningHistory),
+	}, {
+		Name: "subject export", Args: "SUBJECT --purpose WHY --out FILE", Online: true, Summary: "export a person's data for a subject access request",
+		Manual: `
 Writes a ZIP archive that only this user can read (mode 0600). The file is written
 completely or not at all. It contains the person's reference, sessions, consents,
 metadata and outcomes, the data read from the documents, and the pictures. Scores and
@@ -51,25 +59,24 @@ sends the first byte.
 
 Example:
   gatehouse subject export sub_06c2t0e6o1qk5f3b2a1s9d8f7g --purpose subject_request --out person.zip`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				purpose := cli.DefinePurpose(fs)
-				out := fs.String("out", "", "write the archive to this `FILE`")
-				force := fs.Bool("force", false, "overwrite an existing file")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cmp.Or(cli.CheckArgs(args, "SUBJECT"), cli.CheckPurpose(*purpose)); err != nil {
-						return err
-					}
-					if *out == "" {
-						return fmt.Errorf("%w: requires --out FILE", cli.ErrUsage)
-					}
-					return runSubjectExport(ctx, c, args[0], api.Purpose(*purpose), *out, *force)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.out, "out", "", "write the archive to this `FILE`")
+			fs.BoolVar(&o.force, "force", false, "overwrite an existing file")
 		},
-		unlockCommand(),
-		{
-			Name: "subject relationship", Args: "SUBJECT active|ended", Online: true, Summary: "record whether a person is your customer",
-			Manual: `
+		Purpose: true, Run: o.runExport,
+	}, {
+		Name: "subject unlock", Args: "SUBJECT", Online: true, Summary: "let a customer try re-authentication again",
+		Manual: `
+A customer whose re-authentications have failed too often in a row is locked. This gives
+all attempts back, as an approved identity verification does. It requires the role
+reviewer or compliance.
+
+Example:
+  gatehouse subject unlock sub_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+		Run: cli.MethodOnArg((*client.Client).UnlockSubject, describeUnlocked),
+	}, {
+		Name: "subject relationship", Args: "SUBJECT active|ended", Online: true, Summary: "record whether a person is your customer",
+		Manual: `
 The retention periods ('gatehouse help retention show') begin when the relationship with
 the person ends. Set 'active' when the person becomes a customer, and 'ended' when the
 relationship ends. An active customer's data is not deleted. If you never set the
@@ -77,29 +84,13 @@ relationship, the periods begin at the end of the person's last session.
 
 Example:
   gatehouse subject relationship sub_06c2t0e6o1qk5f3b2a1s9d8f7g ended`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				var since *cli.OptionalTime
-				fs.Var(cli.TimeFlag{To: &since},
-					"since", "`TIME` at which the relationship began or ended (default: now); a past time requires the role compliance")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "SUBJECT", "active|ended"); err != nil {
-						return err
-					}
-					is := api.RelationshipState(args[1])
-					if !is.Valid() {
-						return fmt.Errorf("%w: the relationship must be active or ended, not %q", cli.ErrUsage, args[1])
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Relationship, error) {
-						return n.SetRelationship(ctx, args[0], api.RelationshipRequest{State: is, Since: since.Time()})
-					}, func(r *api.Relationship) string {
-						return fmt.Sprintf("Relationship: %s since %s\n", r.State, cli.FormatTime(r.Since))
-					})
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			cli.TimeVar(fs, &o.since, "since", "`TIME` at which the relationship began or ended (default: now); a past time requires the role compliance")
 		},
-		{
-			Name: "subject erase", Args: "SUBJECT --reason REASON --yes", Online: true, Summary: "erase a person",
-			Manual: `
+		Run: o.runRelationship,
+	}, {
+		Name: "subject erase", Args: "SUBJECT --reason REASON --yes", Online: true, Summary: "erase a person",
+		Manual: `
 Destroys the key that encrypts everything stored about the person: pictures, results and
 reference. A person who was verified again without your reference may be stored as
 several subjects. All subjects that were recognised as the same person are erased too.
@@ -111,25 +102,62 @@ cannot be erased ('gatehouse hold list').
 
 Example:
   gatehouse subject erase sub_06c2t0e6o1qk5f3b2a1s9d8f7g --reason subject_request --yes`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				reason := fs.String("reason", "", "record this `REASON`: subject_request, retention, error or legal")
-				yes := fs.Bool("yes", false, "confirm the permanent erasure")
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "SUBJECT"); err != nil {
-						return err
-					}
-					if !api.ErasureReason(*reason).Valid() || !*yes {
-						return fmt.Errorf("%w: requires --reason (subject_request, retention, error or legal) and --yes, because it cannot be undone",
-							cli.ErrUsage)
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Erasure, error) {
-						return n.EraseSubject(ctx, args[0], api.ErasureReason(*reason))
-					}, describeErasure)
-				}
-			},
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.reason, "reason", "", "record this `REASON`: subject_request, retention, error or legal")
+			fs.BoolVar(&o.yes, "yes", false, "confirm the permanent erasure")
 		},
-		certificateCommand(),
+		Run: o.runErase,
+	}, certificateCommand()}
+}
+
+type subjectOptions struct {
+	out, reason string
+	force, yes  bool
+	since       *time.Time
+}
+
+func runSubjectSearch(ctx context.Context, c *cli.Call, args []string) error {
+	text, err := readLine(args[0], "search text")
+	if err != nil {
+		return err
 	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.SubjectMatches, error) {
+		return n.SearchSubjects(ctx, text, c.Purpose)
+	}, describeSubjectMatches)
+}
+
+func (o *subjectOptions) runExport(ctx context.Context, c *cli.Call, args []string) error {
+	if o.out == "" {
+		return cli.Usagef("requires --out FILE")
+	}
+	return cli.SaveAndPrint(c, o.out, o.force, func(n *client.Client, w io.Writer) (*subjectExportResult, error) {
+		return &subjectExportResult{o.out}, n.ExportSubject(ctx, args[0], c.Purpose, w)
+	}, func(s *subjectExportResult) string {
+		return fmt.Sprintf("%s: the person's data\n", cli.OneLine(s.File))
+	})
+}
+
+func describeUnlocked(u *api.Unlocked) string { return "Unlocked " + cli.OneLine(u.Subject) + "\n" }
+
+func (o *subjectOptions) runRelationship(ctx context.Context, c *cli.Call, args []string) error {
+	is := api.RelationshipState(args[1])
+	if !is.Valid() {
+		return cli.Usagef("the relationship must be active or ended, not %q", args[1])
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Relationship, error) {
+		return n.SetRelationship(ctx, args[0], api.RelationshipRequest{State: is, Since: o.since})
+	}, func(r *api.Relationship) string {
+		return fmt.Sprintf("Relationship: %s since %s\n", r.State, cli.FormatTime(r.Since))
+	})
+}
+
+func (o *subjectOptions) runErase(ctx context.Context, c *cli.Call, args []string) error {
+	if !api.ErasureReason(o.reason).Valid() || !o.yes {
+		return cli.Usagef("requires --reason (subject_request, retention, error or legal) and --yes, because it cannot be undone")
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Erasure, error) {
+		return n.EraseSubject(ctx, args[0], api.ErasureReason(o.reason))
+	}, describeErasure)
 }
 
 // subjectExportResult names the file with a person's exported data.
@@ -137,67 +165,52 @@ type subjectExportResult struct {
 	File string `json:"file"`
 }
 
-func runSubjectExport(ctx context.Context, c *cli.Call, subject string, why api.Purpose, out string, force bool) error {
-	file, err := cli.NewPrivateFile(out, force)
-	if err != nil {
-		return err
-	}
-	defer file.Discard()
-	return cli.CallAndPrint(c, func(n *client.Client) (*subjectExportResult, error) {
-		if err := n.ExportSubject(ctx, subject, why, file.Temp); err != nil {
-			return nil, err
-		}
-		return &subjectExportResult{out}, file.Commit(nil)
-	}, func(s *subjectExportResult) string {
-		return fmt.Sprintf("%s: the person's data\n", cli.OneLine(s.File))
-	})
-}
-
 func describeSubject(s *api.Subject) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Subject %s\n", s.Id)
-	if s.SubjectRef != nil {
-		cli.WriteField(&w, "reference", *s.SubjectRef)
-	}
-	cli.WriteField(&w, "created", cli.FormatTime(s.CreatedAt))
+	var w cli.Text
+	w.Printf("Subject %s\n", s.Id)
+	w.Optional("reference", s.SubjectRef)
+	w.Field("created", cli.FormatTime(s.CreatedAt))
 	if r := s.Relationship; r != nil {
-		cli.WriteField(&w, "relationship", fmt.Sprintf("%s since %s", r.State, cli.FormatTime(r.Since)))
+		w.Fieldf("relationship", "%s since %s", r.State, cli.FormatTime(r.Since))
 	}
 	if m := s.Monitoring; m != nil {
 		period := "since " + cli.FormatTime(m.Since)
 		if m.EndedAt != nil {
 			period = "ended " + cli.FormatTime(*m.EndedAt)
 		}
-		cli.WriteField(&w, "monitoring", fmt.Sprintf("%s; record %s from a file, state %s", period, m.Session, m.State))
+		w.Fieldf("monitoring", "%s; record %s from a file, state %s", period, m.Session, m.State)
 	}
-	if cli.ValueOr(s.OnHold, false) {
-		cli.WriteField(&w, "ON HOLD", "see 'gatehouse hold list'")
-	}
-	if s.ErasedAt != nil {
-		cli.WriteField(&w, "erased", cli.FormatTime(*s.ErasedAt))
-	}
-	for _, id := range s.Sessions {
-		cli.WriteField(&w, "session", id)
-	}
-	if s.Linked != nil {
-		for _, id := range *s.Linked {
-			cli.WriteField(&w, "same person", id)
-		}
-	}
+	w.FieldIf(cli.ValueOr(s.OnHold, false), "ON HOLD", "see 'gatehouse hold list'")
+	w.OptionalTime("erased", s.ErasedAt)
+	w.Each("session", s.Sessions)
+	w.Each("same person", cli.ValueOr(s.Linked, nil))
 	return w.String()
 }
 
 func describeErasure(e *api.Erasure) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Subject %s: erased %s\n", e.Subject, cli.FormatTime(e.ErasedAt))
+	var w cli.Text
+	w.Printf("Subject %s: erased %s\n", e.Subject, cli.FormatTime(e.ErasedAt))
 	if e.EvidenceRemoved != nil {
-		cli.WriteField(&w, "removed", strconv.Itoa(*e.EvidenceRemoved)+" of evidence")
+		w.Field("removed", strconv.Itoa(*e.EvidenceRemoved)+" of evidence")
 	}
 	if e.Linked != nil {
-		cli.WriteField(&w, "linked", cli.Plural(*e.Linked, "other subject")+" of the same person erased too")
+		w.Field("linked", cli.Plural(*e.Linked, "other subject")+" of the same person erased too")
 	}
-	for _, p := range e.Pending {
-		cli.WriteField(&w, "pending", p)
+	w.Each("pending", e.Pending)
+	return w.String()
+}
+
+func describeSubjectMatches(m *api.SubjectMatches) string {
+	var w cli.Text
+	for _, one := range m.Subjects {
+		w.Printf("%s  %-30s  %s\n", one.Id, cli.OneLine(cli.ValueOr(one.Name, "-")), cli.OneLine(cli.ValueOr(one.SubjectRef, "-")))
+	}
+	w.Printf("Found %d, shown %d.\n", m.Total, len(m.Subjects))
+	if m.Building {
+		w.WriteString("The index is still being built, so people may be missing. Search again in a moment.\n")
+	}
+	if m.Unreadable > 0 {
+		w.Printf("The data of %s cannot be read: run 'gatehouse data check'.\n", cli.Plural(m.Unreadable, "subject"))
 	}
 	return w.String()
 }

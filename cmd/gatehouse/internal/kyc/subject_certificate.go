@@ -3,7 +3,6 @@ package kyc
 import (
 	"context"
 	"flag"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,10 +10,12 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/audit"
 	"gatehouse/store/id"
 )
 
 func certificateCommand() cli.Command {
+	o := certificateOptions{fetch: (*client.Client).ErasureCertificate}
 	return cli.Command{
 		Name: "subject certificate", Args: "SUBJECT", Online: true, Summary: "show the erasure certificate of a person",
 		Manual: `
@@ -30,71 +31,84 @@ Anyone with the log's policy can check it with 'audit certificate'.
 
 Example:
   gatehouse subject certificate sub_06c2t0e6o1qk5f3b2a1s9d8f7g --out erased.txt`,
-		Flags: certificateFlags("SUBJECT", (*client.Client).ErasureCertificate),
+		Flags: o.define, Run: cli.Online(o.run, describeCertificate),
 	}
 }
 
-// certificateFlags returns the body of a command that prints the certificate which fetch returns for its argument.
-func certificateFlags(arg string, fetch func(*client.Client, context.Context, string) (*api.ErasureCertificate, error)) func(*flag.FlagSet) func(
-	context.Context, *cli.Call, []string) error {
-	return func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-		out := fs.String("out", "", "write the signed text to this `FILE`")
-		return func(ctx context.Context, c *cli.Call, args []string) error {
-			if err := cli.CheckArgs(args, arg); err != nil {
-				return err
-			}
-			return cli.CallAndPrint(c, func(n *client.Client) (*api.ErasureCertificate, error) {
-				k, err := fetch(n, ctx, args[0])
-				if err == nil && *out != "" {
-					if err := cli.WriteNew(*out, []byte(k.Note)); err != nil {
-						return nil, &cli.InputError{File: *out, Err: err}
-					}
-				}
-				return k, err
-			}, func(k *api.ErasureCertificate) string { return describeCertificate(k) })
+// TenantCertificateCommand returns the command that shows the progress of a tenant's deletion, as that of an erasure.
+func TenantCertificateCommand() cli.Command {
+	o := certificateOptions{fetch: (*client.Client).TenantCertificate}
+	return cli.Command{
+		Name: "tenant certificate", Args: "TENANT", Online: true, Summary: "show the certificate of a tenant's deletion",
+		Manual: `
+Prints when the tenant was deleted, when its keys were destroyed, and which nodes have
+not wiped its data yet. It also lists former disks, former backups and exports that may
+still hold the keys. You must wipe or delete these yourself.
+
+--out writes the certificate as a text that is signed with the keys of the system log.
+The former tenant can check it with 'audit certificate' and its own policy.
+
+Example:
+  gatehouse tenant certificate ten_06c2t0e6o1qk5f3b2a1s9d8f7g --out deleted.txt`,
+		Flags: o.define, Run: cli.Online(o.run, describeCertificate),
+	}
+}
+
+// certificateOptions belongs to a command that prints the certificate which fetch returns for its argument.
+type certificateOptions struct {
+	fetch func(*client.Client, context.Context, string) (*api.ErasureCertificate, error)
+	out   string
+}
+
+func (o *certificateOptions) define(fs *flag.FlagSet) {
+	fs.StringVar(&o.out, "out", "", "write the signed text to this `FILE`")
+}
+
+func (o *certificateOptions) run(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.ErasureCertificate, error) {
+	k, err := o.fetch(n, ctx, args[0])
+	if err == nil && o.out != "" {
+		if err := cli.WriteNew(o.out, []byte(k.Note)); err != nil {
+			return nil, &cli.InputError{File: o.out, Err: err}
 		}
 	}
+	return k, err
 }
 
 func describeCertificate(k *api.ErasureCertificate) string {
-	var w strings.Builder
+	var w cli.Text
 	title := "Subject %s: erased %s\n"
 	if id.Check(id.Tenant, k.Subject) == nil {
 		title = "Tenant %s: deleted %s\n"
 	}
-	fmt.Fprintf(&w, title, cli.OneLine(k.Subject), cli.FormatTime(k.ErasedAt))
+	w.Printf(title, cli.OneLine(k.Subject), cli.FormatTime(k.ErasedAt))
 	if cli.ValueOr(k.Copy, false) {
 		w.WriteString("This cluster is a copy from a trial restore: the erasure does not reach production.\n" +
 			"The signed text lists production's disks and backups as former ones. Do not wipe or delete them.\n")
 	}
 	if k.KeysDestroyedAt == nil {
-		cli.WriteField(&w, "pending", "the keys that could open an old copy are destroyed by "+cli.FormatTime(k.ErasedAt.Add(24*time.Hour)))
+		w.Field("pending", "the keys that could open an old copy are destroyed by "+cli.FormatTime(k.ErasedAt.Add(24*time.Hour)))
 	} else {
-		cli.WriteField(&w, "keys", "destroyed "+cli.FormatTime(*k.KeysDestroyedAt))
+		w.Field("keys", "destroyed "+cli.FormatTime(*k.KeysDestroyedAt))
 	}
 	for _, n := range k.Nodes {
 		if n.At != nil {
-			cli.WriteField(&w, "node", erasureNodeName(n)+": nothing is left since "+cli.FormatTime(*n.At))
+			w.Field("node", erasureNodeName(n)+": nothing is left since "+cli.FormatTime(*n.At))
 		} else {
-			cli.WriteField(&w, "pending", "node "+erasureNodeName(n)+" "+describePendingNode(k, n))
+			w.Field("pending", "node "+erasureNodeName(n)+" "+describePendingNode(k, n))
 		}
 	}
-	if k.RemovedNodes != nil {
-		for _, n := range *k.RemovedNodes {
-			cli.WriteField(&w, "wipe", describeFormerDisk(n))
-		}
+	for _, n := range cli.ValueOr(k.RemovedNodes, nil) {
+		w.Field("wipe", describeFormerDisk(n))
 	}
 	if k.BackupUntil != nil {
-		cli.WriteField(&w, "backup", "copies of the keys are deleted by "+cli.FormatTime(*k.BackupUntil))
+		w.Field("backup", "copies of the keys are deleted by "+cli.FormatTime(*k.BackupUntil))
 	}
-	if k.FormerBackups != nil {
-		for _, b := range *k.FormerBackups {
-			where := " (a platform administrator's certificate shows its path)"
-			if b.KeysTarget != nil {
-				where = " with keys at " + cli.OneLine(*b.KeysTarget)
-			}
-			cli.WriteField(&w, "delete", "the former backup"+where+", not written since "+cli.FormatTime(b.Since)+": its copies of the keys never expire")
+	for _, b := range cli.ValueOr(k.FormerBackups, nil) {
+		where := " (a platform administrator's certificate shows its path)"
+		if b.KeysTarget != nil {
+			where = " with keys at " + cli.OneLine(*b.KeysTarget)
 		}
+		w.Field("delete", "the former backup"+where+", not written since "+cli.FormatTime(b.Since)+": its copies of the keys never expire")
 	}
 	describeTierRemains(&w, k)
 	describeExportCopies(&w, k.Note)
@@ -111,13 +125,13 @@ func describeFormerDisk(n api.ErasureNode) string {
 	return "the disk of node " + name + ", which left the cluster " + at + " and may still have the data"
 }
 
-func describeTierRemains(w *strings.Builder, k *api.ErasureCertificate) {
+func describeTierRemains(w *cli.Text, k *api.ErasureCertificate) {
 	unreadable := "the destruction of the keys makes them unreadable"
 	if cli.ValueOr(k.TierPending, false) {
-		cli.WriteField(w, "pending", "encrypted pictures may still wait to be deleted from the storage tier (see 'tier status'); "+unreadable)
+		w.Field("pending", "encrypted pictures may still wait to be deleted from the storage tier (see 'tier status'); "+unreadable)
 	}
 	for _, at := range cli.ValueOr(k.FormerTiers, nil) {
-		cli.WriteField(w, "tier", "the target that was given up "+cli.FormatTime(at)+" may still hold encrypted pictures; "+unreadable)
+		w.Field("tier", "the target that was given up "+cli.FormatTime(at)+" may still hold encrypted pictures; "+unreadable)
 	}
 }
 
@@ -140,4 +154,16 @@ func erasureNodeName(n api.ErasureNode) string {
 		return cli.OneLine(*n.Name)
 	}
 	return cli.OneLine(n.Node)
+}
+
+// describeExportCopies lists the exports that the signed text of a certificate names.
+func describeExportCopies(w *cli.Text, note string) {
+	text, _, _ := strings.Cut(note, "\n\n")
+	k, err := audit.ParseCertificate(text + "\n")
+	if err != nil { // from a newer node; 'audit certificate' reports it
+		return
+	}
+	for _, x := range k.Exports {
+		w.Field("export", cli.OneLine(x.ID)+" of "+cli.FormatTime(x.At)+" may hold the data: have it deleted, and see 'tenant erasures'")
+	}
 }

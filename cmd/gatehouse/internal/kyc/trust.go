@@ -3,7 +3,6 @@ package kyc
 import (
 	"context"
 	"flag"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -16,10 +15,10 @@ import (
 
 // TrustCommands returns the commands that manage the trust store.
 func TrustCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "trust status", Args: "[COUNTRY]", Online: true, Summary: "show the trust store and its pending change",
-			Manual: `
+	var o trustOptions
+	return []cli.Command{{
+		Name: "trust status", Args: "[COUNTRY]", Online: true, Summary: "show the trust store and its pending change",
+		Manual: `
 Prints the master lists, certificates and CRLs that chips and Aadhaar QR codes are
 checked against, and what a pending change would add and remove. With COUNTRY, a code
 of two letters, prints that country's CSCAs with their fingerprints instead.
@@ -28,11 +27,10 @@ Exit codes: 0 all is up to date; 1 an item is stale, or the node cannot read the
 
 Example:
   gatehouse trust status DE`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return runTrustStatus },
-		},
-		{
-			Name: "trust import", Args: "FILE…", Online: true, Summary: "propose master lists, certificates or CRLs",
-			Manual: `
+		OwnArgs: true, Run: runTrustStatus,
+	}, {
+		Name: "trust import", Args: "FILE…", Online: true, Summary: "propose master lists, certificates or CRLs",
+		Manual: `
 Uploads CSCA master lists, CSCA certificates, CRLs and UIDAI's certificates as they were
 published: DER, PEM, a zip archive, or an LDIF file of the ICAO PKD. Prints what would
 change. Nothing changes until a colleague runs 'gatehouse trust approve'. Further
@@ -47,11 +45,15 @@ Exit codes: 3 a file is refused: the message names it and the cause.
 
 Example:
   gatehouse trust import --root csca-germany.cer GermanMasterList.zip`,
-			Flags: defineTrustImport,
+		Flags: func(fs *flag.FlagSet) {
+			cli.ListVar(fs, &o.roots, "root", "`FILE` with the root certificate of a master list; may be repeated")
+			cli.ListVar(fs, &o.edit.RootSHA256, "root-sha256", "the root certificate's `FINGERPRINT`; may be repeated")
+			fs.BoolVar(&o.edit.UIDAI, "uidai", false, "the certificates are UIDAI's, although their subject does not say so")
 		},
-		{
-			Name: "trust remove", Args: "ID…", Online: true, Summary: "propose to remove items, or to distrust a CSCA",
-			Manual: `
+		Run: o.runImport,
+	}, {
+		Name: "trust remove", Args: "ID…", Online: true, Summary: "propose to remove items, or to distrust a CSCA",
+		Manual: `
 ID is an item's id from 'gatehouse trust status', or all. It may also be the fingerprint
 of a CSCA: its key is then distrusted, whichever master list has it now or later.
 A master list that chains to that key is removed with it.
@@ -59,42 +61,59 @@ Nothing changes until a colleague runs 'gatehouse trust approve'.
 
 Example:
   gatehouse trust remove list-nl`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if len(args) == 0 {
-						return cli.CheckArgs(args, "ID…")
-					}
-					return proposeTrust(ctx, c, client.TrustEdit{Remove: args})
-				}
-			},
-		},
-		{
-			Name: "trust approve", Args: "VERSION", Online: true, Summary: "approve a colleague's change of the trust store",
-			Manual: `
+		Run: cli.Online(runTrustRemove, describeTrustChange),
+	}, {
+		Name: "trust approve", Args: "VERSION", Online: true, Summary: "approve a colleague's change of the trust store",
+		Manual: `
 Activates the pending change. Review it first with 'gatehouse trust status', which prints
 its VERSION, and compare each new root's fingerprint with the one that its publisher
 gives. You cannot approve your own change, nor one by a key that you have just created.
 
 Example:
   gatehouse trust approve lst_01J9ZQ3V7K8M2N4P6R8T0V2X4Z`,
-			Flags: defineTrustResolution(true),
-		},
-		{
-			Name: "trust reject", Args: "VERSION", Online: true, Summary: "reject or withdraw the pending change",
-			Manual: `
+		Idempotent: true, Run: cli.Online(runTrustApprove, describeTrust),
+	}, {
+		Name: "trust reject", Args: "VERSION", Online: true, Summary: "reject or withdraw the pending change",
+		Manual: `
 Drops the pending change. 'gatehouse trust status' prints its VERSION.
 
 Example:
   gatehouse trust reject lst_01J9ZQ3V7K8M2N4P6R8T0V2X4Z`,
-			Flags: defineTrustResolution(false),
-		},
+		Idempotent: true, Run: cli.Online(runTrustReject, describeTrust),
+	}}
+}
+
+type trustOptions struct {
+	edit  client.TrustEdit
+	roots []string
+}
+
+func (o *trustOptions) runImport(ctx context.Context, c *cli.Call, args []string) error {
+	files, done, err := openUploads(slices.Concat(o.roots, args))
+	defer done()
+	if err != nil {
+		return err
 	}
+	o.edit.Roots, o.edit.Files = files[:len(o.roots)], files[len(o.roots):]
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) { return n.ChangeTrust(ctx, o.edit) }, describeTrustChange)
+}
+
+func runTrustRemove(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.TrustStore, error) {
+	return n.ChangeTrust(ctx, client.TrustEdit{Remove: args})
+}
+
+func runTrustApprove(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.TrustStore, error) {
+	return n.ApproveTrust(ctx, c.Key, api.TrustApproval{Version: args[0], Approve: true})
+}
+
+func runTrustReject(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.TrustStore, error) {
+	return n.ApproveTrust(ctx, c.Key, api.TrustApproval{Version: args[0], Approve: false})
 }
 
 func runTrustStatus(ctx context.Context, c *cli.Call, args []string) error {
 	describe := describeTrust
 	if len(args) > 1 || len(args) == 1 && len(args[0]) != 2 {
-		return fmt.Errorf("%w: takes at most one COUNTRY, a code of two letters such as DE", cli.ErrUsage)
+		return cli.Usagef("takes at most one COUNTRY, a code of two letters such as DE")
 	} else if len(args) == 1 {
 		describe = describeCSCAs
 	}
@@ -111,59 +130,15 @@ func runTrustStatus(ctx context.Context, c *cli.Call, args []string) error {
 	}, describe)
 }
 
-func defineTrustImport(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-	var edit client.TrustEdit
-	var roots []string
-	fs.Func("root", "`FILE` with the root certificate of a master list; may be repeated", func(s string) error {
-		roots = append(roots, s)
-		return nil
-	})
-	fs.Func("root-sha256", "the root certificate's `FINGERPRINT`; may be repeated", func(s string) error {
-		edit.RootSHA256 = append(edit.RootSHA256, s)
-		return nil
-	})
-	fs.BoolVar(&edit.UIDAI, "uidai", false, "the certificates are UIDAI's, although their subject does not say so")
-	return func(ctx context.Context, c *cli.Call, args []string) error {
-		if len(args) == 0 {
-			return cli.CheckArgs(args, "FILE…")
-		}
-		files, done, err := openUploads(slices.Concat(roots, args))
-		defer done()
-		if err != nil {
-			return err
-		}
-		edit.Roots, edit.Files = files[:len(roots)], files[len(roots):]
-		return proposeTrust(ctx, c, edit)
-	}
-}
-
-func proposeTrust(ctx context.Context, c *cli.Call, edit client.TrustEdit) error {
-	return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) { return n.ChangeTrust(ctx, edit) }, describeTrustChange)
-}
-
-func defineTrustResolution(approve bool) func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-	return func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-		key := cli.DefineIdempotencyKey(fs)
-		return func(ctx context.Context, c *cli.Call, args []string) error {
-			if err := cli.CheckArgs(args, "VERSION"); err != nil {
-				return err
-			}
-			return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) {
-				return n.ApproveTrust(ctx, *key, api.TrustApproval{Version: args[0], Approve: approve})
-			}, describeTrust)
-		}
-	}
-}
-
 func describeTrust(s *api.TrustStore) string {
-	var w strings.Builder
+	var w cli.Text
 	switch {
 	case s.Unreadable != nil:
-		fmt.Fprintf(&w, "This node cannot read the trust store, and trusts nothing: %s\n", *s.Unreadable)
+		w.Printf("This node cannot read the trust store, and trusts nothing: %s\n", *s.Unreadable)
 	case len(s.Items) == 0:
 		w.WriteString("The trust store is empty, so no chip and no Aadhaar QR code can be authenticated.\n")
 	default:
-		fmt.Fprintf(&w, "Active, with %s:\n", cli.Plural(len(s.Cscas), "CSCA certificate"))
+		w.Printf("Active, with %s:\n", cli.Plural(len(s.Cscas), "CSCA certificate"))
 	}
 	for _, i := range s.Items {
 		// The store's CSCAs lack an imported one only if its key is distrusted.
@@ -178,9 +153,9 @@ func describeTrust(s *api.TrustStore) string {
 
 // describeTrustChange describes the pending change, and why an import has proposed nothing.
 func describeTrustChange(s *api.TrustStore) string {
-	var w strings.Builder
+	var w cli.Text
 	if p := s.Waiting; p != nil {
-		fmt.Fprintf(&w, "Pending, proposed by %s at %s:\n", p.ProposedBy, p.ProposedAt.Format(time.RFC3339))
+		w.Printf("Pending, proposed by %s at %s:\n", p.ProposedBy, p.ProposedAt.Format(time.RFC3339))
 		for _, i := range p.Removed {
 			writeTrustItem(&w, "-", i, false)
 		}
@@ -191,23 +166,23 @@ func describeTrustChange(s *api.TrustStore) string {
 			w.WriteString("\n  CSCAs  added  removed  afterwards\n")
 		}
 		for _, c := range p.Countries {
-			fmt.Fprintf(&w, "  %-5s  %5d  %7d  %10d\n", c.Country, len(c.Added), len(c.Removed), c.After)
+			w.Printf("  %-5s  %5d  %7d  %10d\n", c.Country, len(c.Added), len(c.Removed), c.After)
 		}
 		writeTrustNotes(&w, p.Notes)
-		fmt.Fprintf(&w, "\nA second person approves it with: gatehouse trust approve %s\n", p.Version)
+		w.Printf("\nA second person approves it with: gatehouse trust approve %s\n", p.Version)
 	}
 	writeTrustNotes(&w, s.Notes)
 	return w.String()
 }
 
-func writeTrustNotes(w *strings.Builder, notes []string) {
+func writeTrustNotes(w *cli.Text, notes []string) {
 	for _, note := range notes {
-		fmt.Fprintf(w, "Note: %s.\n", note)
+		w.Printf("Note: %s.\n", note)
 	}
 }
 
-func writeTrustItem(w *strings.Builder, mark string, i api.TrustItem, distrusted bool) {
-	fmt.Fprintf(w, "%s %s: %s, %s to %s", mark, i.Id, trust.Kind(i.Kind).Label(), i.IssuedAt.Format(time.DateOnly), i.ExpiresAt.Format(time.DateOnly))
+func writeTrustItem(w *cli.Text, mark string, i api.TrustItem, distrusted bool) {
+	w.Printf("%s %s: %s, %s to %s", mark, i.Id, trust.Kind(i.Kind).Label(), i.IssuedAt.Format(time.DateOnly), i.ExpiresAt.Format(time.DateOnly))
 	if i.Stale {
 		w.WriteString(", STALE")
 	}
@@ -217,18 +192,18 @@ func writeTrustItem(w *strings.Builder, mark string, i api.TrustItem, distrusted
 	if distrusted {
 		w.WriteString(", KEY DISTRUSTED")
 	}
-	fmt.Fprintf(w, "\n    %s\n", i.Name)
+	w.Printf("\n    %s\n", i.Name)
 	switch trust.Kind(i.Kind) {
 	case trust.MasterList:
-		fmt.Fprintf(w, "    root %s\n    root's SHA-256 %s\n    %s, %d unusable\n", cli.ValueOr(i.Root, ""), cli.ValueOr(i.RootSha256, ""),
+		w.Printf("    root %s\n    root's SHA-256 %s\n    %s, %d unusable\n", cli.ValueOr(i.Root, ""), cli.ValueOr(i.RootSha256, ""),
 			cli.Plural(i.Count, "usable certificate"), len(i.Defects))
 	case trust.CRL:
-		fmt.Fprintf(w, "    %s\n", cli.Plural(i.Count, "revoked certificate"))
+		w.Printf("    %s\n", cli.Plural(i.Count, "revoked certificate"))
 	default:
-		fmt.Fprintf(w, "    SHA-256 %s\n", i.Sha256)
+		w.Printf("    SHA-256 %s\n", i.Sha256)
 	}
 	for _, defect := range i.Defects {
-		fmt.Fprintf(w, "      %s\n", defect)
+		w.Printf("      %s\n", defect)
 	}
 }
 
@@ -243,17 +218,17 @@ func describeCSCAs(s *api.TrustStore) string {
 	if s.Unreadable != nil {
 		return describeTrust(s)
 	}
-	var w strings.Builder
+	var w cli.Text
 	if len(s.Cscas) == 0 {
 		w.WriteString("No CSCA of this country is trusted.\n")
 	}
 	for _, c := range s.Cscas {
-		fmt.Fprintf(&w, "%s  %s to %s%s\n  %s\n", c.Sha256, c.NotBefore.Format(time.DateOnly), c.NotAfter.Format(time.DateOnly),
+		w.Printf("%s  %s to %s%s\n  %s\n", c.Sha256, c.NotBefore.Format(time.DateOnly), c.NotAfter.Format(time.DateOnly),
 			expiryMark(c.NotAfter), c.Subject)
 	}
 	for _, i := range s.Items {
 		if i.Stale {
-			fmt.Fprintf(&w, "Note: %s is stale since %s. Import its current file.\n", i.Id, i.ExpiresAt.Format(time.DateOnly))
+			w.Printf("Note: %s is stale since %s. Import its current file.\n", i.Id, i.ExpiresAt.Format(time.DateOnly))
 		}
 	}
 	return w.String()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -12,10 +11,10 @@ import (
 )
 
 func WebhookCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "webhook add", Args: "URL [--event EVENT…] [--kind KIND…]", Online: true, Summary: "add a webhook for session events",
-			Manual: `
+	var o webhookOptions
+	return []cli.Command{{
+		Name: "webhook add", Args: "URL [--event EVENT…] [--kind KIND…]", Online: true, Summary: "add a webhook for session events",
+		Manual: `
 Adds a webhook. The node sends a signed request (Standard Webhooks) to the URL whenever
 a session of this tenant changes. The command prints the webhook's secret once. The
 receiver needs the secret to verify the signatures.
@@ -39,78 +38,40 @@ or a loopback address). Its address must be in a network to which the node may s
 
 Example:
   gatehouse webhook add https://branch.bank.example/hooks --event session.decided`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				events := defineEvents(fs)
-				key := cli.DefineIdempotencyKey(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "URL"); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Webhook, error) {
-						return n.AddWebhook(ctx, *key, events.request(args[0]))
-					}, describeWebhook)
-				}
-			},
-		},
-		{
-			Name: "webhook list", Online: true, Summary: "list the webhooks and their backlogs",
-			Manual: `
+		Flags:      o.events.define,
+		Idempotent: true, Run: cli.Online(o.runAdd, describeWebhook),
+	}, {
+		Name: "webhook list", Online: true, Summary: "list the webhooks and their backlogs",
+		Manual: `
 Prints the tenant's webhooks, each with its numbers of waiting, undelivered and dropped
 events. An event is undelivered if its delivery failed for a day. Events are dropped
 (deleted) when more than 10,000 are waiting or undelivered.
 
 Example:
   gatehouse webhook list --json`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Webhooks, error) { return n.Webhooks(ctx) }, func(all *api.Webhooks) string {
-						var w strings.Builder
-						for _, one := range all.Webhooks {
-							w.WriteString(describeWebhook(&one))
-						}
-						return w.String()
-					})
-				}
-			},
-		},
-		{
-			Name: "webhook change", Args: "WEBHOOK URL [--event EVENT…] [--kind KIND…]", Online: true, Summary: "change a webhook's URL and events",
-			Manual: `
+		Run: cli.Method((*client.Client).Webhooks, describeWebhooks),
+	}, {
+		Name: "webhook change", Args: "WEBHOOK URL [--event EVENT…] [--kind KIND…]", Online: true, Summary: "change a webhook's URL and events",
+		Manual: `
 Replaces the URL, the events and the kinds. The secret stays the same. Events that are
 waiting go to the new URL. Without --event and --kind, all events are sent.
 
 Example:
   gatehouse webhook change whk_06c2t0e6o1qk5f3b2a1s9d8f7g https://branch.bank.example/v2/hooks`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				events := defineEvents(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "WEBHOOK", "URL"); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Webhook, error) {
-						return n.ChangeWebhook(ctx, args[0], events.request(args[1]))
-					}, describeWebhook)
-				}
-			},
-		},
-		{
-			Name: "webhook remove", Args: "WEBHOOK", Online: true, Summary: "delete a webhook",
-			Manual: `
+		Flags: o.events.define,
+		Run:   cli.Online(o.runChange, describeWebhook),
+	}, {
+		Name: "webhook remove", Args: "WEBHOOK", Online: true, Summary: "delete a webhook",
+		Manual: `
 Deletes the webhook, together with its waiting and undelivered events. Nothing is sent
 to its URL any more.
 
 Example:
   gatehouse webhook remove whk_06c2t0e6o1qk5f3b2a1s9d8f7g`,
-			Flags: webhookAction(func(ctx context.Context, n *client.Client, webhook string) (*api.Webhook, error) {
-				return n.RemoveWebhook(ctx, webhook)
-			}, func(w *api.Webhook) string { return fmt.Sprintf("Webhook %s: removed\n", cli.OneLine(w.Id)) }),
-		},
-		{
-			Name: "webhook rotate", Args: "WEBHOOK [--drop]", Online: true, Summary: "replace a webhook's secret",
-			Manual: `
+		Run: cli.MethodOnArg((*client.Client).RemoveWebhook, describeRemovedWebhook),
+	}, {
+		Name: "webhook rotate", Args: "WEBHOOK [--drop]", Online: true, Summary: "replace a webhook's secret",
+		Manual: `
 Replaces the secret in two steps, without losing an event:
 
   1. 'webhook rotate WEBHOOK' prints a new secret. Each request now has two
@@ -119,25 +80,11 @@ Replaces the secret in two steps, without losing an event:
 
 Example:
   gatehouse webhook rotate whk_06c2t0e6o1qk5f3b2a1s9d8f7g`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				drop := fs.Bool("drop", false, "stop using the earlier secret")
-				key := cli.DefineIdempotencyKey(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "WEBHOOK"); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Webhook, error) {
-						if *drop {
-							return n.DropWebhookSecret(ctx, args[0])
-						}
-						return n.AddWebhookSecret(ctx, *key, args[0])
-					}, describeWebhook)
-				}
-			},
-		},
-		{
-			Name: "webhook test", Args: "WEBHOOK", Online: true, Summary: "send a test event and show the response",
-			Manual: `
+		Flags:      func(fs *flag.FlagSet) { fs.BoolVar(&o.drop, "drop", false, "stop using the earlier secret") },
+		Idempotent: true, Run: cli.Online(o.runRotate, describeWebhook),
+	}, {
+		Name: "webhook test", Args: "WEBHOOK", Online: true, Summary: "send a test event and show the response",
+		Manual: `
 Makes the node that you call send an event of the type webhook.test. Prints the
 receiver's HTTP status, or why the delivery failed. Exits with 1 if the delivery failed.
 
@@ -146,70 +93,68 @@ test from every node, repeat the command with --server.
 
 Example:
   gatehouse webhook test whk_06c2t0e6o1qk5f3b2a1s9d8f7g`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				key := cli.DefineIdempotencyKey(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if err := cli.CheckArgs(args, "WEBHOOK"); err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.WebhookTest, error) {
-						t, err := n.TestWebhook(ctx, *key, args[0])
-						if err == nil && !t.Received {
-							c.Exit = cli.ExitFailure
-						}
-						return t, err
-					}, describeWebhookTest)
-				}
-			},
-		},
-		{
-			Name: "webhook deliveries", Args: "WEBHOOK", Online: true, Summary: "show a webhook's last attempts and undelivered events",
-			Manual: `
+		Idempotent: true, Run: cli.Online(runWebhookTest, describeWebhookTest),
+	}, {
+		Name: "webhook deliveries", Args: "WEBHOOK", Online: true, Summary: "show a webhook's last attempts and undelivered events",
+		Manual: `
 Prints the last hundred attempts, newest first: time, event, status or error, and
 duration. The leader keeps the attempts in memory, so the list starts at the leader's
 last restart or election. The command then prints the hundred oldest undelivered events.
 
 Example:
   gatehouse webhook deliveries whk_06c2t0e6o1qk5f3b2a1s9d8f7g`,
-			Flags: webhookAction(func(ctx context.Context, n *client.Client, webhook string) (*api.WebhookDeliveries, error) {
-				return n.WebhookDeliveries(ctx, webhook)
-			}, describeDeliveries),
-		},
-		{
-			Name: "webhook resend", Args: "WEBHOOK [EVENT…]", Online: true, Summary: "send undelivered events again",
-			Manual: `
+		Run: cli.MethodOnArg((*client.Client).WebhookDeliveries, describeDeliveries),
+	}, {
+		Name: "webhook resend", Args: "WEBHOOK [EVENT…]", Online: true, Summary: "send undelivered events again",
+		Manual: `
 Resends events whose delivery failed for a day. Without EVENT ids, it resends all of
 them, and the events that wait for their next attempt are tried at once. The events keep
 their webhook-id and are retried for another day.
 
 Example:
   gatehouse webhook resend whk_06c2t0e6o1qk5f3b2a1s9d8f7g`,
-			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				key := cli.DefineIdempotencyKey(fs)
-				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if len(args) == 0 {
-						return cli.CheckArgs(args, "WEBHOOK")
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Webhook, error) {
-						return n.ResendWebhook(ctx, *key, args[0], args[1:])
-					}, describeWebhook)
-				}
-			},
-		},
-	}
+		Idempotent: true, Run: cli.Online(runWebhookResend, describeWebhook),
+	}}
 }
 
-// webhookAction builds a command that calls do on one webhook and has no flags of its own.
-func webhookAction[T any](do func(context.Context, *client.Client, string) (*T, error),
-	human func(*T) string) func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-	return func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-		return func(ctx context.Context, c *cli.Call, args []string) error {
-			if err := cli.CheckArgs(args, "WEBHOOK"); err != nil {
-				return err
-			}
-			return cli.CallAndPrint(c, func(n *client.Client) (*T, error) { return do(ctx, n, args[0]) }, human)
-		}
+type webhookOptions struct {
+	events webhookEvents
+	drop   bool
+}
+
+func (o *webhookOptions) runAdd(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.Webhook, error) {
+	return n.AddWebhook(ctx, c.Key, o.events.request(args[0]))
+}
+
+func describeWebhooks(all *api.Webhooks) string {
+	return cli.DescribeEach(all.Webhooks, describeWebhook)
+}
+
+func (o *webhookOptions) runChange(ctx context.Context, _ *cli.Call, n *client.Client, args []string) (*api.Webhook, error) {
+	return n.ChangeWebhook(ctx, args[0], o.events.request(args[1]))
+}
+
+func describeRemovedWebhook(w *api.Webhook) string {
+	return fmt.Sprintf("Webhook %s: removed\n", cli.OneLine(w.Id))
+}
+
+func (o *webhookOptions) runRotate(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.Webhook, error) {
+	if o.drop {
+		return n.DropWebhookSecret(ctx, args[0])
 	}
+	return n.AddWebhookSecret(ctx, c.Key, args[0])
+}
+
+func runWebhookTest(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.WebhookTest, error) {
+	t, err := n.TestWebhook(ctx, c.Key, args[0])
+	if err == nil && !t.Received {
+		c.Exit = cli.ExitFailure
+	}
+	return t, err
+}
+
+func runWebhookResend(ctx context.Context, c *cli.Call, n *client.Client, args []string) (*api.Webhook, error) {
+	return n.ResendWebhook(ctx, c.Key, args[0], args[1:])
 }
 
 // webhookEvents holds the flags that select what a webhook receives. The node validates their values.
@@ -218,58 +163,37 @@ type webhookEvents struct {
 	kinds []api.SessionKind
 }
 
-func defineEvents(fs *flag.FlagSet) *webhookEvents {
-	var all webhookEvents
-	fs.Func("event", "send this `EVENT`; may be repeated (default: all)", func(s string) error {
-		all.types = append(all.types, api.WebhookEvent(s))
-		return nil
-	})
-	fs.Func("kind", "only for sessions of this `KIND`: identity, reauthentication or document; may be repeated (default: all)", func(s string) error {
-		all.kinds = append(all.kinds, api.SessionKind(s))
-		return nil
-	})
-	return &all
+func (e *webhookEvents) define(fs *flag.FlagSet) {
+	cli.ListVar(fs, &e.types, "event", "send this `EVENT`; may be repeated (default: all)")
+	cli.ListVar(fs, &e.kinds, "kind", "only for sessions of this `KIND`: identity, reauthentication or document; may be repeated (default: all)")
 }
 
-func (e webhookEvents) request(url string) api.WebhookRequest {
-	r := api.WebhookRequest{Url: url}
-	if len(e.types) > 0 {
-		r.Events = &e.types
-	}
-	if len(e.kinds) > 0 {
-		r.Kinds = &e.kinds
-	}
-	return r
+func (e *webhookEvents) request(url string) api.WebhookRequest {
+	return api.WebhookRequest{Url: url, Events: cli.NonEmpty(e.types), Kinds: cli.NonEmpty(e.kinds)}
 }
 
 func describeWebhook(h *api.Webhook) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Webhook %s\n", cli.OneLine(h.Id))
-	cli.WriteField(&w, "url", h.Url)
+	var w cli.Text
+	w.Printf("Webhook %s\n", cli.OneLine(h.Id))
+	w.Field("url", h.Url)
 	events := "all"
 	if h.Events != nil {
 		events = cli.JoinCommas(*h.Events)
 	}
-	cli.WriteField(&w, "events", events)
+	w.Field("events", events)
 	if h.Kinds != nil {
-		cli.WriteField(&w, "kinds", cli.JoinCommas(*h.Kinds))
+		w.Field("kinds", cli.JoinCommas(*h.Kinds))
 	}
-	if cli.ValueOr(h.Off, false) {
-		cli.WriteField(&w, "off", "the tenant's settings name other webhooks")
-	}
-	cli.WriteField(&w, "created", cli.FormatTime(h.CreatedAt))
+	w.FieldIf(cli.ValueOr(h.Off, false), "off", "the tenant's settings name other webhooks")
+	w.Field("created", cli.FormatTime(h.CreatedAt))
 	if h.Secret != nil {
-		cli.WriteField(&w, "secret", *h.Secret+" (shown only once)")
+		w.Field("secret", *h.Secret+" (shown only once)")
 	}
-	if h.Secrets > 1 {
-		cli.WriteField(&w, "secrets", "2 in use; retire the earlier one with 'gatehouse webhook rotate --drop'")
-	}
-	cli.WriteField(&w, "waiting", fmt.Sprint(h.Waiting))
-	if h.Undelivered > 0 {
-		cli.WriteField(&w, "undelivered", fmt.Sprintf("%d; 'gatehouse webhook resend' sends them again", h.Undelivered))
-	}
+	w.FieldIf(h.Secrets > 1, "secrets", "2 in use; retire the earlier one with 'gatehouse webhook rotate --drop'")
+	w.Field("waiting", fmt.Sprint(h.Waiting))
+	w.FieldIf(h.Undelivered > 0, "undelivered", "%d; 'gatehouse webhook resend' sends them again", h.Undelivered)
 	if h.Dropped > 0 {
-		cli.WriteField(&w, "dropped", fmt.Sprint(h.Dropped))
+		w.Field("dropped", fmt.Sprint(h.Dropped))
 	}
 	return w.String()
 }
@@ -282,20 +206,20 @@ func describeWebhookTest(t *api.WebhookTest) string {
 }
 
 func describeDeliveries(d *api.WebhookDeliveries) string {
-	var w strings.Builder
+	var w cli.Text
 	for _, t := range d.Attempts {
 		came := fmt.Sprintf("status %d", cli.ValueOr(t.Status, 0))
 		if t.Error != nil {
 			came = *t.Error
 		}
-		fmt.Fprintf(&w, "%s  %s  %s  %s  attempt %d, %.0f ms: %s\n", cli.FormatTime(t.At), cli.OneLine(t.Event),
+		w.Printf("%s  %s  %s  %s  attempt %d, %.0f ms: %s\n", cli.FormatTime(t.At), cli.OneLine(t.Event),
 			cli.OneLine(t.Type), cli.OneLine(t.Session), t.Attempt, t.Ms, cli.OneLine(came))
 	}
 	if len(d.Undelivered) > 0 {
-		fmt.Fprintf(&w, "Undelivered:\n")
+		w.Printf("Undelivered:\n")
 	}
 	for _, n := range d.Undelivered {
-		fmt.Fprintf(&w, "%s  %s  %s  %s  abandoned %s: %s\n", cli.FormatTime(n.At), cli.OneLine(n.Event), cli.OneLine(n.Type),
+		w.Printf("%s  %s  %s  %s  abandoned %s: %s\n", cli.FormatTime(n.At), cli.OneLine(n.Event), cli.OneLine(n.Type),
 			cli.OneLine(n.Session), cli.FormatTime(n.AbandonedAt), cli.OneLine(n.Cause))
 	}
 	return w.String()

@@ -39,9 +39,9 @@ func (f *chipFlags) defineNonce(fs *flag.FlagSet, usage string) {
 func (f *chipFlags) read(ctx context.Context) (*chip.Files, error) {
 	switch {
 	case f.dir == "" && (f.nonce != nil || f.response != ""):
-		return nil, fmt.Errorf("%w: --chip-nonce and --chip-response require --chip DIR", cli.ErrUsage)
+		return nil, cli.Usagef("--chip-nonce and --chip-response require --chip DIR")
 	case f.response != "" && f.nonce == nil:
-		return nil, fmt.Errorf("%w: --chip-response requires --chip-nonce, the challenge that the chip has answered", cli.ErrUsage)
+		return nil, cli.Usagef("--chip-response requires --chip-nonce, the challenge that the chip has answered")
 	case f.dir == "":
 		return nil, nil
 	}
@@ -55,7 +55,7 @@ func (f *chipFlags) read(ctx context.Context) (*chip.Files, error) {
 		}
 	}
 	if f.nonce != nil && len(files.Response) == 0 && files.Data[chip.DG15] != nil {
-		return nil, fmt.Errorf("%w: --chip-nonce requires the chip's response, in --chip-response FILE or in %s", cli.ErrUsage,
+		return nil, cli.Usagef("--chip-nonce requires the chip's response, in --chip-response FILE or in %s",
 			filepath.Join(f.dir, chip.ResponseFile))
 	}
 	return &files, nil
@@ -64,7 +64,7 @@ func (f *chipFlags) read(ctx context.Context) (*chip.Files, error) {
 // ReadChipDir reads and checks the files of a chip, so that every command refuses a bad directory in the same words.
 func ReadChipDir(dir string) (chip.Files, error) {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return chip.Files{}, &cli.InputError{File: dir, Err: errors.New("not a directory; name the directory with EF.SOD and the data groups")}
+		return chip.Files{}, cli.Refusef(dir, "not a directory; name the directory with EF.SOD and the data groups")
 	}
 	files, err := chip.ReadDir(os.DirFS(dir))
 	if err == nil {

@@ -17,6 +17,7 @@ import (
 )
 
 func DocumentCommand() cli.Command {
+	var o documentOptions
 	return cli.Command{
 		Name: "document read", Args: "FILE…", Summary: "read identity documents: MRZ and printed text",
 		Manual: `
@@ -48,32 +49,57 @@ never trusted. --layout tries a layout file of your own before the built-in layo
 If the layout file cannot be read, or is too large, the command exits with 1.
 
 A picture without a document gives an empty result.`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			noText := fs.Bool("no-text", false, "read only the MRZ")
-			var trusted trustFlags
-			trusted.define(fs)
-			var layouts []string
-			fs.Func("layout", "`FILE` with the layout of a document without an MRZ; may be repeated", func(s string) error {
-				layouts = append(layouts, s)
-				return nil
-			})
-			return func(ctx context.Context, c *cli.Call, files []string) error {
-				own, err := readLayouts(ctx, layouts)
-				if err != nil {
-					return err
-				}
-				anchors, err := trusted.load(ctx)
-				if err != nil {
-					return err
-				}
-				o := document.Options{Today: time.Now(), Text: document.TextAlways, Layouts: own, UIDAI: anchors.UIDAI}
-				if *noText {
-					o.Text = document.TextNever
-				}
-				return runDocumentRead(ctx, c, files, o)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.BoolVar(&o.noText, "no-text", false, "read only the MRZ")
+			o.trusted.define(fs)
+			cli.ListVar(fs, &o.layouts, "layout", "`FILE` with the layout of a document without an MRZ; may be repeated")
 		},
+		OwnArgs: true, Run: o.run,
 	}
+}
+
+type documentOptions struct {
+	noText  bool
+	trusted trustFlags
+	layouts []string
+}
+
+func (o *documentOptions) run(ctx context.Context, c *cli.Call, args []string) error {
+	own, err := readLayouts(ctx, o.layouts)
+	if err != nil {
+		return err
+	}
+	anchors, err := o.trusted.load(ctx)
+	if err != nil {
+		return err
+	}
+	options := document.Options{Today: time.Now(), Text: document.TextAlways, Layouts: own, UIDAI: anchors.UIDAI}
+	if o.noText {
+		options.Text = document.TextNever
+	}
+	e, err := c.OpenEngine()
+	if err != nil {
+		return err
+	}
+	defer e.Close()
+	return cli.RunBatch(ctx, c, args, e.Workers(), func(ctx context.Context, file string) (documentResult, error) {
+		start := time.Now()
+		sides, err := cli.DecodeFile(ctx, file, e.DecodePages)
+		if err != nil {
+			return documentResult{}, err
+		}
+		decoded := time.Now()
+		read, side, err := e.Documents.ReadSides(ctx, sides, options)
+		if err != nil {
+			return documentResult{}, err
+		}
+		page := 0
+		if len(sides) > 1 {
+			page = side + 1
+		}
+		ms := func(d time.Duration) float64 { return math.Round(10*d.Seconds()*1000) / 10 }
+		return documentResult{file, page, read[side], map[string]float64{"decode": ms(decoded.Sub(start)), "read": ms(time.Since(decoded))}}, nil
+	}, func(r documentResult) { fmt.Fprint(c.Out, r.describe()) })
 }
 
 type documentResult struct {
@@ -98,94 +124,68 @@ func readLayouts(ctx context.Context, files []string) (all []*layout.Layout, err
 	return all, nil
 }
 
-func runDocumentRead(ctx context.Context, c *cli.Call, files []string, o document.Options) error {
-	e, err := c.OpenEngine()
-	if err != nil {
-		return err
-	}
-	defer e.Close()
-	return cli.RunBatch(ctx, c, files, e.Workers(), func(ctx context.Context, file string) (documentResult, error) {
-		start := time.Now()
-		sides, err := cli.DecodeFile(ctx, file, e.DecodePages)
-		if err != nil {
-			return documentResult{}, err
-		}
-		decoded := time.Now()
-		read, side, err := e.Documents.ReadSides(ctx, sides, o)
-		if err != nil {
-			return documentResult{}, err
-		}
-		page := 0
-		if len(sides) > 1 {
-			page = side + 1
-		}
-		ms := func(d time.Duration) float64 { return math.Round(10*d.Seconds()*1000) / 10 }
-		return documentResult{file, page, read[side], map[string]float64{"decode": ms(decoded.Sub(start)), "read": ms(time.Since(decoded))}}, nil
-	}, func(r documentResult) { fmt.Fprint(c.Out, r.describe()) })
-}
-
 func (r documentResult) describe() string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "%s: %s", r.File, strings.ReplaceAll(r.Type, "_", " "))
+	var w cli.Text
+	w.Printf("%s: %s", r.File, strings.ReplaceAll(r.Type, "_", " "))
 	m := r.MRZ
 	if m == nil {
 		w.WriteString(", no machine-readable zone\n")
 		describeWithoutMRZ(&w, r.Document)
 	} else {
 		f := &m.Fields
-		fmt.Fprintf(&w, ", %s, valid: %t, trusted: %t\n", m.Format, m.Valid, r.Trusted)
+		w.Printf(", %s, valid: %t, trusted: %t\n", m.Format, m.Valid, r.Trusted)
 		for _, l := range m.Lines {
-			fmt.Fprintf(&w, "  %s\n", l)
+			w.Printf("  %s\n", l)
 		}
 		for _, p := range [][2]string{{"surname", f.Surname}, {"given names", f.GivenNames}, {"number", f.Number},
 			{"issuer", f.Issuer}, {"nationality", f.Nationality},
 			{"birth", f.Birth.String()}, {"sex", f.Sex}, {"issued", f.Issued}, {"expiry", f.Expiry.String()},
 			{"optional", f.Optional}, {"optional 2", f.Optional2}} {
 			if p[1] != "" {
-				fmt.Fprintf(&w, "  %-14s %s\n", p[0], p[1])
+				w.Printf("  %-14s %s\n", p[0], p[1])
 			}
 		}
 		if len(m.Hidden) > 0 {
-			fmt.Fprintf(&w, "  %d characters cannot be seen, each shown as ?\n", len(m.Hidden))
+			w.Printf("  %d characters cannot be seen, each shown as ?\n", len(m.Hidden))
 		}
 		if r.OtherZones > 0 {
 			w.WriteString("  the picture also shows another document\n")
 		}
 		for _, name := range slices.Sorted(maps.Keys(m.Checks)) {
 			if !m.Checks[name] && len(m.Hidden) == 0 {
-				fmt.Fprintf(&w, "  the check digit of %s is wrong\n", name)
+				w.Printf("  the check digit of %s is wrong\n", name)
 			}
 		}
 		for _, p := range m.Repairs {
-			fmt.Fprintf(&w, "  repaired line %d position %d: %s → %s (%s)\n", p.Line+1, p.Pos+1, p.From, p.To, p.Why)
+			w.Printf("  repaired line %d position %d: %s → %s (%s)\n", p.Line+1, p.Pos+1, p.From, p.To, p.Why)
 		}
 	}
 	for _, name := range slices.Sorted(slices.Values(document.PrintedFields())) {
 		if f, ok := r.Fields[name]; m != nil && f.AccentsUnconfirmed {
-			fmt.Fprintf(&w, "  %-14s accents unconfirmed: the printed text was read as %q\n", name, f.Visual)
+			w.Printf("  %-14s accents unconfirmed: the printed text was read as %q\n", name, f.Visual)
 		} else if m != nil && f.Agreement != "" {
-			fmt.Fprintf(&w, "  %-14s %s: the printed text says %q\n", name, f.Agreement, f.Visual)
+			w.Printf("  %-14s %s: the printed text says %q\n", name, f.Agreement, f.Visual)
 		} else if ok && m != nil && r.Print != nil {
-			fmt.Fprintf(&w, "  %-14s not found in the printed text\n", name)
+			w.Printf("  %-14s not found in the printed text\n", name)
 		}
 	}
 	for _, h := range r.AlsoPrinted {
-		fmt.Fprintf(&w, "  %-14s %s\n", "also printed", cli.OneLine(strings.TrimSpace(h.GivenNames+" "+h.Surname+" "+h.Birth)))
+		w.Printf("  %-14s %s\n", "also printed", cli.OneLine(strings.TrimSpace(h.GivenNames+" "+h.Surname+" "+h.Birth)))
 	}
 	if mark := r.SpecimenMark(); mark != "" {
-		fmt.Fprintf(&w, "  a specimen: %s\n", mark)
+		w.Printf("  a specimen: %s\n", mark)
 	}
 	if len(r.Text) > 0 {
-		fmt.Fprintf(&w, "  text:\n")
+		w.Printf("  text:\n")
 		for _, t := range r.Text {
-			fmt.Fprintf(&w, "    %.2f  %s\n", t.Score, t.Text)
+			w.Printf("    %.2f  %s\n", t.Score, t.Text)
 		}
 	}
 	return w.String()
 }
 
 // describeWithoutMRZ prints the fields of a document without an MRZ with their sources, or why it has none.
-func describeWithoutMRZ(w *strings.Builder, d *document.Document) {
+func describeWithoutMRZ(w *cli.Text, d *document.Document) {
 	for _, name := range slices.Sorted(maps.Keys(d.Fields)) {
 		f := d.Fields[name]
 		var sources []string
@@ -208,19 +208,19 @@ func describeWithoutMRZ(w *strings.Builder, d *document.Document) {
 		if f.Value == document.NoExpiry {
 			f.Value = "never"
 		}
-		fmt.Fprintf(w, "  %-14s %s (%s)\n", strings.ReplaceAll(name, "_", " "), cli.OneLine(f.Value), strings.Join(sources, ", "))
+		w.Printf("  %-14s %s (%s)\n", strings.ReplaceAll(name, "_", " "), cli.OneLine(f.Value), strings.Join(sources, ", "))
 	}
 	if b := d.Barcode; b != nil {
-		fmt.Fprintf(w, "  %s\n", cmp.Or(b.Problem, fmt.Sprintf("%s barcode with %s data, signature: %s", b.Format, b.Standard, b.Signature)))
+		w.Printf("  %s\n", cmp.Or(b.Problem, fmt.Sprintf("%s barcode with %s data, signature: %s", b.Format, b.Standard, b.Signature)))
 	}
 	switch {
 	case d.ShouldHaveMRZ():
 		w.WriteString("  this document has an MRZ, which is cut off, covered or illegible\n")
 	case d.Outcome == layout.Found:
-		fmt.Fprintf(w, "  read by the layout %s\n", d.Layout)
+		w.Printf("  read by the layout %s\n", d.Layout)
 	case d.Identity() != nil:
 	case d.Outcome == layout.UnsupportedScript:
-		fmt.Fprintf(w, "  unsupported script: %s\n", cmp.Or(d.Script, "not Latin"))
+		w.Printf("  unsupported script: %s\n", cmp.Or(d.Script, "not Latin"))
 	case d.Outcome == layout.UnknownLayout:
 		w.WriteString("  unknown layout: the holder's data was not found\n")
 	case d.Outcome == layout.Illegible:

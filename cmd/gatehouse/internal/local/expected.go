@@ -3,7 +3,6 @@ package local
 import (
 	"errors"
 	"flag"
-	"fmt"
 	"strings"
 	"time"
 
@@ -46,12 +45,12 @@ func (e *ExpectedFlags) Define(fs *flag.FlagSet) {
 func (e *ExpectedFlags) Read(now time.Time) (measurement.ExpectedIdentity, error) {
 	if e.file == "" {
 		if err := checkExpected(e.given, now); err != nil {
-			return e.given, fmt.Errorf("%w: %w", cli.ErrUsage, err)
+			return e.given, cli.Usagef("%w", err)
 		}
 		return e.given, nil
 	}
 	if e.given != (measurement.ExpectedIdentity{}) {
-		return e.given, fmt.Errorf("%w: use either --expected-file or --expected-name and --expected-birth-date", cli.ErrUsage)
+		return e.given, cli.Usagef("use either --expected-file or --expected-name and --expected-birth-date")
 	}
 	b, err := cli.ReadSmall(e.file, maxExpectedFile)
 	if err != nil {
@@ -60,8 +59,8 @@ func (e *ExpectedFlags) Read(now time.Time) (measurement.ExpectedIdentity, error
 	name, birth, _ := strings.Cut(strings.TrimPrefix(string(b), "\ufeff"), "\n")
 	expected := measurement.ExpectedIdentity{Name: strings.TrimSpace(name), Birth: strings.TrimSpace(birth)}
 	if expected == (measurement.ExpectedIdentity{}) {
-		return expected,
-			&cli.InputError{File: e.file, Err: errors.New("the file is empty; write the name on the first line and the date of birth on the second")}
+		return expected, cli.Refusef(e.file,
+			"the file is empty; write the name on the first line and the date of birth on the second")
 	}
 	if err := checkExpected(expected, now); err != nil {
 		return expected, &cli.InputError{File: e.file, Err: err}

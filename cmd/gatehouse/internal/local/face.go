@@ -2,9 +2,7 @@ package local
 
 import (
 	"context"
-	"flag"
 	"fmt"
-	"strings"
 
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
@@ -12,32 +10,31 @@ import (
 )
 
 func FaceCommands() []cli.Command {
-	none := func(Run func(context.Context, *cli.Call, []string) error) func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-		return func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return Run }
-	}
-	return []cli.Command{
-		{
-			Name: "face inspect", Args: "FILE…", Summary: "find faces; measure quality and liveness", Flags: none(runFaceInspect),
-			Manual: `
+	return []cli.Command{{
+		Name: "face inspect", Args: "FILE…", Summary: "find faces; measure quality and liveness",
+		Manual: `
 Prints the position, quality and liveness of every face in each picture. The position is
 a box (x, y, w, h) and five landmarks, in pixels of the upright original. The quality
 measures are named as in ISO/IEC 29794-5. Each measure is shown with its unit and
 whether it passed. A picture without a face gives an empty list.`,
-		},
-		{
-			Name: "face compare", Args: "A B", Summary: "compare the largest faces of two pictures", Flags: none(runFaceCompare),
-			Manual: `
+		OwnArgs: true,
+		Run:     runFaceInspect,
+	}, {
+		Name: "face compare", Args: "A B", Summary: "compare the largest faces of two pictures",
+		Manual: `
 Prints the similarity of the two faces (-1 to 1), and whether it reaches the model
 pack's match threshold. It also prints the false match rate at that similarity: how
 often two different people of the same group and sex reach it.`,
-		},
-		{
-			Name: "face embed", Args: "FILE…", Summary: "print the template of each picture's largest face", Flags: none(runFaceEmbed),
-			Manual: "\nPrints the face template: a unit vector computed by the model pack's face recognition\nmodels. Templates of different " +
-				"packs cannot be compared. With --models\ngatehouse-default-1 it prints the templates of releases 0.2.0 and 0.3.0, and with\n" +
-				"gatehouse-default-2 those of 0.4.0.",
-		},
-	}
+		Requires: "two files",
+		Run:      runFaceCompare,
+	}, {
+		Name: "face embed", Args: "FILE…", Summary: "print the template of each picture's largest face",
+		Manual: "\nPrints the face template: a unit vector computed by the model pack's face recognition\nmodels. Templates of different " +
+			"packs cannot be compared. With --models\ngatehouse-default-1 it prints the templates of releases 0.2.0 and 0.3.0, and with\n" +
+			"gatehouse-default-2 those of 0.4.0.",
+		OwnArgs: true,
+		Run:     runFaceEmbed,
+	}}
 }
 
 type inspectResult struct {
@@ -88,17 +85,17 @@ func runFaceInspect(ctx context.Context, c *cli.Call, files []string) error {
 		}
 		return out, nil
 	}, func(r inspectResult) {
-		var w strings.Builder
-		fmt.Fprintf(&w, "%s: %d×%d, %s\n", r.File, r.Width, r.Height, cli.Plural(len(r.Faces), "face"))
+		var w cli.Text
+		w.Printf("%s: %d×%d, %s\n", r.File, r.Width, r.Height, cli.Plural(len(r.Faces), "face"))
 		for _, f := range r.Faces {
-			fmt.Fprintf(&w, "  box %.0f,%.0f %.0f×%.0f score %.3f liveness %s (%.3f)\n", f.Box.X, f.Box.Y, f.Box.W,
+			w.Printf("  box %.0f,%.0f %.0f×%.0f score %.3f liveness %s (%.3f)\n", f.Box.X, f.Box.Y, f.Box.W,
 				f.Box.H, f.Score, f.Liveness.Verdict, f.Liveness.Live)
 			for _, n := range face.QualityNames() {
 				q := f.Quality[n]
-				cli.WriteRow(&w, "  "+n, fmt.Sprintf("%.3g %s", q.Value, q.Unit), cli.FormatPassed(q.Passed))
+				w.Row("  "+n, fmt.Sprintf("%.3g %s", q.Value, q.Unit), cli.FormatPassed(q.Passed))
 			}
 			for _, c := range f.Visibility {
-				cli.WriteRow(&w, "  "+c.Name, fmt.Sprintf("%.3g %s", c.Value, c.Unit), cli.FormatPassed(c.Passed))
+				w.Row("  "+c.Name, fmt.Sprintf("%.3g %s", c.Value, c.Unit), cli.FormatPassed(c.Passed))
 			}
 		}
 		fmt.Fprint(c.Out, w.String())
@@ -116,19 +113,16 @@ func embedFile(ctx context.Context, e *engine.Engine, file string) (face.Templat
 		return face.Template{}, err
 	}
 	if len(found) == 0 {
-		return face.Template{}, &cli.InputError{File: file, Err: fmt.Errorf("%w; use a well-lit picture that shows the whole face", face.ErrNoFace)}
+		return face.Template{}, cli.Refusef(file, "%w; use a well-lit picture that shows the whole face", face.ErrNoFace)
 	}
 	if d := found[0].EyeDistance(); d < face.MinEyeDistance {
-		return face.Template{}, &cli.InputError{File: file,
-			Err: fmt.Errorf("the face is too small: %.0f pixels between the eyes, at least %d are needed; use a larger picture", d, face.MinEyeDistance)}
+		return face.Template{}, cli.Refusef(file,
+			"the face is too small: %.0f pixels between the eyes, at least %d are needed; use a larger picture", d, face.MinEyeDistance)
 	}
 	return e.Faces.Embed(ctx, p, &found[0])
 }
 
 func runFaceCompare(ctx context.Context, c *cli.Call, files []string) error {
-	if len(files) != 2 {
-		return fmt.Errorf("%w: requires two files", cli.ErrUsage)
-	}
 	e, err := c.OpenEngine()
 	if err != nil {
 		return err
@@ -144,17 +138,13 @@ func runFaceCompare(ctx context.Context, c *cli.Call, files []string) error {
 	if err != nil {
 		return err
 	}
-	if c.JSON || c.JSONL {
-		c.Print(r)
-		return nil
-	}
 	verdict := "not the same person at this threshold"
 	if r.Match {
 		verdict = "match"
 	} else if r.Review {
 		verdict = "no match, but similar enough for a manual review"
 	}
-	fmt.Fprintf(c.Out, "similarity %.4f, threshold %.4f: %s\nFMR at this similarity ≤ %.1e, at the threshold %.1e (%s)\n",
+	c.Showf(r, "similarity %.4f, threshold %.4f: %s\nFMR at this similarity ≤ %.1e, at the threshold %.1e (%s)\n",
 		r.Similarity, r.Threshold, verdict, r.FMR, r.ThresholdFMR, r.Model)
 	return nil
 }

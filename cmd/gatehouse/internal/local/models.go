@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"slices"
@@ -15,27 +14,19 @@ import (
 )
 
 func ModelCommands() []cli.Command {
-	return []cli.Command{
-		{
-			Name: "models list", Summary: "list the models with licence, origin and limits",
-			Manual: `
+	return []cli.Command{{
+		Name: "models list", Summary: "list the models with licence, origin and limits",
+		Manual: `
 Prints the model pack in use: each model's task, hash, licence, origin and known
 limits ("unknown" if not known), and the calibration that turns scores into error
 rates, with the false match rate by group and sex. --models gatehouse-default-1
 selects the built-in pack of releases 0.2.0 and 0.3.0, and gatehouse-default-2 that
 of 0.4.0. A draft from 'gatehouse models build' is listed too, and marked as uncalibrated.`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return runModelsList },
-		},
-		modelsVerifyCommand(),
-		modelsBuildCommand(),
-		modelsEvalCommand(),
-	}
+		WrongArgs: "expected no arguments; use --models to select another pack", Run: runModelsList,
+	}, modelsVerifyCommand(), modelsBuildCommand(), modelsEvalCommand()}
 }
 
-func runModelsList(_ context.Context, c *cli.Call, args []string) error {
-	if len(args) > 0 {
-		return fmt.Errorf("%w: expected no arguments; use --models to select another pack", cli.ErrUsage)
-	}
+func runModelsList(_ context.Context, c *cli.Call, _ []string) error {
 	p, err := c.OpenPack()
 	if draft := (*pack.DraftError)(nil); errors.As(err, &draft) {
 		p, err = draft.Draft, nil

@@ -10,13 +10,13 @@ import (
 	"path/filepath"
 
 	"gatehouse/appliance/base/strictyaml"
-
 	"gatehouse/appliance/workstation/recipe"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/pack"
 )
 
 func modelsBuildCommand() cli.Command {
+	var o modelsBuildOptions
 	return cli.Command{
 		Name: "models build", Args: "RECIPE", Summary: "build a model pack from ONNX models of your choice",
 		Manual: `
@@ -34,29 +34,21 @@ Example of a recipe; docs/reference/model-recipes.md describes all members:
       licence: {spdx: Apache-2.0, file: LICENSE}
       provenance: {upstream: Example Ltd, training_data: unknown}
       input: {colour: rgb, mean: 127.5, std: 127.5}`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			out := fs.String("out", "", "write the pack to this `FILE` (default: ID-VERSION.pack)")
-			force := fs.Bool("force", false, "overwrite an existing file")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "RECIPE"); err != nil {
-					return err
-				}
-				return runModelsBuild(ctx, c, args[0], *out, *force)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.out, "out", "", "write the pack to this `FILE` (default: ID-VERSION.pack)")
+			fs.BoolVar(&o.force, "force", false, "overwrite an existing file")
 		},
+		Run: o.run,
 	}
 }
 
-// writtenPack describes a pack file that a command wrote.
-type writtenPack struct {
-	pack.File
-	Pack        string `json:"pack"`
-	Calibrated  bool   `json:"calibrated"`
-	EmbeddingID string `json:"embedding_id,omitempty"`
-	Dimensions  int    `json:"dimensions"`
+type modelsBuildOptions struct {
+	out   string
+	force bool
 }
 
-func runModelsBuild(ctx context.Context, c *cli.Call, name, out string, force bool) error {
+func (o *modelsBuildOptions) run(ctx context.Context, c *cli.Call, args []string) error {
+	name := args[0]
 	text, err := cli.ReadSmall(name, recipe.MaxSize)
 	if err != nil {
 		return err
@@ -74,8 +66,8 @@ func runModelsBuild(ctx context.Context, c *cli.Call, name, out string, force bo
 		}
 		return &cli.InputError{File: name, Err: err}
 	}
-	out = cmp.Or(out, r.ID+"-"+r.Version+".pack")
-	file, err := cli.NewPrivateFile(out, force)
+	o.out = cmp.Or(o.out, r.ID+"-"+r.Version+".pack")
+	file, err := cli.NewPrivateFile(o.out, o.force)
 	if err != nil {
 		return err
 	}
@@ -88,7 +80,7 @@ func runModelsBuild(ctx context.Context, c *cli.Call, name, out string, force bo
 		}
 		return &cli.InputError{File: name, Err: err}
 	}
-	written, err := writePack(ctx, p, file, out)
+	written, err := writePack(ctx, p, file, o.out)
 	if err != nil {
 		return err
 	}
@@ -102,6 +94,15 @@ func runModelsBuild(ctx context.Context, c *cli.Call, name, out string, force bo
 	}
 	printBuiltPack(c, p, written)
 	return nil
+}
+
+// writtenPack describes a pack file that a command wrote.
+type writtenPack struct {
+	pack.File
+	Pack        string `json:"pack"`
+	Calibrated  bool   `json:"calibrated"`
+	EmbeddingID string `json:"embedding_id,omitempty"`
+	Dimensions  int    `json:"dimensions"`
 }
 
 // downloader reads the hub's settings only if a recipe needs them.

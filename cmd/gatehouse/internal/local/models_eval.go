@@ -25,6 +25,7 @@ type modelsEval struct {
 }
 
 func modelsEvalCommand() cli.Command {
+	var o modelsEval
 	return cli.Command{
 		Name: "models eval", Args: "DIR", Summary: "measure or calibrate a model pack on your own pictures",
 		Manual: `
@@ -40,24 +41,20 @@ several groups. See docs/reference/model-recipes.md.
 Examples:
   gatehouse models eval pictures --report report.html
   gatehouse models eval pictures --models new.pack --out calibrated.pack --report report.html`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var m modelsEval
-			fs.StringVar(&m.out, "out", "", "calibrate the pack, and write it to this `FILE`")
-			fs.StringVar(&m.report, "report", "", "write an HTML report to this `FILE`")
-			fs.StringVar(&m.labels, "labels", "", "read the labels from this CSV `FILE` (default: DIR/labels.csv, or else the folders' names)")
-			fs.StringVar(&m.compare, "compare", "", "also measure this `PACK` on the same people; \"builtin\" is the built-in one")
-			fs.BoolVar(&m.force, "force", false, "overwrite existing files")
-			return m.run
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.out, "out", "", "calibrate the pack, and write it to this `FILE`")
+			fs.StringVar(&o.report, "report", "", "write an HTML report to this `FILE`")
+			fs.StringVar(&o.labels, "labels", "", "read the labels from this CSV `FILE` (default: DIR/labels.csv, or else the folders' names)")
+			fs.StringVar(&o.compare, "compare", "", "also measure this `PACK` on the same people; \"builtin\" is the built-in one")
+			fs.BoolVar(&o.force, "force", false, "overwrite existing files")
 		},
+		Run: o.run,
 	}
 }
 
 func (m *modelsEval) run(ctx context.Context, c *cli.Call, args []string) (err error) {
-	if err := cli.CheckArgs(args, "DIR"); err != nil {
-		return err
-	}
 	if m.out != "" && filepath.Clean(m.out) == filepath.Clean(m.report) {
-		return fmt.Errorf("%w: --out and --report must name different files", cli.ErrUsage)
+		return cli.Usagef("--out and --report must name different files")
 	}
 	files := map[string]*cli.PrivateFile{}
 	for _, name := range []string{m.out, m.report} {

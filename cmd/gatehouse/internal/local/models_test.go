@@ -26,13 +26,7 @@ func runCommand(t *testing.T, command cli.Command, args string) ([]byte, error) 
 	t.Helper()
 	var out bytes.Buffer
 	call := &cli.Call{Out: &cli.Output{W: &out}, Err: io.Discard}
-	flags := command.FlagSet(call)
-	run := command.Flags(flags)
-	plain, err := cli.ParseInterspersed(flags, strings.Fields(args))
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = run(t.Context(), call, plain)
+	err := command.Execute(t.Context(), call, strings.Fields(args))
 	return out.Bytes(), err
 }
 

@@ -2,7 +2,6 @@ package local
 
 import (
 	"context"
-	"flag"
 	"fmt"
 
 	"gatehouse/appliance/api"
@@ -22,22 +21,17 @@ file's name.
 With --device, it also times each model on the CPU and on each GPU, compares the
 results, and prints where a node would run it, in which precision, and why. It
 exits with 1 if a GPU fails or computes wrongly.`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if len(args) > 0 {
-					return fmt.Errorf("%w: expected no arguments; use --models to select another pack", cli.ErrUsage)
-				}
-				measure := false
-				fs.Visit(func(f *flag.Flag) { measure = measure || f.Name == "device" })
-				e, err := c.OpenEngine()
-				if err != nil {
-					return err
-				}
-				defer e.Close()
-				return verifyModels(ctx, c, e, measure)
-			}
-		},
+		WrongArgs: "expected no arguments; use --models to select another pack", Run: runModelsVerify,
 	}
+}
+
+func runModelsVerify(ctx context.Context, c *cli.Call, _ []string) error {
+	e, err := c.OpenEngine()
+	if err != nil {
+		return err
+	}
+	defer e.Close()
+	return verifyModels(ctx, c, e, c.IsSet("device"))
 }
 
 type modelsVerifyResult struct {

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"flag"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,6 +20,7 @@ import (
 )
 
 func SpecimenCommand() cli.Command {
+	var o specimenOptions
 	return cli.Command{
 		Name: "specimen", Args: "--portrait FILE --out FILE [--chip DIR]", Summary: "generate a synthetic document of the fictional state UTO",
 		Manual: `
@@ -38,22 +38,21 @@ plain-licence, bilingual-card, spanish-card, polish-card, cyrillic-card or table
 --chip also writes the files of a matching chip, signed under the test CSCA, which counts
 only where specimens are accepted. --chip-nonce writes the chip's response to a challenge
 into AA.bin; without --portrait and --out, it does so for a chip that was written earlier.`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var s specimenFlags
-			fs.StringVar(&s.portrait, "portrait", "", "`FILE` with a picture of a face")
-			fs.StringVar(&s.out, "out", "", "write the document to this `FILE`")
-			fs.StringVar(&s.format, "format", "td3", "draw this MRZ `FORMAT`: td1, td2, td3, mrva or mrvb")
-			fs.StringVar(&s.card, "type", "", "draw this `CARD` without an MRZ, such as eu-licence")
-			fs.Uint64Var(&s.seed, "seed", 1, "seed `N`, which determines the holder and the camera artefacts")
-			fs.BoolVar(&s.camera, "camera", false, "simulate a photograph of the document")
-			fs.StringVar(&s.chip.dir, "chip", "", "write the files of a matching chip to this `DIR`")
-			s.chip.defineNonce(fs, "let the chip answer this challenge of 16 `HEX` digits")
-			return s.run
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.portrait, "portrait", "", "`FILE` with a picture of a face")
+			fs.StringVar(&o.out, "out", "", "write the document to this `FILE`")
+			fs.StringVar(&o.format, "format", "td3", "draw this MRZ `FORMAT`: td1, td2, td3, mrva or mrvb")
+			fs.StringVar(&o.card, "type", "", "draw this `CARD` without an MRZ, such as eu-licence")
+			fs.Uint64Var(&o.seed, "seed", 1, "seed `N`, which determines the holder and the camera artefacts")
+			fs.BoolVar(&o.camera, "camera", false, "simulate a photograph of the document")
+			fs.StringVar(&o.chip.dir, "chip", "", "write the files of a matching chip to this `DIR`")
+			o.chip.defineNonce(fs, "let the chip answer this challenge of 16 `HEX` digits")
 		},
+		OwnArgs: true, Run: o.run,
 	}
 }
 
-type specimenFlags struct {
+type specimenOptions struct {
 	portrait, out, format string
 	card                  string
 	seed                  uint64
@@ -69,27 +68,27 @@ type specimenResult struct {
 	Chip   string     `json:"chip,omitempty"` // the directory
 }
 
-func (s *specimenFlags) run(ctx context.Context, c *cli.Call, args []string) error {
+func (s *specimenOptions) run(ctx context.Context, c *cli.Call, args []string) error {
 	formats := map[string]mrz.Format{"td1": mrz.TD1, "td2": mrz.TD2, "td3": mrz.TD3, "mrva": mrz.MRVA, "mrvb": mrz.MRVB}
 	format, ok := formats[strings.ToLower(s.format)]
 	ext := strings.ToLower(filepath.Ext(s.out))
 	switch {
 	case s.chip.nonce != nil && s.chip.dir == "":
-		return fmt.Errorf("%w: --chip-nonce requires --chip DIR", cli.ErrUsage)
+		return cli.Usagef("--chip-nonce requires --chip DIR")
 	case s.chip.nonce != nil && s.portrait == "" && s.out == "" && len(args) == 0:
 		return s.answerNonce(c)
 	case s.chip.dir != "" && (format == mrz.MRVA || format == mrz.MRVB):
-		return fmt.Errorf("%w: a visa has no chip", cli.ErrUsage)
+		return cli.Usagef("a visa has no chip")
 	case s.card != "" && !slices.Contains(specimen.Cards(), specimen.Card(s.card)):
-		return fmt.Errorf("%w: unknown type %q; choose one of %s", cli.ErrUsage, s.card, specimen.Cards())
+		return cli.Usagef("unknown type %q; choose one of %s", s.card, specimen.Cards())
 	case s.card != "" && (s.chip.dir != "" || format != mrz.TD3):
-		return fmt.Errorf("%w: a card of --type has no MRZ and no chip; leave out --format and --chip", cli.ErrUsage)
+		return cli.Usagef("a card of --type has no MRZ and no chip; leave out --format and --chip")
 	case s.portrait == "" || s.out == "" || len(args) > 0:
-		return fmt.Errorf("%w: requires --portrait FILE and --out FILE", cli.ErrUsage)
+		return cli.Usagef("requires --portrait FILE and --out FILE")
 	case !ok:
-		return fmt.Errorf("%w: unknown format %q", cli.ErrUsage, s.format)
+		return cli.Usagef("unknown format %q", s.format)
 	case ext != ".png" && ext != ".jpg" && ext != ".jpeg":
-		return fmt.Errorf("%w: --out must end in .png, .jpg or .jpeg", cli.ErrUsage)
+		return cli.Usagef("--out must end in .png, .jpg or .jpeg")
 	}
 	e, err := c.OpenEngine()
 	if err != nil {
@@ -136,22 +135,20 @@ func (s *specimenFlags) run(ctx context.Context, c *cli.Call, args []string) err
 			return err
 		}
 	}
-	if c.JSON || c.JSONL {
-		c.Print(specimenResult{s.out, d.Format, d.Lines, d.Fields, s.chip.dir})
-		return nil
-	}
-	fmt.Fprintf(c.Out, "%s: %s of %s, %d×%d pixels\n", s.out, cmp.Or(s.card, string(d.Format)),
+	var w cli.Text
+	w.Printf("%s: %s of %s, %d×%d pixels\n", s.out, cmp.Or(s.card, string(d.Format)),
 		strings.TrimSpace(d.Fields.GivenNames+" "+d.Fields.Surname), page.Width, page.Height)
 	for _, line := range d.Lines {
-		fmt.Fprintf(c.Out, "  %s\n", line)
+		w.Printf("  %s\n", line)
 	}
 	if s.chip.dir != "" {
-		fmt.Fprintf(c.Out, "%s: its chip, signed under the test CSCA\n", s.chip.dir)
+		w.Printf("%s: its chip, signed under the test CSCA\n", s.chip.dir)
 	}
+	c.Showf(specimenResult{s.out, d.Format, d.Lines, d.Fields, s.chip.dir}, "%s", w.String())
 	return nil
 }
 
-func (s *specimenFlags) draw(o specimen.Options) (*specimen.Specimen, error) {
+func (s *specimenOptions) draw(o specimen.Options) (*specimen.Specimen, error) {
 	if s.card != "" {
 		return specimen.DrawCard(specimen.Card(s.card), o)
 	}
@@ -159,17 +156,12 @@ func (s *specimenFlags) draw(o specimen.Options) (*specimen.Specimen, error) {
 }
 
 // answerNonce lets a chip that was written earlier answer the nonce.
-func (s *specimenFlags) answerNonce(c *cli.Call) error {
+func (s *specimenOptions) answerNonce(c *cli.Call) error {
 	file, err := s.chip.answer()
-	switch {
-	case err != nil:
-		return err
-	case c.JSON || c.JSONL:
-		c.Print(map[string]string{"chip": s.chip.dir, "response": file})
-	default:
-		fmt.Fprintf(c.Out, "%s: the chip's response to %x\n", file, s.chip.nonce)
+	if err == nil {
+		c.Showf(map[string]string{"chip": s.chip.dir, "response": file}, "%s: the chip's response to %x\n", file, s.chip.nonce)
 	}
-	return nil
+	return err
 }
 
 // CropPortrait crops head and shoulders at 35:45, with the face box about half the height (Doc 9303-3:
@@ -180,7 +172,7 @@ func CropPortrait(ctx context.Context, e *engine.Engine, p *picture.Picture, fil
 		return nil, err
 	}
 	if len(found) == 0 {
-		return nil, &cli.InputError{File: file, Err: fmt.Errorf("%w; use a portrait", face.ErrNoFace)}
+		return nil, cli.Refusef(file, "%w; use a portrait", face.ErrNoFace)
 	}
 	const faceShare, width, height = 0.55, 700, 900
 	k := p.Reduction()

@@ -2,6 +2,7 @@ package local
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 )
 
 func SpecimenTestCommand() cli.Command {
+	var o specimenTestOptions
 	return cli.Command{
 		Name: "specimen test", Args: "[--out DIR] [OUTCOME…]", Plain: true, Summary: "generate pictures that trigger a test tenant's outcomes",
 		Manual: `
@@ -29,11 +31,38 @@ outcome to that directory. To write only some outcomes, name them as arguments.
 
 Example:
   gatehouse specimen test --out specimens`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			out := fs.String("out", "", "write the pictures to this `DIR`")
-			return func(_ context.Context, c *cli.Call, names []string) error { return runSpecimenTest(c, *out, names) }
-		},
+		Flags:   func(fs *flag.FlagSet) { fs.StringVar(&o.out, "out", "", "write the pictures to this `DIR`") },
+		OwnArgs: true, Run: o.run,
 	}
+}
+
+type specimenTestOptions struct{ out string }
+
+func (o *specimenTestOptions) run(_ context.Context, c *cli.Call, args []string) error {
+	all := specimen.Outcomes()
+	for _, name := range args {
+		if !slices.ContainsFunc(all, func(outcome specimen.Outcome) bool { return outcome.Name == name }) {
+			return cli.Usagef("there is no outcome %q; 'gatehouse specimen test' lists them", name)
+		}
+	}
+	if len(args) > 0 {
+		all = slices.DeleteFunc(all, func(outcome specimen.Outcome) bool { return !slices.Contains(args, outcome.Name) })
+	}
+	var made []testOutcome
+	for _, outcome := range all {
+		one := testOutcome{Name: outcome.Name, For: string(outcome.Shown), Means: outcome.Means}
+		if o.out != "" {
+			one.File = filepath.Join(o.out, outcome.Name+".jpg")
+			if err := drawOutcome(outcome, one.File); err != nil {
+				return err
+			}
+		}
+		made = append(made, one)
+	}
+	c.Showf(map[string][]testOutcome{"outcomes": made}, "%s", cli.DescribeEach(made, func(t *testOutcome) string {
+		return fmt.Sprintf("%-24s  %-12s  %s\n", cmp.Or(t.File, t.Name), t.For, t.Means)
+	}))
+	return nil
 }
 
 type testOutcome struct {
@@ -43,47 +72,12 @@ type testOutcome struct {
 	File  string `json:"file,omitempty"`
 }
 
-func runSpecimenTest(c *cli.Call, dir string, names []string) error {
-	all := specimen.Outcomes()
-	for _, name := range names {
-		if !slices.ContainsFunc(all, func(o specimen.Outcome) bool { return o.Name == name }) {
-			return fmt.Errorf("%w: there is no outcome %q; 'gatehouse specimen test' lists them", cli.ErrUsage, name)
-		}
-	}
-	if len(names) > 0 {
-		all = slices.DeleteFunc(all, func(o specimen.Outcome) bool { return !slices.Contains(names, o.Name) })
-	}
-	var made []testOutcome
-	for _, o := range all {
-		one := testOutcome{Name: o.Name, For: string(o.Shown), Means: o.Means}
-		if dir != "" {
-			one.File = filepath.Join(dir, o.Name+".jpg")
-			if err := drawOutcome(o, one.File); err != nil {
-				return err
-			}
-		}
-		made = append(made, one)
-	}
-	if c.JSON {
-		c.Print(map[string][]testOutcome{"outcomes": made})
-		return nil
-	}
-	for _, o := range made {
-		name := o.Name
-		if o.File != "" {
-			name = o.File
-		}
-		fmt.Fprintf(c.Out, "%-24s  %-12s  %s\n", name, o.For, o.Means)
-	}
-	return nil
-}
-
-func drawOutcome(o specimen.Outcome, file string) error {
+func drawOutcome(outcome specimen.Outcome, file string) error {
 	font, err := assets.OCRB.Open()
 	if err != nil {
 		return err
 	}
-	p, err := o.Draw(font)
+	p, err := outcome.Draw(font)
 	if err != nil {
 		return err
 	}

@@ -19,10 +19,9 @@ import (
 type trustFlags struct{ paths, uidai []string }
 
 func (t *trustFlags) define(fs *flag.FlagSet) {
-	fs.Func("trust", "`PATH` of a file or folder with CSCAs, master lists and their roots, CRLs or UIDAI's certificates; may be repeated",
-		func(s string) error { t.paths = append(t.paths, s); return nil })
-	fs.Func("trust-uidai", "`PATH` of certificates that count as UIDAI's although their subject does not say so",
-		func(s string) error { t.uidai = append(t.uidai, s); return nil })
+	cli.ListVar(fs, &t.paths, "trust",
+		"`PATH` of a file or folder with CSCAs, master lists and their roots, CRLs or UIDAI's certificates; may be repeated")
+	cli.ListVar(fs, &t.uidai, "trust-uidai", "`PATH` of certificates that count as UIDAI's although their subject does not say so")
 }
 
 func (t *trustFlags) load(ctx context.Context) (none measurement.Trust, err error) {
@@ -59,7 +58,7 @@ func readTrustFiles(paths []string) (files []trust.File, err error) {
 			}
 		}
 		if len(names) == 0 {
-			return nil, &cli.InputError{File: path, Err: errors.New("the folder has no file that ends in .ml, .cer, .crt, .der, .pem, .crl, .ldif or .zip")}
+			return nil, cli.Refusef(path, "the folder has no file that ends in .ml, .cer, .crt, .der, .pem, .crl, .ldif or .zip")
 		}
 		for _, name := range names {
 			b, err := readAtMost(name, left+1) // trust.Load refuses the byte too many

@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
-	"sort"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +16,7 @@ import (
 )
 
 func VerifyCommand() cli.Command {
+	var o VerifyFiles
 	return cli.Command{
 		Name: "verify", Summary: "verify a person from a document and a selfie",
 		Args: "--document FILE [--document-back FILE] --selfie FILE [--frame FILE…] [--chip DIR]",
@@ -63,23 +64,19 @@ check and trusts the test CSCA, and the decision says so.
 
 Example:
   gatehouse verify --document passport.jpg --selfie selfie.jpg --json`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var v VerifyFiles
+		Flags: func(fs *flag.FlagSet) {
 			cli.DefineAcceptSpecimens(fs)
-			v.expected.Define(fs)
-			v.trust.define(fs)
-			fs.StringVar(&v.Document, "document", "", "`FILE` with a picture of the document's data page or front")
-			fs.StringVar(&v.Back, "document-back", "", "`FILE` with a picture of the document's back")
-			fs.StringVar(&v.Selfie, "selfie", "", "`FILE` with a picture of the person")
-			fs.StringVar(&v.chip.dir, "chip", "", "`DIR` with the files of the document's chip")
-			v.chip.defineNonce(fs, "the challenge for the chip's active authentication, as 16 `HEX` digits")
-			fs.StringVar(&v.chip.response, "chip-response", "", "`FILE` with the chip's response to the nonce (default: AA.bin in the chip's directory)")
-			fs.Func("frame", "`FILE` with another picture of the same capture; may be repeated", func(s string) error {
-				v.frames = append(v.frames, s)
-				return nil
-			})
-			return func(ctx context.Context, c *cli.Call, args []string) error { return v.run(ctx, c, fs, args) }
+			o.expected.Define(fs)
+			o.trust.define(fs)
+			fs.StringVar(&o.Document, "document", "", "`FILE` with a picture of the document's data page or front")
+			fs.StringVar(&o.Back, "document-back", "", "`FILE` with a picture of the document's back")
+			fs.StringVar(&o.Selfie, "selfie", "", "`FILE` with a picture of the person")
+			fs.StringVar(&o.chip.dir, "chip", "", "`DIR` with the files of the document's chip")
+			o.chip.defineNonce(fs, "the challenge for the chip's active authentication, as 16 `HEX` digits")
+			fs.StringVar(&o.chip.response, "chip-response", "", "`FILE` with the chip's response to the nonce (default: AA.bin in the chip's directory)")
+			cli.ListVar(fs, &o.frames, "frame", "`FILE` with another picture of the same capture; may be repeated")
 		},
+		Requires: "--document FILE and --selfie FILE", Run: o.run,
 	}
 }
 
@@ -91,11 +88,8 @@ type VerifyFiles struct {
 	trust                  trustFlags
 }
 
-func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, fs *flag.FlagSet, args []string) error {
-	if v.Document == "" || v.Selfie == "" || len(args) > 0 {
-		return fmt.Errorf("%w: requires --document FILE and --selfie FILE", cli.ErrUsage)
-	}
-	acceptSpecimens, err := cli.AcceptsSpecimens(fs)
+func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, _ []string) error {
+	acceptSpecimens, err := c.AcceptsSpecimens()
 	if err != nil {
 		return err
 	}
@@ -124,11 +118,7 @@ func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, fs *flag.FlagSet, ar
 	if err != nil {
 		return v.addFileName(err)
 	}
-	if c.JSON || c.JSONL {
-		c.Print(r)
-		return nil
-	}
-	fmt.Fprint(c.Out, describeVerification(r))
+	cli.Show(c, r, describeVerification)
 	return nil
 }
 
@@ -175,42 +165,36 @@ func (v *VerifyFiles) addFileName(err error) error {
 }
 
 func describeVerification(r *measurement.Result) string {
-	var w strings.Builder
-	fmt.Fprintf(&w, "Decision: %s\n", strings.ToUpper(string(r.Decision)))
+	var w cli.Text
+	w.Printf("Decision: %s\n", strings.ToUpper(string(r.Decision)))
 	for _, reason := range r.Reasons {
-		fmt.Fprintf(&w, "  %s: %s\n", reason.Outcome, reason.Text)
+		w.Printf("  %s: %s\n", reason.Outcome, reason.Text)
 		if reason.Outcome == r.Decision {
-			fmt.Fprintf(&w, "    %s; to the customer: %s\n", reason.Class, reason.Customer)
+			w.Printf("    %s; to the customer: %s\n", reason.Class, reason.Customer)
 		}
 	}
-	fmt.Fprintf(&w, "  assurance: %s\n", r.Assurance)
+	w.Printf("  assurance: %s\n", r.Assurance)
 	if m := r.Document.MRZ; m != nil {
 		f := m.Fields
-		fmt.Fprintf(&w, "\nDocument: %s of %s, number %s\n  %s, %s; born %s, %s; expires %s\n", r.Document.Type, f.Issuer,
+		w.Printf("\nDocument: %s of %s, number %s\n  %s, %s; born %s, %s; expires %s\n", r.Document.Type, f.Issuer,
 			cmp.Or(f.Number, "not read"), f.Surname, f.GivenNames, f.Birth, cmp.Or(f.Sex, "sex not given"), f.Expiry)
 		for _, l := range m.Lines {
-			fmt.Fprintf(&w, "  %s\n", l)
+			w.Printf("  %s\n", l)
 		}
 	} else if len(r.Document.Fields) > 0 {
-		fmt.Fprintf(&w, "\nDocument: %s, no machine-readable zone\n", r.Document.Type)
+		w.Printf("\nDocument: %s, no machine-readable zone\n", r.Document.Type)
 		describeWithoutMRZ(&w, r.Document)
 	}
 	cli.DescribePrintedFields(&w, r.Print)
 	describeChip(&w, r.Chip)
 	w.WriteString("\nSignals:\n")
 	for _, s := range r.Signals {
-		cli.WriteRow(&w, s.Name, cli.FormatSignalValue(s), string(s.Status)+cli.FormatSignalNotes(s))
+		w.Row(s.Name, cli.FormatSignalValue(s), string(s.Status)+cli.FormatSignalNotes(s))
 	}
 	w.WriteString("\nTime (ms):\n")
-	var stages []string
-	for s := range r.TimingsMS {
-		if s != "total" {
-			stages = append(stages, s)
-		}
-	}
-	sort.Strings(stages)
+	stages := slices.DeleteFunc(slices.Sorted(maps.Keys(r.TimingsMS)), func(s string) bool { return s == "total" })
 	for _, s := range append(stages, "total") {
-		fmt.Fprintf(&w, "  %-34s %8.1f\n", s, r.TimingsMS[s])
+		w.Printf("  %-34s %8.1f\n", s, r.TimingsMS[s])
 	}
 	return w.String()
 }

@@ -15,6 +15,7 @@ import (
 
 // Command returns the command 'gatehouse manual'.
 func Command() cli.Command {
+	var o manualOptions
 	return cli.Command{
 		Name: "manual", Args: "[PAGE[#SECTION]]", Plain: true, Summary: "read or search the manual, or write it to a folder",
 		Manual: `
@@ -33,22 +34,23 @@ Examples:
   gatehouse manual docs/operations/backup.md | less
   gatehouse manual --search disk full
   gatehouse manual --out gatehouse-manual`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			out := fs.String("out", "", "write the manual, as HTML and as Markdown, into `DIR`")
-			search := fs.Bool("search", false, "list the sections that contain all the words given as arguments")
-			return func(_ context.Context, c *cli.Call, args []string) error {
-				isSet := false
-				fs.Visit(func(f *flag.Flag) { isSet = isSet || f.Name == "out" })
-				if isSet && *out == "" {
-					return fmt.Errorf("%w: --out needs the name of a folder", cli.ErrUsage)
-				}
-				return run(c, args, *out, *search)
-			}
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.out, "out", "", "write the manual, as HTML and as Markdown, into `DIR`")
+			fs.BoolVar(&o.search, "search", false, "list the sections that contain all the words given as arguments")
 		},
+		OwnArgs: true, Run: o.run,
 	}
 }
 
-func run(c *cli.Call, args []string, out string, search bool) error {
+type manualOptions struct {
+	out    string
+	search bool
+}
+
+func (o *manualOptions) run(_ context.Context, c *cli.Call, args []string) error {
+	if c.IsSet("out") && o.out == "" {
+		return cli.Usagef("--out needs the name of a folder")
+	}
 	if c.Build.Manual == nil {
 		return errors.New("this program was built without its manual: build it with 'make'")
 	}
@@ -58,17 +60,17 @@ func run(c *cli.Call, args []string, out string, search bool) error {
 	}
 	ref := strings.Join(args, " ")
 	switch words := strings.Fields(strings.ToLower(strings.ReplaceAll(ref, `"`, " "))); {
-	case out != "" && (search || len(args) > 0):
-		return fmt.Errorf("%w: --out writes the whole manual, and takes neither a page nor --search", cli.ErrUsage)
-	case out != "":
-		if err := writeAll(c.Build.Manual, out); err != nil {
+	case o.out != "" && (o.search || len(args) > 0):
+		return cli.Usagef("--out writes the whole manual, and takes neither a page nor --search")
+	case o.out != "":
+		if err := writeAll(c.Build.Manual, o.out); err != nil {
 			return fmt.Errorf("cannot write the manual: %w", err)
 		}
-		index := &written{Index: filepath.Join(out, manual.SiteDir, "index.html")}
-		cli.Show(c, index, func(w *written) string { return "Wrote the manual. Open " + w.Index + " in a browser.\n" })
-	case search && len(words) == 0:
-		return fmt.Errorf("%w: --search needs at least one word", cli.ErrUsage)
-	case search:
+		index := &written{Index: filepath.Join(o.out, manual.SiteDir, "index.html")}
+		c.Showf(index, "Wrote the manual. Open %s in a browser.\n", index.Index)
+	case o.search && len(words) == 0:
+		return cli.Usagef("--search needs at least one word")
+	case o.search:
 		cli.Show(c, b.search(words), func(l *listing) string {
 			if len(l.Entries) == 0 {
 				return "No section contains all of these words.\n"

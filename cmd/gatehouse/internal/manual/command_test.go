@@ -37,12 +37,7 @@ func call(t *testing.T, built fs.FS, args ...string) (string, error) {
 	t.Helper()
 	var out strings.Builder
 	command, c := Command(), &cli.Call{Out: &cli.Output{W: &out}, Build: cli.Build{Manual: built}}
-	flags := command.FlagSet(c)
-	do := command.Flags(flags)
-	args, err := cli.ParseInterspersed(flags, args)
-	if err == nil {
-		err = do(t.Context(), c, args)
-	}
+	err := command.Execute(t.Context(), c, args)
 	return out.String(), err
 }
 

@@ -2,7 +2,6 @@ package manual
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -32,8 +31,7 @@ func (b *book) read(ref string) (*excerpt, error) {
 	text, i := b.texts[file], slices.IndexFunc(b.pages, func(p manual.Page) bool { return p.Path == file })
 	switch {
 	case text == "":
-		return nil, fmt.Errorf("%w: %s needs a browser: open %s on a node, or write the manual to a folder with --out DIR",
-			cli.ErrUsage, file, manual.URL(file))
+		return nil, cli.Usagef("%s needs a browser: open %s on a node, or write the manual to a folder with --out DIR", file, manual.URL(file))
 	case i < 0:
 		return &excerpt{file, text}, nil
 	case anchor == "":
@@ -93,15 +91,14 @@ func (b *book) find(name string) (string, error) {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) > 1:
-		return "", fmt.Errorf("%w: %q names several pages; choose %s", cli.ErrUsage, name, strings.Join(found, " or "))
+		return "", cli.Usagef("%q names several pages; choose %s", name, strings.Join(found, " or "))
 	}
 	stem := func(file string) string { return strings.ToLower(strings.TrimSuffix(path.Base(file), path.Ext(file))) }
 	known := map[string]string{}
 	for _, p := range b.pages {
 		known[p.Path] = stem(p.Path)
 	}
-	return "", fmt.Errorf("%w: the manual has no page %.80q; %s%s, and 'gatehouse manual' lists the pages",
-		cli.ErrUsage, name, suggest(stem(name), known), searchHint)
+	return "", cli.Usagef("the manual has no page %.80q; %s%s, and 'gatehouse manual' lists the pages", name, suggest(stem(name), known), searchHint)
 }
 
 // findSection returns the section with the given anchor or heading, or the only one whose anchor contains it.
@@ -125,9 +122,9 @@ func findSection(p *manual.Page, asked string) (s manual.Section, anchor string,
 	case len(partial) == 1:
 		return s, s.Anchors[0], nil
 	case len(partial) > 1:
-		return s, "", fmt.Errorf("%w: %.80q names several sections; choose one:\n  %s", cli.ErrUsage, asked, strings.Join(partial, "\n  "))
+		return s, "", cli.Usagef("%.80q names several sections; choose one:\n  %s", asked, strings.Join(partial, "\n  "))
 	}
-	return s, "", fmt.Errorf("%w: %s has no section %.80q; %s%s", cli.ErrUsage, p.Path, asked, suggest(want, known), searchHint)
+	return s, "", cli.Usagef("%s has no section %.80q; %s%s", p.Path, asked, suggest(want, known), searchHint)
 }
 
 // suggest proposes the reference whose name is closest to wrong, if they differ by no more than a typing error.
