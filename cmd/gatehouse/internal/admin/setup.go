@@ -126,7 +126,8 @@ func (o *profileOut) enrolWith(c *cli.Call, p cli.Profile, do func(*client.Clien
 	if file != nil {
 		p.Key = e.Key
 		if err := file.CommitProfile(p); err != nil {
-			return fmt.Errorf("client %s has a new key, but %w; run the same command with --idempotency-key %s to get its key again", made.Client.Id, err, c.Key)
+			return fmt.Errorf("client %s has a new key, but %w; run the same command with --idempotency-key %s to get its key again",
+				made.Client.Id, err, c.Key)
 		}
 		e.Key, e.Profile = "", o.path
 	}

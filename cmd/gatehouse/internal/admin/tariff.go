@@ -15,7 +15,7 @@ import (
 
 // TariffCommand returns the command that shows and sets the prices for cost reports.
 func TariffCommand() cli.Command {
-	var o tariffOptions
+	changes := tariffChanges{}
 	return cli.Command{
 		Name: "report tariff", Online: true, Summary: "show or set the prices from which costs are estimated",
 		Manual: `
@@ -27,19 +27,17 @@ or a decimal comma. The tariff also applies to reports about the past.
 Example:
   gatehouse report tariff --currency EUR --compute-hour 0.40 --storage-gb-month 0.05 \
     --storage-months 60 --review-hour 45 --price-per-check 1.20`,
-		Flags: o.changes.define,
-		Run:   cli.Online(o.run, describeTariff),
+		Flags: changes.define,
+		Run:   cli.Online(changes.run, describeTariff),
 	}
 }
 
-type tariffOptions struct{ changes tariffChanges }
-
-func (o *tariffOptions) run(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*api.TariffStatus, error) {
+func (c tariffChanges) run(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*api.TariffStatus, error) {
 	now, err := n.Tariff(ctx)
-	if err != nil || len(o.changes) == 0 {
+	if err != nil || len(c) == 0 {
 		return now, err
 	}
-	next, err := o.changes.apply(now.Tariff)
+	next, err := c.apply(now.Tariff)
 	if err != nil {
 		return nil, err
 	}
@@ -49,21 +47,19 @@ func (o *tariffOptions) run(ctx context.Context, _ *cli.Call, n *client.Client, 
 // tariffChanges holds the effect of each flag that was given, by the flag's name.
 type tariffChanges map[string]func(*api.Tariff)
 
-func (c *tariffChanges) define(fs *flag.FlagSet) {
-	changes := tariffChanges{}
-	*c = changes
+func (c tariffChanges) define(fs *flag.FlagSet) {
 	price := func(name, usage string, field func(*api.Tariff) *float64) {
 		fs.Func(name, usage, func(text string) error {
 			v, bad := statistics.ParsePrice(text)
 			if bad != nil {
 				return errors.New(bad.Detail)
 			}
-			changes[name] = func(t *api.Tariff) { *field(t) = v }
+			c[name] = func(t *api.Tariff) { *field(t) = v }
 			return nil
 		})
 	}
 	fs.Func("currency", "the currency's `CODE`, such as EUR", func(code string) error {
-		changes["currency"] = func(t *api.Tariff) { t.Currency = code }
+		c["currency"] = func(t *api.Tariff) { t.Currency = code }
 		return nil
 	})
 	fs.Func("storage-months", "evidence is stored for `N` months", func(text string) error {
@@ -71,7 +67,7 @@ func (c *tariffChanges) define(fs *flag.FlagSet) {
 		if err != nil {
 			return errors.New("must be a whole number")
 		}
-		changes["storage-months"] = func(t *api.Tariff) { t.StorageMonths = months }
+		c["storage-months"] = func(t *api.Tariff) { t.StorageMonths = months }
 		return nil
 	})
 	price("compute-hour", "the `PRICE` of an hour in which a worker verifies", func(t *api.Tariff) *float64 { return &t.ComputeHour })

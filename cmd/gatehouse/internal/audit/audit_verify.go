@@ -84,20 +84,20 @@ type verifyOptions struct {
 	acceptLoss                         int64
 }
 
-func (f *verifyOptions) run(ctx context.Context, c *cli.Call, args []string) (err error) {
-	if err := f.check(args); err != nil {
+func (v *verifyOptions) run(ctx context.Context, c *cli.Call, args []string) (err error) {
+	if err := v.check(args); err != nil {
 		return err
 	}
-	o := bundle.Options{FirstUse: f.firstUse, AcceptLoss: f.acceptLoss, Nonce: f.nonce, Now: time.Now(), ClockTolerance: f.tolerance}
-	if o.Policy, err = f.files.loadPolicy(); err != nil {
+	o := bundle.Options{FirstUse: v.firstUse, AcceptLoss: v.acceptLoss, Nonce: v.nonce, Now: time.Now(), ClockTolerance: v.tolerance}
+	if o.Policy, err = v.files.loadPolicy(); err != nil {
 		return err
 	}
-	if f.secret != "" {
-		if o.Secret, err = readDisclosureKey(f.secret); err != nil {
+	if v.secret != "" {
+		if o.Secret, err = readDisclosureKey(v.secret); err != nil {
 			return err
 		}
 	}
-	state, err := f.files.lockState()
+	state, err := v.files.lockState()
 	if err != nil {
 		return err
 	}
@@ -110,40 +110,40 @@ func (f *verifyOptions) run(ctx context.Context, c *cli.Call, args []string) (er
 		return err
 	}
 	defer in.Close()
-	return f.verify(ctx, c, in, state, o)
+	return v.verify(ctx, c, in, state, o)
 }
 
 // verify verifies the bundle, and writes the files that the flags ask for.
-func (f *verifyOptions) verify(ctx context.Context, c *cli.Call, in *bundleFile, state *auditorState, o bundle.Options) error {
+func (v *verifyOptions) verify(ctx context.Context, c *cli.Call, in *bundleFile, state *auditorState, o bundle.Options) error {
 	var values *cli.PrivateFile
-	if f.disclosed != "" { // created up front, because verification can take hours
+	if v.disclosed != "" { // created up front, because verification can take hours
 		if in.size == 0 {
 			return cli.Refusef(in.name, "--disclosed reads the bundle twice, so it must be a regular file")
 		}
-		err := cli.CheckNotExist(f.disclosed)
+		err := cli.CheckNotExist(v.disclosed)
 		if err != nil {
 			return err
 		}
-		if values, err = cli.NewPrivateFile(f.disclosed, false); err != nil {
+		if values, err = cli.NewPrivateFile(v.disclosed, false); err != nil {
 			return err
 		}
 		defer values.Discard()
 	}
-	if f.report != "" {
-		if err := cli.CheckNotExist(f.report); err != nil {
+	if v.report != "" {
+		if err := cli.CheckNotExist(v.report); err != nil {
 			return err
 		}
 	}
 	o.Progress = in.progress(c)
-	outcome, err := auditor.Verify(ctx, in.File, auditor.Options{Options: o, Values: values != nil, Report: f.report != "", Version: c.Build.Version})
+	outcome, err := auditor.Verify(ctx, in.File, auditor.Options{Options: o, Values: values != nil, Report: v.report != "", Version: c.Build.Version})
 	if err != nil {
 		return in.wrapReadError(err)
 	}
 	shown := &verdictOutput{File: in.name, Outcome: outcome}
 	if outcome.Good {
-		err = f.save(shown, values, state)
+		err = v.save(shown, values, state)
 	} else {
-		shown.saveEvidence(c, f.evidence)
+		shown.saveEvidence(c, v.evidence)
 	}
 	if err != nil {
 		return err
@@ -155,7 +155,7 @@ func (f *verifyOptions) verify(ctx context.Context, c *cli.Call, in *bundleFile,
 
 // save writes the files of a good bundle, the state last. If one fails it removes the others, which would
 // block a retry.
-func (f *verifyOptions) save(shown *verdictOutput, values *cli.PrivateFile, state *auditorState) (err error) {
+func (v *verifyOptions) save(shown *verdictOutput, values *cli.PrivateFile, state *auditorState) (err error) {
 	defer func() {
 		for _, written := range []string{shown.DisclosedFile, shown.ReportFile} {
 			if err != nil && written != "" {
@@ -167,13 +167,13 @@ func (f *verifyOptions) save(shown *verdictOutput, values *cli.PrivateFile, stat
 		if err := values.Commit(shown.Values); err != nil {
 			return err
 		}
-		shown.DisclosedFile = f.disclosed
+		shown.DisclosedFile = v.disclosed
 	}
-	if f.report != "" {
-		if err := cli.WriteNew(f.report, shown.Report); err != nil {
+	if v.report != "" {
+		if err := cli.WriteNew(v.report, shown.Report); err != nil {
 			return err
 		}
-		shown.ReportFile = f.report
+		shown.ReportFile = v.report
 	}
 	if shown.State = state.path; state.path == "" {
 		return nil
@@ -195,17 +195,17 @@ func readDisclosureKey(name string) (*bundle.Secret, error) {
 }
 
 // check validates the flags before any file is read.
-func (f *verifyOptions) check(args []string) error {
+func (v *verifyOptions) check(args []string) error {
 	switch {
-	case f.files.trust == "":
+	case v.files.trust == "":
 		return cli.Usagef("requires --trust FILE")
-	case f.tolerance <= 0:
-		return cli.Usagef("--clock-tolerance must be above 0, not %s", f.tolerance)
-	case f.disclosed != "" && f.secret == "":
+	case v.tolerance <= 0:
+		return cli.Usagef("--clock-tolerance must be above 0, not %s", v.tolerance)
+	case v.disclosed != "" && v.secret == "":
 		return cli.Usagef("--disclosed needs --secret FILE")
-	case args[0] == "-" && (f.files.trust == "-" || f.secret == "-") || f.files.trust == "-" && f.secret == "-":
+	case args[0] == "-" && (v.files.trust == "-" || v.secret == "-") || v.files.trust == "-" && v.secret == "-":
 		return cli.Usagef("only one of the files can be - (standard input)")
-	case f.disclosed != "" && args[0] == "-":
+	case v.disclosed != "" && args[0] == "-":
 		return cli.Usagef("--disclosed reads BUNDLE twice: give a file, not standard input")
 	}
 	return nil
@@ -232,8 +232,12 @@ func defineNonce(fs *flag.FlagSet, to *string) {
 // auditorFiles holds the paths of the auditor's trust policy and state file.
 type auditorFiles struct{ trust, state string }
 
-func (a *auditorFiles) define(fs *flag.FlagSet) {
+func (a *auditorFiles) defineTrust(fs *flag.FlagSet) {
 	fs.StringVar(&a.trust, "trust", "", "trust the keys in this policy `FILE`")
+}
+
+func (a *auditorFiles) define(fs *flag.FlagSet) {
+	a.defineTrust(fs)
 	fs.StringVar(&a.state, "state", "", "continue from the state in this `FILE`, and record the bundle in it")
 }
 

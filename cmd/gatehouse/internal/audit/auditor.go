@@ -46,10 +46,8 @@ Exit codes: 0 the evidence is valid; 1 it is not, or another failure; 2 wrong us
 
 Example:
   gatehouse audit fork bank-2026-q4.ekab.fork.json --trust bank.policy`,
-		Flags: func(fs *flag.FlagSet) {
-			fs.StringVar(&o.files.trust, "trust", "", "trust the keys in this policy `FILE`")
-		},
-		Run: o.runFork,
+		Flags: o.files.defineTrust,
+		Run:   o.runFork,
 	}, {
 		Name: "audit certificate", Plain: true, Args: "FILE --trust FILE", Summary: "verify an erasure certificate, offline",
 		Manual: `
@@ -61,10 +59,8 @@ refused.
 
 Example:
   gatehouse audit certificate erased.txt --trust bank.policy`,
-		Flags: func(fs *flag.FlagSet) {
-			fs.StringVar(&o.files.trust, "trust", "", "trust the keys in this policy `FILE`")
-		},
-		Run: o.runCertificate,
+		Flags: o.files.defineTrust,
+		Run:   o.runCertificate,
 	}}
 }
 

@@ -93,7 +93,8 @@ func (o *tierOptions) runEnable(ctx context.Context, c *cli.Call, _ []string) er
 	if err := o.access.loadStoreAccess(&o.source); err != nil {
 		return err
 	}
-	t := api.TierRequest{Target: o.source.Target, AfterDays: &days, Access: storeAccess(o.source.Access), StoreAuthority: &o.source.Authority, StoreTls12: &o.source.AllowTLS12}
+	t := api.TierRequest{Target: o.source.Target, AfterDays: &days, Access: storeAccess(o.source.Access),
+		StoreAuthority: &o.source.Authority, StoreTls12: &o.source.AllowTLS12}
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.EnableTier(ctx, t) }, describeTierChange)
 }
 

@@ -145,7 +145,8 @@ func (c *Command) AllFlags() *flag.FlagSet { return c.allFlags(&Call{}) }
 func (c *Command) allFlags(call *Call) *flag.FlagSet {
 	fs := c.FlagSet(call)
 	if c.Idempotent {
-		fs.StringVar(&call.Key, "idempotency-key", "", "repeat an earlier run safely by reusing its `KEY`: the command takes effect only once (default: random)")
+		fs.StringVar(&call.Key, "idempotency-key", "",
+			"repeat an earlier run safely by reusing its `KEY`: the command takes effect only once (default: random)")
 	}
 	if c.Purpose {
 		DefinePurpose(fs, &call.Purpose)

@@ -17,7 +17,7 @@ import (
 func clusterStatusCommand() cli.Command {
 	var o clusterStatusOptions
 	return cli.Command{
-		Name: "cluster status", Online: true, Args: "", Summary: "show the nodes' health and any required actions",
+		Name: "cluster status", Online: true, Summary: "show the nodes' health and any required actions",
 		Manual: `
 Prints a table of the cluster's nodes. For each node, it shows the role (leader, voter,
 joining or inference), whether the node is reachable, how many log entries it is behind,
@@ -40,7 +40,8 @@ Example:
   gatehouse cluster status --watch 2s`,
 		Flags: func(fs *flag.FlagSet) {
 			fs.DurationVar(&o.watch, "watch", 0, "repeat the output at this interval (`TIME`) until interrupted")
-			fs.BoolVar(&o.untilSteady, "until-steady", false, "with --watch: exit once every node answers, votes and is up to date, and no rotation is under way")
+			fs.BoolVar(&o.untilSteady, "until-steady", false,
+				"with --watch: exit once every node answers, votes and is up to date, and no rotation is under way")
 		},
 		Run: o.run,
 	}

@@ -63,18 +63,18 @@ type bundledFile struct {
 	What  string `json:"what"`
 }
 
-func (b *supportOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
+func (o *supportOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
 	now := time.Now().UTC()
-	if b.out == "" {
-		b.out = "gatehouse-support-" + now.Format("20060102-150405") + ".zip"
+	if o.out == "" {
+		o.out = "gatehouse-support-" + now.Format("20060102-150405") + ".zip"
 	}
 	var file *cli.PrivateFile
-	if !b.list {
-		err := cli.CheckNotExist(b.out)
+	if !o.list {
+		err := cli.CheckNotExist(o.out)
 		if err != nil {
 			return err
 		}
-		if file, err = cli.NewPrivateFile(b.out, false); err != nil {
+		if file, err = cli.NewPrivateFile(o.out, false); err != nil {
 			return err
 		}
 		defer file.Discard()
@@ -83,7 +83,7 @@ func (b *supportOptions) run(ctx context.Context, c *cli.Call, _ []string) error
 	all.AddHost(c.Build.Version)
 	servers, err := c.Node.NamedServers()
 	if err != nil {
-		if b.data == "" {
+		if o.data == "" {
 			return err
 		}
 		all.Missing = append(all.Missing, "the running nodes: "+cli.OneLine(err.Error()))
@@ -91,19 +91,19 @@ func (b *supportOptions) run(ctx context.Context, c *cli.Call, _ []string) error
 	for _, s := range servers {
 		all.AddNode(ctx, s.Client)
 	}
-	if b.data != "" {
-		all.AddDataDir(ctx, b.data)
+	if o.data != "" {
+		all.AddDataDir(ctx, o.data)
 	}
-	if b.log != "" {
-		if err := b.addLog(&all); err != nil {
+	if o.log != "" {
+		if err := o.addLog(&all); err != nil {
 			return err
 		}
 	}
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	printBundleContents(c, b, &all)
-	if b.list {
+	printBundleContents(c, o, &all)
+	if o.list {
 		return nil
 	}
 	var zip bytes.Buffer
@@ -114,17 +114,17 @@ func (b *supportOptions) run(ctx context.Context, c *cli.Call, _ []string) error
 		return err
 	}
 	if !c.JSON {
-		fmt.Fprintf(c.Out, "\nWritten to %s. Look through it before you send it.\n", b.out)
+		fmt.Fprintf(c.Out, "\nWritten to %s. Look through it before you send it.\n", o.out)
 	}
 	return nil
 }
 
-func (b *supportOptions) addLog(all *support.Bundle) error {
-	if b.log == "-" {
+func (o *supportOptions) addLog(all *support.Bundle) error {
+	if o.log == "-" {
 		all.AddLog(os.Stdin)
 		return nil
 	}
-	f, err := cli.Open(b.log)
+	f, err := cli.Open(o.log)
 	if err != nil {
 		return err
 	}
@@ -133,17 +133,17 @@ func (b *supportOptions) addLog(all *support.Bundle) error {
 	return nil
 }
 
-func printBundleContents(c *cli.Call, b *supportOptions, all *support.Bundle) {
+func printBundleContents(c *cli.Call, o *supportOptions, all *support.Bundle) {
 	if !c.JSON {
 		fmt.Fprintf(c.Out, "Contents of the bundle:\n%s", all.Contents())
-		if b.data == "" && strings.Contains(strings.Join(all.Missing, " "), "cannot be reached") {
+		if o.data == "" && strings.Contains(strings.Join(all.Missing, " "), "cannot be reached") {
 			fmt.Fprint(c.Out, "\nA node cannot be reached: on its server, run this command with --data DIR.\n")
 		}
 		return
 	}
 	list := supportResult{Contents: []bundledFile{}, Missing: append([]string{}, all.Missing...)}
-	if !b.list {
-		list.File = b.out
+	if !o.list {
+		list.File = o.out
 	}
 	for _, f := range all.Files {
 		list.Contents = append(list.Contents, bundledFile{f.Name, len(f.Data), f.What})

@@ -71,10 +71,6 @@ Example:
 
 type configOptions struct{ syntaxOnly bool }
 
-func (o *configOptions) runCheck(ctx context.Context, c *cli.Call, args []string) error {
-	return checkConfig(ctx, c, args, o.syntaxOnly)
-}
-
 func runConfigShow(_ context.Context, c *cli.Call, args []string) error {
 	r, err := configFlagsForArgs(args)
 	if err != nil {

@@ -28,7 +28,7 @@ type checkedConfig struct {
 	Warnings   []mistake `json:"warnings,omitempty"`
 }
 
-func checkConfig(ctx context.Context, c *cli.Call, args []string, syntaxOnly bool) error {
+func (o *configOptions) runCheck(ctx context.Context, c *cli.Call, args []string) error {
 	r, err := configFlagsForArgs(args)
 	if err != nil {
 		return err
@@ -38,7 +38,7 @@ func checkConfig(ctx context.Context, c *cli.Call, args []string, syntaxOnly boo
 	if err != nil {
 		return err
 	}
-	result, warnings := checkedConfig{File: r.file, SyntaxOnly: syntaxOnly || isInImage(r.file)}, &ConfigError{file: r.file}
+	result, warnings := checkedConfig{File: r.file, SyntaxOnly: o.syntaxOnly || isInImage(r.file)}, &ConfigError{file: r.file}
 	if !result.SyntaxOnly {
 		if result.User, err = r.becomeNodeUser(ctx); err != nil {
 			return fmt.Errorf("cannot check as the node's user: %w; run the command as that user", err)

@@ -25,8 +25,9 @@ type gpuFaultLog struct {
 	Boot    string               `json:"boot"`    // boot ID: a power cut is not a GPU fault
 	Running []string             `json:"running"` // GPUs of a process that has not exited cleanly
 	Resting map[string]time.Time `json:"resting,omitempty"`
-	path    string
-	mu      sync.Mutex
+
+	path string
+	mu   sync.Mutex
 }
 
 // openGPUFaultLog reads the previous process's record, and notes that this process uses devices.

@@ -24,7 +24,7 @@ import (
 )
 
 func InstallCommands() []cli.Command {
-	var o installOptions
+	var o uninstallOptions
 	var in installFlags
 	return []cli.Command{{
 		Name: "install", Summary: "install this program as a systemd service",
@@ -101,16 +101,16 @@ Example:
 			fs.BoolVar(&o.dryRun, "dry-run", false, "print what would be done, and change nothing")
 			fs.StringVar(&o.root, "root", "", "remove it from the system that is mounted at this `DIR`")
 		},
-		Run: o.runUninstall,
+		Run: o.run,
 	}}
 }
 
-type installOptions struct {
+type uninstallOptions struct {
 	dryRun bool
 	root   string
 }
 
-func (o *installOptions) runUninstall(ctx context.Context, c *cli.Call, _ []string) error {
+func (o *uninstallOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
 	i := installer.Installation{Layout: installer.Layout{Root: o.root}, Run: runProgram}
 	steps, err := i.RemovalSteps()
 	if err != nil {

@@ -417,7 +417,8 @@ func readIdentity(file string) (api.CaseIdentity, error) {
 	}
 	lines := strings.Split(strings.TrimSpace(strings.TrimPrefix(string(b), "\ufeff")), "\n")
 	if len(lines) != 3 || !utf8.Valid(b) {
-		return api.CaseIdentity{}, cli.Refusef(file, "the file must have three lines of UTF-8 text: the name, the date of birth (1974-08-12) and the document number")
+		return api.CaseIdentity{}, cli.Refusef(file,
+			"the file must have three lines of UTF-8 text: the name, the date of birth (1974-08-12) and the document number")
 	}
 	return api.CaseIdentity{Name: strings.TrimSpace(lines[0]), BirthDate: strings.TrimSpace(lines[1]), DocumentNumber: strings.TrimSpace(lines[2])}, nil
 }

@@ -64,7 +64,7 @@ func (o *customerOptions) runScreen(ctx context.Context, c *cli.Call, args []str
 	if o.out == "" {
 		return cli.Usagef("requires --out FILE")
 	}
-	files, done, err := openUploads([]string{args[0]})
+	files, done, err := openUploads(args)
 	defer done()
 	if err != nil {
 		return err

@@ -192,9 +192,7 @@ func describeWebhook(h *api.Webhook) string {
 	w.FieldIf(h.Secrets > 1, "secrets", "2 in use; retire the earlier one with 'gatehouse webhook rotate --drop'")
 	w.Field("waiting", fmt.Sprint(h.Waiting))
 	w.FieldIf(h.Undelivered > 0, "undelivered", "%d; 'gatehouse webhook resend' sends them again", h.Undelivered)
-	if h.Dropped > 0 {
-		w.Field("dropped", fmt.Sprint(h.Dropped))
-	}
+	w.FieldIf(h.Dropped > 0, "dropped", "%d", h.Dropped)
 	return w.String()
 }
 
@@ -208,10 +206,7 @@ func describeWebhookTest(t *api.WebhookTest) string {
 func describeDeliveries(d *api.WebhookDeliveries) string {
 	var w cli.Text
 	for _, t := range d.Attempts {
-		came := fmt.Sprintf("status %d", cli.ValueOr(t.Status, 0))
-		if t.Error != nil {
-			came = *t.Error
-		}
+		came := cli.ValueOr(t.Error, fmt.Sprintf("status %d", cli.ValueOr(t.Status, 0)))
 		w.Printf("%s  %s  %s  %s  attempt %d, %.0f ms: %s\n", cli.FormatTime(t.At), cli.OneLine(t.Event),
 			cli.OneLine(t.Type), cli.OneLine(t.Session), t.Attempt, t.Ms, cli.OneLine(came))
 	}
