@@ -11,7 +11,7 @@ import (
 )
 
 // writeLocations prints where the nodes run, unless none of them says so.
-func writeLocations(w *strings.Builder, members []api.Member) {
+func writeLocations(w *cli.Text, members []api.Member) {
 	if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Location != nil }) {
 		return
 	}
@@ -31,7 +31,7 @@ func writeLocations(w *strings.Builder, members []api.Member) {
 	}
 	_ = t.Flush() // writes to memory, so it cannot fail
 	if len(unknown) > 0 && len(members) > 1 {
-		fmt.Fprintf(w, "  No zone is known for %s, so a shared zone could go unnoticed: set --zone there, and finalise any upgrade.\n",
+		w.Printf("  No zone is known for %s, so a shared zone could go unnoticed: set --zone there, and finalise any upgrade.\n",
 			strings.Join(unknown, ", "))
 	}
 }

@@ -14,6 +14,7 @@ import (
 )
 
 func SupportCommand() cli.Command {
+	var o supportOptions
 	return cli.Command{
 		Name: "support-bundle", Online: true, Summary: "collect diagnostics for the vendor's support",
 		Manual: `
@@ -34,18 +35,17 @@ The client needs the role platform_admin. Unavailable items are listed as missin
 
 Example:
   gatehouse support-bundle --out bundle.zip`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			var b supportFlags
-			fs.StringVar(&b.out, "out", "", "write the bundle to this `FILE` (default: gatehouse-support-TIME.zip)")
-			fs.StringVar(&b.data, "data", "", "add the state of the data directory `DIR` on this server")
-			fs.StringVar(&b.log, "log", "", "add the end of this log `FILE` (- is stdin)")
-			fs.BoolVar(&b.list, "list", false, "only list what the bundle would contain")
-			return b.run
+		Flags: func(fs *flag.FlagSet) {
+			fs.StringVar(&o.out, "out", "", "write the bundle to this `FILE` (default: gatehouse-support-TIME.zip)")
+			fs.StringVar(&o.data, "data", "", "add the state of the data directory `DIR` on this server")
+			fs.StringVar(&o.log, "log", "", "add the end of this log `FILE` (- is stdin)")
+			fs.BoolVar(&o.list, "list", false, "only list what the bundle would contain")
 		},
+		Run: o.run,
 	}
 }
 
-type supportFlags struct {
+type supportOptions struct {
 	out, data, log string
 	list           bool
 }
@@ -63,21 +63,18 @@ type bundledFile struct {
 	What  string `json:"what"`
 }
 
-func (b *supportFlags) run(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args); err != nil {
-		return err
-	}
+func (o *supportOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
 	now := time.Now().UTC()
-	if b.out == "" {
-		b.out = "gatehouse-support-" + now.Format("20060102-150405") + ".zip"
+	if o.out == "" {
+		o.out = "gatehouse-support-" + now.Format("20060102-150405") + ".zip"
 	}
 	var file *cli.PrivateFile
-	if !b.list {
-		err := cli.CheckNotExist(b.out)
+	if !o.list {
+		err := cli.CheckNotExist(o.out)
 		if err != nil {
 			return err
 		}
-		if file, err = cli.NewPrivateFile(b.out, false); err != nil {
+		if file, err = cli.NewPrivateFile(o.out, false); err != nil {
 			return err
 		}
 		defer file.Discard()
@@ -86,7 +83,7 @@ func (b *supportFlags) run(ctx context.Context, c *cli.Call, args []string) erro
 	all.AddHost(c.Build.Version)
 	servers, err := c.Node.NamedServers()
 	if err != nil {
-		if b.data == "" {
+		if o.data == "" {
 			return err
 		}
 		all.Missing = append(all.Missing, "the running nodes: "+cli.OneLine(err.Error()))
@@ -94,19 +91,19 @@ func (b *supportFlags) run(ctx context.Context, c *cli.Call, args []string) erro
 	for _, s := range servers {
 		all.AddNode(ctx, s.Client)
 	}
-	if b.data != "" {
-		all.AddDataDir(ctx, b.data)
+	if o.data != "" {
+		all.AddDataDir(ctx, o.data)
 	}
-	if b.log != "" {
-		if err := b.addLog(&all); err != nil {
+	if o.log != "" {
+		if err := o.addLog(&all); err != nil {
 			return err
 		}
 	}
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	printBundleContents(c, b, &all)
-	if b.list {
+	printBundleContents(c, o, &all)
+	if o.list {
 		return nil
 	}
 	var zip bytes.Buffer
@@ -117,36 +114,36 @@ func (b *supportFlags) run(ctx context.Context, c *cli.Call, args []string) erro
 		return err
 	}
 	if !c.JSON {
-		fmt.Fprintf(c.Out, "\nWritten to %s. Look through it before you send it.\n", b.out)
+		fmt.Fprintf(c.Out, "\nWritten to %s. Look through it before you send it.\n", o.out)
 	}
 	return nil
 }
 
-func (b *supportFlags) addLog(all *support.Bundle) error {
-	if b.log == "-" {
+func (o *supportOptions) addLog(all *support.Bundle) error {
+	if o.log == "-" {
 		all.AddLog(os.Stdin)
 		return nil
 	}
-	f, err := os.Open(b.log)
+	f, err := cli.Open(o.log)
 	if err != nil {
-		return &cli.InputError{File: b.log, Err: fmt.Errorf("the file cannot be opened: %w; check the path and its permissions", cli.UnwrapPathError(err))}
+		return err
 	}
 	defer f.Close()
 	all.AddLog(f)
 	return nil
 }
 
-func printBundleContents(c *cli.Call, b *supportFlags, all *support.Bundle) {
+func printBundleContents(c *cli.Call, o *supportOptions, all *support.Bundle) {
 	if !c.JSON {
 		fmt.Fprintf(c.Out, "Contents of the bundle:\n%s", all.Contents())
-		if b.data == "" && strings.Contains(strings.Join(all.Missing, " "), "cannot be reached") {
+		if o.data == "" && strings.Contains(strings.Join(all.Missing, " "), "cannot be reached") {
 			fmt.Fprint(c.Out, "\nA node cannot be reached: on its server, run this command with --data DIR.\n")
 		}
 		return
 	}
 	list := supportResult{Contents: []bundledFile{}, Missing: append([]string{}, all.Missing...)}
-	if !b.list {
-		list.File = b.out
+	if !o.list {
+		list.File = o.out
 	}
 	for _, f := range all.Files {
 		list.Contents = append(list.Contents, bundledFile{f.Name, len(f.Data), f.What})
