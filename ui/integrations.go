@@ -3,6 +3,8 @@ package ui
 import (
 	"slices"
 	"time"
+
+	"gatehouse/appliance/api"
 )
 
 // Integration holds what all pages under Integrations have.
@@ -30,23 +32,18 @@ type Clients struct {
 
 func (*Clients) template() string { return "clients" }
 
-// Client describes an API client.
+// Client is an API client, with what the console adds to it.
 type Client struct {
-	ID, Name, Branch, CreatedBy string
-	OwnBranch                   bool
-	MinVersion                  int
-	Roles                       []string
-	Certificate                 bool   // it has a certificate instead of a key
-	TokenSubject                string // set if it uses access tokens instead of a key
-	KeyAge                      string // such as "12 days"
-	Created, Rotated, Revoked   time.Time
-	OverlapEnds                 time.Time // zero unless an old key still works
+	api.Client
+	RoleNames []string
+	KeyAge    string // such as "12 days"
 }
 
 // ClientDetail is the page of one API client.
 type ClientDetail struct {
 	Integration
 	Client
+	CreatedBy   string
 	Manageable  bool // the user may rotate its key and revoke it
 	TypedBranch string
 	Versions    []Option // of the API, for its minimum
@@ -67,7 +64,7 @@ type WebhookForm struct {
 type Webhooks struct {
 	Integration
 	WebhookForm
-	Webhooks []Webhook
+	Webhooks []api.Webhook
 	Fixed    *FixedWebhooks
 }
 
@@ -78,36 +75,19 @@ type FixedWebhooks struct {
 	Undone []ValueChange // what that change will switch on or off
 }
 
-// Webhook describes a webhook.
-type Webhook struct {
-	ID, Address, CreatedBy        string // Address has no query, which may contain a token
-	Types                         []string
-	Created                       time.Time
-	Off, Rotating                 bool
-	Waiting, Undelivered, Dropped uint64
-}
-
 // WebhookDetail is the page of one webhook and its deliveries.
 type WebhookDetail struct {
 	Integration
 	WebhookForm
-	Webhook
-	Fixed               *FixedWebhooks
-	Listed              bool // the settings list this webhook
-	Tested              *Trial
-	Attempts, Abandoned []Delivery
-	NoAttempts          string // why the attempts cannot be shown
+	Webhook    api.Webhook
+	Fixed      *FixedWebhooks
+	Listed     bool // the settings list this webhook
+	Tested     *Trial
+	Deliveries api.WebhookDeliveries
+	NoAttempts string // why the attempts cannot be shown
 }
 
 func (*WebhookDetail) template() string { return "webhook" }
-
-// Delivery is an attempt to deliver an event, or an event that was abandoned.
-type Delivery struct {
-	At                           time.Time
-	Event, Type, Session         string
-	Error                        string // empty if the event was received
-	Number, Status, Milliseconds int
-}
 
 // Trial is the result of a test request to another system.
 type Trial struct {

@@ -1,6 +1,8 @@
 package ui
 
-import "time"
+import (
+	"time"
+)
 
 // Lists is the page of screening lists.
 type Lists struct {
@@ -114,4 +116,46 @@ type Hit struct {
 type MatchFactor struct {
 	Text, Says string
 	Against    bool
+}
+
+// FileScreening is the page for screening a file of customers.
+type FileScreening struct{ Form }
+
+func (*FileScreening) template() string { return "batch" }
+
+// MonitoredCustomer holds what the bank's file says about a customer.
+type MonitoredCustomer struct {
+	Kind                                    string
+	Names, Births, Nationalities, Documents []string
+	Others                                  []string // earlier rows, and parts of the name
+}
+
+// FullRescreening is the page of the rescreening of all customers that follows an upgrade.
+type FullRescreening struct {
+	Form
+	Summary            string
+	Pending            bool // it is due or under way
+	MayStart, MayPause bool
+	MayChange          bool
+	Preview            *RescreeningPreview // nil until it is computed
+
+	Started                       time.Time
+	Alerts, Cases, Open           int
+	MaxOpen, DeadlineDays         string // as typed
+	MaxOpenLimit, DeadlineDaysMax int
+}
+
+func (*FullRescreening) template() string { return "rescreening" }
+
+// RescreeningPreview counts the new alerts of a full rescreening.
+type RescreeningPreview struct {
+	At                       time.Time
+	Compared, Unnamed, Cases int
+	Counts                   []AlertCount
+}
+
+// AlertCount counts the new alerts of one list and category.
+type AlertCount struct {
+	List, Category    string
+	Alerts, Customers int
 }

@@ -1,6 +1,10 @@
 package ui
 
-import "time"
+import (
+	"time"
+
+	"gatehouse/appliance/api"
+)
 
 // Retention is the page of a tenant's retention periods and upcoming deletions.
 type Retention struct {
@@ -37,7 +41,7 @@ type Proposal struct {
 
 // DueDeletion is a person with data that is due for deletion.
 type DueDeletion struct {
-	Customer        string
+	Subject         string
 	Name, Reference string // empty unless the user may see them
 	Ended           time.Time
 	What            string
@@ -49,10 +53,8 @@ type HoldForm struct{ Held, Reason, Until string }
 
 // Hold is a legal hold on a person or a session.
 type Hold struct {
-	ID, Customer    string
+	api.Hold
 	Name, Reference string // empty unless the user may see them
-	By              string
-	Since, Until    time.Time
 }
 
 // Relationship is the page that records whether a person is the bank's customer.

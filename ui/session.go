@@ -1,6 +1,8 @@
 package ui
 
-import "time"
+import (
+	"time"
+)
 
 // Session is the page of one verification.
 type Session struct {
@@ -130,3 +132,13 @@ type SessionKind struct {
 	Name, Caveat string
 	NoDocument   bool
 }
+
+// Export is the page that downloads the verifications as CSV, and leads to the other exports.
+type Export struct {
+	Form
+	SessionFilter
+	Purposes, Separators []Option
+	MayAudit             bool
+}
+
+func (*Export) template() string { return "export" }

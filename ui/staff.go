@@ -1,6 +1,8 @@
 package ui
 
-import "time"
+import (
+	"time"
+)
 
 // SignIn is the sign-in page.
 type SignIn struct {
@@ -99,3 +101,10 @@ type StepUpPage struct {
 }
 
 func (*StepUpPage) template() string { return "confirm" }
+
+// DemoSignIn is the page that signs in to a demo without credentials.
+type DemoSignIn struct {
+	Secret string // from the demo's link
+}
+
+func (*DemoSignIn) template() string { return "demo" }

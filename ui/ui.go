@@ -6,7 +6,9 @@
 package ui
 
 import (
+	"crypto/sha256"
 	"embed"
+	"encoding/hex"
 	"fmt"
 	"html/template"
 	"io"
@@ -60,6 +62,7 @@ func New() (*UI, error) {
 		"icon":  icons.render,
 
 		"initials": initials,
+		"whole":    func(f float32) int { return int(f) },
 		"count":    formatCount,
 	}).ParseFS(files, "page/shell.html", "page/parts-*.html")
 	if err != nil {
@@ -130,4 +133,27 @@ func formatCount(n any) string {
 		s = s[:i] + "," + s[i:]
 	}
 	return s
+}
+
+// AssetPath is the URL prefix of static files.
+const AssetPath = "/console/assets/"
+
+// Asset is a static file. Its path contains its hash, so browsers can cache it for ever and still see a new
+// release at once.
+type Asset struct {
+	Path  string
+	Type  string
+	Bytes []byte // must not be modified
+}
+
+// Asset looks up a static file by the last part of its path.
+func (u *UI) Asset(name string) (a Asset, found bool) {
+	a, found = u.assets[AssetPath+name]
+	return a, found
+}
+
+func newAsset(name, kind string, b []byte) Asset {
+	sum := sha256.Sum256(b)
+	ext := path.Ext(name)
+	return Asset{AssetPath + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:8]) + ext, kind, b}
 }

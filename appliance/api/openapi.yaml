@@ -83,7 +83,12 @@ tags:
 #   x-audit   the audit action that a successful call records, if any
 #   x-traits  special treatment by the server: sealed, local, bulk, probe (see access.Trait)
 #   x-four-eyes  when a second person must approve, for the manual's page of roles
-#   x-client  the name of a method to generate for the Go client; without it, the method is written by hand
+#   x-handler  how the server departs from its usual checks, which are the purpose, the body and the idempotency key:
+#              own-key (the handler checks the key), own-body (the body and the key), large-body (up to 512 KiB)
+#   x-client  the name of a method to generate for the Go client; without it, the method is written by hand. Its
+#             arguments are the key, the required parameters and the body. For others, write {name: N, args: [...]}
+#             with key, body, body.FIELD or the names of parameters. long: true lifts the response timeout, and
+#             note adds a sentence to the method's comment
 paths:
   /livez:
     parameters: [{$ref: "#/components/parameters/Version"}]
@@ -238,6 +243,7 @@ paths:
       x-roles: []
       x-audit: setup.complete
       x-client: Setup
+      x-handler: [own-key]
       tags: [administration]
       summary: Exchange the one-time setup code for the first administrator's credential
       description: |
@@ -304,6 +310,7 @@ paths:
       x-roles: [platform_admin]
       x-audit: seal.unseal
       x-traits: [sealed, local]
+      x-client: {name: Unseal, note: "It is never retried automatically, because every wrong attempt is counted."}
       tags: [administration]
       summary: Unseal the node
       description: Send a passphrase, one share at a time, `file` to try the key files on the server, or `hsm` to ask its HSM.
@@ -375,6 +382,7 @@ paths:
       operationId: removeSlot
       x-roles: [platform_admin]
       x-audit: seal.slot.remove
+      x-client: RemoveSlot
       tags: [administration]
       summary: Remove a slot, except the last one
       parameters: [{name: slot, in: path, required: true, schema: {type: string, maxLength: 64}}]
@@ -466,6 +474,7 @@ paths:
       x-roles: [platform_admin]
       x-audit: key.rotate
       x-client: RotateAuthority
+      x-handler: [own-body]
       tags: [administration]
       summary: Replace the authority that certifies the nodes
       description: |
@@ -488,6 +497,7 @@ paths:
       x-roles: [platform_admin]
       x-audit: cluster.finalise
       x-client: Finalise
+      x-handler: [own-body]
       tags: [administration]
       summary: Enable the features that all nodes support; after this, no node can go back to an earlier release
       responses:
@@ -521,6 +531,7 @@ paths:
       x-roles: [platform_admin]
       x-audit: key.rotate
       x-client: RotateKeys
+      x-handler: [own-body]
       tags: [administration]
       summary: Replace all keys that encrypt data
       description: |
@@ -593,6 +604,7 @@ paths:
       x-roles: [platform_admin]
       x-audit: model.shadow
       x-client: ShadowModels
+      x-handler: [own-key]
       tags: [models]
       summary: Let the next pack repeat verifications without deciding them
       description: |
@@ -621,6 +633,7 @@ paths:
     post:
       operationId: canaryModels
       x-roles: [platform_admin]
+      x-handler: [own-key]
       x-four-eyes: always
       x-audit: model.canary
       x-client: CanaryModels
@@ -672,6 +685,7 @@ paths:
     post:
       operationId: promoteModels
       x-roles: [platform_admin]
+      x-handler: [own-key]
       x-four-eyes: always
       x-audit: model.activate
       x-client: PromoteModels
@@ -705,6 +719,7 @@ paths:
       x-roles: [platform_admin]
       x-audit: model.withdraw
       x-client: WithdrawModels
+      x-handler: [own-key]
       tags: [models]
       summary: Drop the proposed canary or promotion
       description: |
@@ -735,6 +750,7 @@ paths:
       x-roles: [platform_admin]
       x-audit: model.rollback
       x-client: RollBackModels
+      x-handler: [own-key]
       tags: [models]
       summary: Go back one stage
       description: |
@@ -766,6 +782,7 @@ paths:
       x-roles: [platform_admin]
       x-audit: model.retire
       x-client: RetireModels
+      x-handler: [own-key]
       tags: [models]
       summary: Drop the pack that is not active, and delete its templates
       description: |
@@ -810,6 +827,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     put:
       operationId: enableBackup
+      x-client: {name: EnableBackup, long: true}
       x-four-eyes: for a new target or secret, if a tenant has `changes.second_person`
       x-roles: [platform_admin]
       x-audit: backup.create
@@ -838,6 +856,7 @@ paths:
       operationId: disableBackup
       x-roles: [platform_admin]
       x-audit: backup.disable
+      x-client: {name: DisableBackup, args: [second], note: "If second is set, it stops only the second backup."}
       tags: [administration]
       summary: Stop writing the backups
       description: What was written stays, and can be restored.
@@ -857,6 +876,8 @@ paths:
       operationId: runBackup
       x-roles: [platform_admin]
       x-audit: backup.create
+      x-handler: [own-body]
+      x-client: {name: RunBackup, note: "If the response has Running set, poll Backup until Running is false."}
       tags: [administration]
       summary: Write the log, all missing pictures and a new copy of the state now
       description: If that takes more than some seconds, the response has `running`. Poll `GET /v1/backup` at the same node until that is gone.
@@ -896,6 +917,7 @@ paths:
       x-roles: [platform_admin]
       x-audit: config.approve
       x-client: ApproveBackupChange
+      x-handler: [own-body]
       tags: [administration]
       summary: Approve a new target or recovery secret
       description: |
@@ -930,6 +952,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/Version"}]
     put:
       operationId: changeBackupSecret
+      x-client: {name: ChangeBackupSecret, args: [body.secret], long: true}
       x-four-eyes: for a new target or secret, if a tenant has `changes.second_person`
       x-roles: [platform_admin]
       x-audit: key.rotate
@@ -972,6 +995,7 @@ paths:
       operationId: enableTier
       x-roles: [platform_admin]
       x-audit: tier.change
+      x-client: {name: EnableTier, long: true}
       tags: [administration]
       summary: Move old pictures to a folder or store that every node can write to
       description: |
@@ -997,6 +1021,7 @@ paths:
       operationId: disableTier
       x-roles: [platform_admin]
       x-audit: tier.change
+      x-client: {name: DisableTier, note: "The cluster then brings its pictures back to the nodes."}
       tags: [administration]
       summary: Bring the pictures back to the nodes, or give up a former target
       description: The pictures come back in the background. A target is listed until it is empty.
@@ -1016,6 +1041,7 @@ paths:
       operationId: listBackupArchives
       x-roles: [platform_admin]
       x-traits: [local]
+      x-client: {name: BackupArchives, long: true}
       tags: [administration]
       summary: Show the times to which each backup can be restored, and its size
       responses:
@@ -1206,6 +1232,7 @@ paths:
       x-roles: [platform_admin]
       x-audit: tenant.create
       x-client: CreateTenant
+      x-handler: [own-key]
       tags: [administration]
       summary: Create a tenant with its first administrator
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
@@ -1519,6 +1546,7 @@ paths:
     get:
       operationId: listClients
       x-roles: [tenant_admin]
+      x-client: {name: Clients, args: [cursor]}
       tags: [administration]
       summary: List the API clients
       parameters:
@@ -1536,6 +1564,7 @@ paths:
       x-roles: [tenant_admin]
       x-audit: client.create
       x-client: CreateClient
+      x-handler: [own-key]
       tags: [administration]
       summary: Create an API client
       description: Creates an API key for the client, or registers its certificate.
@@ -1674,6 +1703,7 @@ paths:
       operationId: revokeClient
       x-roles: [tenant_admin]
       x-audit: client.revoke
+      x-client: RevokeClient
       tags: [administration]
       summary: Revoke a client's credential immediately
       parameters: [{name: client, in: path, required: true, schema: {type: string, maxLength: 64}}]
@@ -1720,6 +1750,7 @@ paths:
       operationId: setBranch
       x-roles: [tenant_admin]
       x-audit: client.branch
+      x-client: {name: SetBranch, args: [client, body.branch], note: "The empty label removes the branch."}
       tags: [administration]
       summary: Set the branch under which a client's sessions are counted
       description: Existing sessions keep their branch.
@@ -1777,6 +1808,7 @@ paths:
     get:
       operationId: listUsers
       x-roles: [tenant_admin]
+      x-client: {name: Users, args: [cursor]}
       tags: [administration]
       summary: List the people who sign in
       parameters:
@@ -1793,6 +1825,7 @@ paths:
       operationId: inviteUser
       x-roles: [tenant_admin]
       x-audit: user.create
+      x-client: {name: InviteUser, note: "The response has the invitation link, which is shown only once."}
       tags: [administration]
       summary: Invite a person to sign in to the console
       description: |
@@ -1896,6 +1929,7 @@ paths:
       operationId: resetUser
       x-roles: [tenant_admin]
       x-audit: user.reset
+      x-client: {name: ResetUser, note: "The response has a link for setting new credentials, which is shown only once."}
       tags: [administration]
       summary: Let a user choose a new way to sign in
       description: |
@@ -2041,6 +2075,8 @@ paths:
       operationId: addWebhook
       x-roles: [tenant_admin]
       x-audit: webhook.change
+      x-handler: [own-key]
+      x-client: {name: AddWebhook, note: "The response has its secret, which is shown only once."}
       tags: [webhooks]
       summary: Create a webhook
       description: |
@@ -2197,6 +2233,7 @@ paths:
       operationId: resendWebhook
       x-roles: [tenant_admin]
       x-audit: webhook.replay
+      x-handler: [own-key]
       tags: [webhooks]
       summary: Send abandoned events again
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
@@ -2268,6 +2305,7 @@ paths:
       x-roles: [tenant_admin]
       x-audit: connector.test
       x-client: TestConnector
+      x-handler: [large-body]
       tags: [connectors]
       summary: Ask a connector about an invented person
       description: The node that you ask makes one try, marked as a test, and reports the signal that the answer would become.
@@ -2329,6 +2367,7 @@ paths:
     post:
       operationId: changeRules
       x-roles: [tenant_admin, compliance]
+      x-handler: [large-body]
       x-four-eyes: if the setting `changes.second_person` is on
       x-audit: rules.activate
       tags: [policy]
@@ -2365,6 +2404,7 @@ paths:
       operationId: tryRules
       x-roles: [tenant_admin, compliance]
       x-audit: rules.test
+      x-handler: [large-body]
       tags: [policy]
       summary: Check a document and try it on past sessions
       description: |
@@ -2473,6 +2513,7 @@ paths:
     post:
       operationId: changeSettings
       x-roles: [tenant_admin, compliance]
+      x-handler: [large-body]
       x-four-eyes: if `changes.second_person` is on, or the change loosens `four_eyes`, leaves out an active list, or adds, removes or redirects a connector or changes what it is sent
       x-audit: config.activate
       tags: [policy]
@@ -2509,6 +2550,7 @@ paths:
       operationId: trySettings
       x-roles: [tenant_admin, compliance]
       x-audit: rules.test
+      x-handler: [large-body]
       tags: [policy]
       summary: Check a document and try it on past sessions
       description: |
@@ -2602,6 +2644,7 @@ paths:
     get:
       operationId: listSessions
       x-roles: [operator, reviewer, compliance]
+      x-client: {name: Sessions, args: [cursor, limit], note: "A limit of 0 selects the node's default."}
       tags: [sessions]
       summary: Sessions, oldest first
       description: |
@@ -2632,6 +2675,8 @@ paths:
       x-roles: [operator]
       x-audit: session.create
       x-traits: [bulk]
+      x-handler: [own-key]
+      x-client: CreateSession
       tags: [sessions]
       summary: Create a session
       description: |
@@ -2784,6 +2829,7 @@ paths:
       x-roles: [operator]
       x-audit: session.link.issue
       x-client: IssueCaptureLink
+      x-handler: [own-key]
       tags: [sessions]
       summary: Issue a link with which the customer takes the pictures
       description: |
@@ -2816,6 +2862,7 @@ paths:
       x-roles: [operator]
       x-audit: consent.record
       x-client: RecordConsent
+      x-handler: [own-key]
       tags: [sessions]
       summary: Record the consent of a session that was created without one
       description: |
@@ -2925,6 +2972,7 @@ paths:
       operationId: submitSession
       x-roles: [operator]
       x-audit: session.submit
+      x-handler: [own-body]
       tags: [sessions]
       summary: Submit the evidence for verification
       description: Has no further effect if the session was submitted already; the answer shows it as it is.
@@ -3024,6 +3072,7 @@ paths:
       operationId: getResult
       x-roles: [operator, reviewer, compliance]
       x-audit: access.result
+      x-client: Result
       tags: [sessions]
       summary: The data read from the document and measured on the face
       description: "Available once the session is decided; until then the problem is `not-decided`."
@@ -3197,6 +3246,7 @@ paths:
       operationId: searchSubjects
       x-roles: [compliance, reviewer]
       x-audit: access.names
+      x-client: {name: SearchSubjects, args: [body.text, Purpose]}
       tags: [subjects]
       summary: Find people by name, date of birth, document number or reference
       description: |
@@ -3225,6 +3275,7 @@ paths:
       operationId: getSubject
       x-roles: [compliance, reviewer]
       x-audit: access.subject
+      x-client: Subject
       tags: [subjects]
       summary: The data stored about a person
       parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
@@ -3241,6 +3292,7 @@ paths:
       operationId: eraseSubject
       x-roles: [compliance]
       x-audit: subject.erase.restrict
+      x-client: EraseSubject
       tags: [subjects]
       summary: Erase a person
       description: |
@@ -3318,6 +3370,7 @@ paths:
       operationId: getScreeningHistory
       x-roles: [compliance, reviewer]
       x-audit: access.subject
+      x-client: ScreeningHistory
       tags: [subjects]
       summary: A person's screening alerts and judgements
       description: Covers all subjects of the person. It is kept until the person is erased.
@@ -3618,6 +3671,7 @@ paths:
     get:
       operationId: listHolds
       x-roles: [tenant_admin, compliance]
+      x-client: {name: Holds, args: [cursor]}
       tags: [retention]
       summary: Legal holds
       description: Without the reasons.
@@ -3637,6 +3691,7 @@ paths:
       operationId: getHold
       x-roles: [compliance]
       x-audit: access.subject
+      x-client: Hold
       tags: [retention]
       summary: A legal hold, with its reason
       parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
@@ -3721,6 +3776,7 @@ paths:
     get:
       operationId: listBlocked
       x-roles: [reviewer, compliance]
+      x-client: {name: Blocklist, args: [cursor, limit], note: "A limit of 0 selects the node's default."}
       tags: [galleries]
       summary: Entries of the blocklist, oldest first
       description: Without the reasons.
@@ -3775,6 +3831,7 @@ paths:
       operationId: getBlocked
       x-roles: [reviewer, compliance]
       x-audit: access.subject
+      x-client: Blocked
       tags: [galleries]
       summary: An entry of the blocklist, with its reason
       parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
@@ -3790,6 +3847,7 @@ paths:
       operationId: removeBlocked
       x-roles: [compliance]
       x-audit: blocklist.remove
+      x-client: RemoveBlocked
       tags: [galleries]
       summary: Remove a face from the blocklist
       description: |
@@ -3810,6 +3868,7 @@ paths:
     get:
       operationId: listCases
       x-roles: [reviewer, compliance]
+      x-client: {name: Cases, args: [desk, mine, cursor, limit], note: "An empty desk selects the node's default queue."}
       tags: [cases]
       summary: Open cases of a queue, the most urgent first
       description: |
@@ -3834,6 +3893,8 @@ paths:
       operationId: claimNextCase
       x-roles: [reviewer, compliance]
       x-audit: review.claim
+      x-handler: [own-key]
+      x-client: {name: NextCase, args: [key, desk], note: "An empty desk selects the node's default queue."}
       tags: [cases]
       summary: Claim the most urgent case that nobody is working on
       description: |
@@ -3859,6 +3920,7 @@ paths:
       operationId: getCase
       x-roles: [reviewer, compliance]
       x-audit: access.case
+      x-client: Case
       tags: [cases]
       summary: A case, with its notes
       parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
@@ -3878,6 +3940,7 @@ paths:
       x-roles: [reviewer, compliance]
       x-audit: review.claim
       x-client: ClaimCase
+      x-handler: [own-key]
       tags: [cases]
       summary: Claim a case for five minutes
       description: |
@@ -3901,6 +3964,7 @@ paths:
       x-roles: [reviewer, compliance]
       x-audit: review.release
       x-client: ReleaseCase
+      x-handler: [own-key]
       tags: [cases]
       summary: Release a case for others
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
@@ -3920,6 +3984,7 @@ paths:
     post:
       operationId: decideCase
       x-roles: [reviewer, compliance]
+      x-client: DecideCase
       x-four-eyes: if a reason of the case demands it, such as a face on the blocklist, and to approve a true match
       x-audit: review.decide
       tags: [cases]
@@ -3954,6 +4019,7 @@ paths:
       operationId: escalateCase
       x-roles: [reviewer, compliance]
       x-audit: review.escalate
+      x-client: EscalateCase
       tags: [cases]
       summary: Pass a case that you have claimed to compliance
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
@@ -3982,6 +4048,7 @@ paths:
       operationId: reopenCase
       x-roles: [reviewer, compliance]
       x-audit: review.open
+      x-client: ReopenCase
       tags: [cases]
       summary: Reopen a decided case
       description: |
@@ -4012,6 +4079,7 @@ paths:
       operationId: retakeCase
       x-roles: [reviewer, compliance]
       x-audit: session.return
+      x-client: RetakeCase
       tags: [cases]
       summary: Ask for new pictures
       description: |
@@ -4045,6 +4113,7 @@ paths:
       operationId: assignCase
       x-roles: [reviewer, compliance]
       x-audit: review.assign
+      x-client: AssignCase
       tags: [cases]
       summary: Assign an open case to a colleague, or to nobody
       description: |
@@ -4078,6 +4147,7 @@ paths:
       operationId: noteCase
       x-roles: [reviewer, compliance]
       x-audit: review.note
+      x-client: NoteCase
       tags: [cases]
       summary: Add a note to a case without deciding it
       description: |
@@ -4109,6 +4179,7 @@ paths:
       operationId: enterIdentity
       x-roles: [reviewer, compliance]
       x-audit: review.note
+      x-client: {name: EnterIdentity, note: "A hit moves the case to compliance."}
       tags: [cases]
       summary: Enter and screen the identity in a case that you have claimed
       description: |
@@ -4325,6 +4396,7 @@ paths:
     get:
       operationId: getList
       x-roles: [reviewer, compliance, tenant_admin, auditor]
+      x-client: {name: List, long: true, note: "The node compares the customers with a pending version, which may take minutes."}
       tags: [screening]
       summary: A screening list, with what its waiting version would change
       responses:
@@ -4356,6 +4428,7 @@ paths:
     post:
       operationId: activateList
       x-roles: [compliance]
+      x-client: {name: ActivateList, args: [key, list, body.version], long: true}
       x-four-eyes: if the list would lose too many entries, or go back to older content
       x-audit: list.activate
       tags: [screening]
@@ -4388,6 +4461,7 @@ paths:
     post:
       operationId: undoList
       x-roles: [compliance]
+      x-client: {name: UndoList, args: [key, list, body.version], long: true, note: "It reactivates the version that was active before the given one."}
       x-four-eyes: if the list would lose too many entries, or go back to older content and lose any
       x-audit: list.rollback
       tags: [screening]
@@ -4529,6 +4603,8 @@ paths:
       operationId: verifyGallery
       x-roles: [auditor, tenant_admin, compliance]
       x-audit: gallery.verify
+      x-handler: [own-body]
+      x-client: {name: VerifyGallery, long: true, note: "It waits for the answer until ctx ends."}
       tags: [galleries]
       summary: Compare the galleries with the templates, bit for bit
       description: |
@@ -4684,6 +4760,7 @@ paths:
       operationId: searchAudit
       x-roles: [auditor, compliance, platform_admin]
       x-audit: access.audit
+      x-client: {name: SearchAudit, args: [body], note: "The events are not verified."}
       tags: [audit]
       summary: Search for events by session, person, actor, action, object and time
       description: |
@@ -4756,6 +4833,7 @@ paths:
       operationId: cosignAudit
       x-roles: [auditor, compliance, platform_admin]
       x-audit: audit.cosign
+      x-client: {name: CosignAudit, args: [body]}
       tags: [audit]
       summary: Store a witness's signature on a checkpoint
       description: |
@@ -4827,6 +4905,7 @@ paths:
       operationId: rotateAuditKey
       x-roles: [platform_admin]
       x-audit: log.key.rotate
+      x-client: {name: RotateAuditKey, args: []}
       tags: [audit]
       summary: Add a new signing key beside the current one
       description: |
@@ -4848,6 +4927,8 @@ paths:
       operationId: retireAuditKey
       x-roles: [platform_admin]
       x-audit: key.destroy
+      x-handler: [own-key]
+      x-client: {name: RetireAuditKey, args: [early], note: "If early is set, it does so before the auditors' grace period is over."}
       tags: [audit]
       summary: Destroy the earlier of two signing keys
       description: Refused until both keys have been in use for 30 days, unless `early` is set.

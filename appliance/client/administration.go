@@ -2,7 +2,11 @@ package client
 
 import (
 	"context"
+	"fmt"
+	"math"
 	"net/http"
+	"strconv"
+	"strings"
 
 	"gatehouse/appliance/api"
 )
@@ -15,36 +19,63 @@ func (c *Client) Ready(ctx context.Context) (*api.Readiness, error) {
 	return doJSON[api.Readiness](ctx, c, r)
 }
 
-// Clients returns a page of the tenant's API clients.
-func (c *Client) Clients(ctx context.Context, cursor string) (*api.Clients, error) {
-	return doJSON[api.Clients](ctx, c, newGet("v1", "clients").withQuery("cursor", cursor))
+// Metrics returns the node's metrics in the Prometheus text format.
+func (c *Client) Metrics(ctx context.Context) ([]byte, error) {
+	return c.fetchBody(ctx, newGet("metrics"), maxResponse)
 }
 
-// SetBranch sets the branch under which a client's future sessions are counted. The empty label removes it.
-func (c *Client) SetBranch(ctx context.Context, client, branch string) (*api.Client, error) {
-	r, err := request{method: http.MethodPut, path: []string{"v1", "clients", client, "branch"}}.withJSON(api.BranchRequest{Branch: branch})
-	if err != nil {
-		return nil, err
+// Samples maps a metric's name and labels, as written, to its value.
+type Samples map[string]float64
+
+// ParseSamples parses the output of Metrics, skipping unknown (NaN) values.
+func ParseSamples(text []byte) (Samples, error) {
+	all := Samples{}
+	for line := range strings.Lines(string(text)) {
+		line = strings.TrimSpace(line)
+		if line == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		at := strings.LastIndexByte(line, ' ') // a label may have spaces, the number has none
+		if at < 0 {
+			return nil, fmt.Errorf("%w: invalid metric line %.100q", ErrAnswer, line)
+		}
+		v, err := strconv.ParseFloat(line[at+1:], 64)
+		if err != nil {
+			return nil, fmt.Errorf("%w: invalid metric line %.100q", ErrAnswer, line)
+		}
+		if !math.IsNaN(v) {
+			all[line[:at]] = v
+		}
 	}
-	return doJSON[api.Client](ctx, c, r)
+	return all, nil
 }
 
-// RevokeClient revokes a client's credential immediately.
-func (c *Client) RevokeClient(ctx context.Context, client string) (*api.Client, error) {
-	return doJSON[api.Client](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "clients", client}})
+// ImportBuiltinModels makes a built-in model pack the next one.
+func (c *Client) ImportBuiltinModels(ctx context.Context, key, name string) (*api.Models, error) {
+	return c.importModels(ctx, key, formPart{name: "name", text: name})
 }
 
-// Unseal submits the secret of a key slot. It is never retried automatically, because every wrong attempt is
-// counted.
-func (c *Client) Unseal(ctx context.Context, u api.UnsealRequest) (*api.Seal, error) {
-	r, err := newPost("v1", "seal", "open").withJSON(u)
-	if err != nil {
-		return nil, err
+// ImportModels uploads a model pack and makes it the next one. sum is optional: the SHA-256 that the file must have,
+// in hexadecimal.
+func (c *Client) ImportModels(ctx context.Context, key, sum string, file *File) (*api.Models, error) {
+	return c.importModels(ctx, key, formPart{name: "sha256", text: sum}, formPart{name: "file", file: file})
+}
+
+func (c *Client) importModels(ctx context.Context, key string, parts ...formPart) (*api.Models, error) {
+	r := newPost("v1", "models", "import").withKey(key).withForm(parts...)
+	return doJSON[api.Models](ctx, c, r.withoutTimeout()) // the node tries out the models first
+}
+
+// ForgetTierTarget gives up deleting from a former target of the storage tier.
+func (c *Client) ForgetTierTarget(ctx context.Context, address string) (*api.Tier, error) {
+	return doJSON[api.Tier](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "tier"}}.withQuery("forget", address))
+}
+
+// ResendWebhook resends the given abandoned events, or all of them if none is given.
+func (c *Client) ResendWebhook(ctx context.Context, key, webhook string, events []string) (*api.Webhook, error) {
+	in := api.ResendRequest{}
+	if len(events) > 0 {
+		in.Events = &events
 	}
-	return doJSON[api.Seal](ctx, c, r)
-}
-
-// RemoveSlot removes a slot.
-func (c *Client) RemoveSlot(ctx context.Context, slot string) (*api.Seal, error) {
-	return doJSON[api.Seal](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "seal", "slots", slot}})
+	return doJSON[api.Webhook](ctx, c, newPost("v1", "webhooks", webhook, "resend").withKey(key).withJSON(in))
 }

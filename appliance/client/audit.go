@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"strconv"
 
 	"gatehouse/appliance/api"
@@ -30,8 +29,8 @@ func (c *Client) ClosedEvents(ctx context.Context, log api.Log, epoch int, from 
 // ImportedEvents is like ClosedEvents for the log that an imported tenant had in another cluster. Epoch 0 means its last
 // there, and an empty cluster this one.
 func (c *Client) ImportedEvents(ctx context.Context, log api.Log, cluster string, epoch int, from int64, limit int) (*api.AuditEvents, error) {
-	r := newGet("v1", "audit", "events").withQuery("log", string(log)).withQuery("cluster", cluster).withQuery("epoch", optionalInt(epoch)).withQuery("from",
-		strconv.FormatInt(from, 10)).withQuery("limit", optionalInt(limit))
+	r := newGet("v1", "audit", "events").withQuery("log", string(log)).withQuery("cluster", cluster).withQuery("epoch", queryValue(epoch)).withQuery("from",
+		strconv.FormatInt(from, 10)).withQuery("limit", queryValue(limit))
 	return doJSON[api.AuditEvents](ctx, c, r)
 }
 
@@ -58,23 +57,11 @@ func (c *Client) Consistency(ctx context.Context, log api.Log, from, to int64) (
 	return doJSON[api.Consistency](ctx, c, r)
 }
 
-// SearchAudit returns a page of matching events, unverified.
-func (c *Client) SearchAudit(ctx context.Context, q api.AuditQuery) (*api.AuditFound, error) {
-	r, err := newPost("v1", "audit", "search").withJSON(q)
-	if err != nil {
-		return nil, err
-	}
-	return doJSON[api.AuditFound](ctx, c, r)
-}
-
 // ExportAudit writes an audit bundle to w without verifying it. If progress is not nil, it is called with the
 // bytes received and the total. why is required if personal data is disclosed. After an error, the output is
 // not a valid bundle.
 func (c *Client) ExportAudit(ctx context.Context, part api.AuditRange, why api.Purpose, w io.Writer, progress func(done, total int64)) error {
-	r, err := newPost("v1", "audit", "exports").withJSON(part)
-	if err != nil {
-		return err
-	}
+	r := newPost("v1", "audit", "exports").withJSON(part)
 	if why != "" {
 		r = r.withPurpose(why)
 	}
@@ -84,17 +71,11 @@ func (c *Client) ExportAudit(ctx context.Context, part api.AuditRange, why api.P
 		return err
 	}
 	defer resp.Body.Close()
-	body := &errTrackingReader{r: resp.Body}
-	n, err := io.Copy(&progressWriter{w: w, total: resp.ContentLength, progress: progress}, body)
-	switch {
-	case body.err != nil:
-		return c.explainTransportError(ctx, body.err)
-	case err != nil:
-		return err
-	case resp.ContentLength >= 0 && n != resp.ContentLength:
+	n, err := c.copyBody(ctx, &progressWriter{w: w, total: resp.ContentLength, progress: progress}, resp.Body)
+	if err == nil && resp.ContentLength >= 0 && n != resp.ContentLength {
 		return fmt.Errorf("%w: truncated bundle: got %d of %d bytes", ErrAnswer, n, resp.ContentLength)
 	}
-	return nil
+	return err
 }
 
 // progressWriter reports how many bytes have been written.
@@ -112,15 +93,6 @@ func (t *progressWriter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// CosignAudit submits a checkpoint that a witness has cosigned.
-func (c *Client) CosignAudit(ctx context.Context, q api.CosignRequest) (*api.Cosigned, error) {
-	r, err := newPost("v1", "audit", "cosignatures").withJSON(q)
-	if err != nil {
-		return nil, err
-	}
-	return doJSON[api.Cosigned](ctx, c, r)
-}
-
 // AuditTrust returns the policy that pins the node's audit log keys.
 func (c *Client) AuditTrust(ctx context.Context) ([]byte, error) {
 	return c.fetchBody(ctx, newGet("v1", "audit", "trust"), maxKey)
@@ -129,19 +101,4 @@ func (c *Client) AuditTrust(ctx context.Context) ([]byte, error) {
 // DeletedTenantTrust is like AuditTrust for the log of a deleted tenant. It requires the role platform_admin.
 func (c *Client) DeletedTenantTrust(ctx context.Context, tenant string) ([]byte, error) {
 	return c.fetchBody(ctx, newGet("v1", "audit", "trust").withQuery("deleted_tenant", tenant), maxKey)
-}
-
-// RotateAuditKey starts signing the logs with a new key, alongside the current one.
-func (c *Client) RotateAuditKey(ctx context.Context) (*api.AuditKeys, error) {
-	return doJSON[api.AuditKeys](ctx, c, newPost("v1", "audit", "keys", "rotate"))
-}
-
-// RetireAuditKey ends the overlap of the two keys. If early is set, it does so before the auditors' grace
-// period is over.
-func (c *Client) RetireAuditKey(ctx context.Context, early bool) (*api.AuditKeys, error) {
-	r := request{method: http.MethodPost, path: []string{"v1", "audit", "keys", "retire"}}
-	if early {
-		r = r.withQuery("early", "true")
-	}
-	return doJSON[api.AuditKeys](ctx, c, r)
 }

@@ -3,7 +3,6 @@ package client
 import (
 	"bufio"
 	"context"
-	"crypto/rand"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -40,17 +39,13 @@ type FileSummary struct {
 // ScreenFile screens a file of customers and writes the result to w as CSV. It fails unless the result has a
 // row for every customer. Sending the file again is safe, and resumes an enrolment that was interrupted.
 func (c *Client) ScreenFile(ctx context.Context, file *File, o FileScreening, w io.Writer) (*FileSummary, error) {
-	r, separator, comma := newPost("v1", "screenings", "file"), "comma", ','
-	if r.long = true; o.Semicolon {
+	separator, comma := "comma", ','
+	if o.Semicolon {
 		separator, comma = "semicolon", ';'
 	}
-	var err error
-	r.body, err = multipartBody(rand.Text(), formPart{name: "monitor", text: strconv.FormatBool(o.Monitor)},
+	r := newPost("v1", "screenings", "file").withForm(formPart{name: "monitor", text: strconv.FormatBool(o.Monitor)},
 		formPart{name: "separator", text: separator}, formPart{name: "file", file: file})
-	if err != nil {
-		return nil, err
-	}
-	resp, err := c.send(ctx, r)
+	resp, err := c.send(ctx, r.withoutTimeout())
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package client
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -52,11 +51,8 @@ func ChipNonce(s *api.Session) ([]byte, error) {
 
 // PutChip uploads a reading of the document's chip. It replaces an earlier reading completely.
 func (c *Client) PutChip(ctx context.Context, session string, chip *Chip) (*api.Chip, error) {
-	b, err := multipartBody(rand.Text(), chip.formParts()...)
-	if err != nil {
-		return nil, err
-	}
-	return doJSON[api.Chip](ctx, c, request{method: http.MethodPut, path: []string{"v1", "sessions", session, "chip"}, body: b})
+	r := request{method: http.MethodPut, path: []string{"v1", "sessions", session, "chip"}}
+	return doJSON[api.Chip](ctx, c, r.withForm(chip.formParts()...))
 }
 
 // Chip writes a session's chip data to w as a ZIP archive, and returns that media type. After an error, the output is

@@ -1,5 +1,6 @@
 // Package client is a Go client for the API in appliance/api. It has one method for each operation that the
-// command line needs, and uses the API's own types.
+// command line needs, and uses the API's own types. In all methods, key is the idempotency key; if it is empty, a random
+// one is used.
 //
 // It must never trust a certificate other than those it is given, follow a redirect with its credential, or
 // retry a request that could take effect twice. Its errors must never contain a credential or request data.

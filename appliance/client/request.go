@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -36,6 +37,7 @@ type request struct {
 	body         *body  // optional
 	long         bool   // the response may take longer than responseTimeout
 	acceptStatus int    // an error status whose JSON is a normal response
+	err          error  // why the body could not be written
 }
 
 // body is a request body that can be reopened for each attempt.
@@ -248,11 +250,68 @@ func (c *Client) fetchBody(ctx context.Context, r request, limit int64) ([]byte,
 }
 
 // withJSON sets the request body to v, encoded as JSON.
-func (r request) withJSON(v any) (request, error) {
+func (r request) withJSON(v any) request {
 	b, err := json.Marshal(v)
 	if err != nil {
-		return r, fmt.Errorf("writing the request: %w", err)
+		r.err = fmt.Errorf("writing the request: %w", err)
 	}
 	r.body = &body{contentType: "application/json", size: int64(len(b)), open: func() io.Reader { return bytes.NewReader(b) }}
-	return r, nil
+	return r
+}
+
+// withForm sets the request body to a multipart form. Its boundary follows from the idempotency key, if the request
+// already has one.
+func (r request) withForm(parts ...formPart) request {
+	r.body, r.err = multipartBody(cmp.Or(r.key, rand.Text()), parts...)
+	return r
+}
+
+// withoutTimeout lets the response take longer than responseTimeout.
+func (r request) withoutTimeout() request {
+	r.long = true
+	return r
+}
+
+// queryValue formats a query parameter. It returns "" for the zero value, so that the parameter is omitted.
+func queryValue[T comparable](v T) string {
+	var zero T
+	if v == zero {
+		return ""
+	}
+	return fmt.Sprint(v)
+}
+
+// download sends a request and copies the response body to w. It returns an error from w unchanged.
+func (c *Client) download(ctx context.Context, r request, w io.Writer) (http.Header, error) {
+	resp, err := c.send(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	_, err = c.copyBody(ctx, w, resp.Body)
+	return resp.Header, err
+}
+
+// copyBody is like io.Copy, but explains a read error as one of the connection.
+func (c *Client) copyBody(ctx context.Context, w io.Writer, from io.Reader) (int64, error) {
+	body := &errTrackingReader{r: from}
+	n, err := io.Copy(w, body)
+	if body.err != nil {
+		err = c.explainTransportError(ctx, body.err)
+	}
+	return n, err
+}
+
+// errTrackingReader records a read error, to distinguish it from a write error after io.Copy.
+type errTrackingReader struct {
+	r   io.Reader
+	err error
+}
+
+func (t *errTrackingReader) Read(b []byte) (int, error) {
+	n, err := t.r.Read(b)
+	if err != nil && err != io.EOF {
+		t.err = err
+	}
+	return n, err
 }

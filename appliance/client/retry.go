@@ -21,6 +21,9 @@ const (
 
 // send sends a request with failover and retries, up to maxTries times or until ctx is done.
 func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
+	if r.err != nil {
+		return nil, r.err
+	}
 	backoff := firstPause
 	others := len(c.servers) - 1 // servers left to try without a pause
 	var untrusted error          // returned unless another server responds

@@ -19,7 +19,7 @@ const root = "../.."
 var mayImport = map[string][]string{
 	"engine":    {},
 	"store":     {},
-	"ui":        {},
+	"ui":        {"appliance/api"},
 	"cluster":   {"store"},
 	"installer": {"store/disk", "store/keys"},
 
@@ -27,8 +27,8 @@ var mayImport = map[string][]string{
 	"appliance/api":     {},
 	"appliance/client":  {"appliance/api", "engine/picture/format"},
 	"appliance/base":    {"engine/picture/format", "store"},
-	"appliance/kyc":     {"appliance/base", "cluster", "engine", "store", "ui/capture/language"},
-	"appliance/account": {"appliance/base", "cluster", "store"},
+	"appliance/kyc":     {"appliance/base", "appliance/api", "cluster", "engine", "store", "ui/capture/language"},
+	"appliance/account": {"appliance/base", "appliance/api", "cluster", "store"},
 	"appliance/ops": {"appliance/account", "appliance/kyc", "appliance/base", "appliance/api",
 		"cluster", "engine", "store", "ui/printable", "ui/document"},
 	"appliance/web":         {"appliance/ops", "appliance/account", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "engine", "store", "ui"},

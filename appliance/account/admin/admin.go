@@ -16,11 +16,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/oneline"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/cluster"
@@ -64,15 +67,46 @@ type Service struct {
 // New returns a Service.
 func New(c Config) *Service { return &Service{Config: c} }
 
-// Enrolment holds a new API key and the client it belongs to.
-type Enrolment struct {
-	Client *command.Client `json:"-"`
-	Key    string          `json:"key"`
+// DescribeClient returns a client as the API and the console show it.
+func DescribeClient(c *command.Client) api.Client {
+	out := api.Client{Id: c.Id, Name: c.Name, Roles: opt.Strings[api.Role](c.Roles), Credential: api.ClientCredentialKey, TokenSubject: opt.Of(c.TokenSubject),
+		Branch: opt.Of(c.Branch), OwnBranch: opt.Of(c.OwnBranch), MinimumApiVersion: opt.Of(int(c.MinApiVersion)),
+		CreatedAt: time.Unix(0, c.CreatedNs).UTC(), RotatedAt: opt.Time(c.RotatedNs), RevokedAt: opt.Time(c.RevokedNs)}
+	if len(c.Certificate) > 0 {
+		out.Credential = api.ClientCredentialCertificate
+	}
+	if n := len(c.OldKeys); n > 0 && c.RevokedNs == 0 {
+		out.OverlapEndsAt = opt.Time(c.OldKeys[n-1].UntilNs) // the newest ends last
+	}
+	return out
+}
+
+// enrolled returns a client with its new API key, which is empty if it has a certificate.
+func enrolled(c *command.Client, key string) *api.Enrolled {
+	return &api.Enrolled{Tenant: c.Tenant, Client: DescribeClient(c), Key: opt.Of(key)}
+}
+
+// showClient reads a client after a change of it.
+func (s *Service) showClient(tenant, client string) (out *api.Client, err error) {
+	err = s.State.View(func(v *state.View) error {
+		row, err := v.Client(tenant, client)
+		if err == nil {
+			out = new(DescribeClient(row))
+		}
+		return err
+	})
+	return out, err
+}
+
+// showEnrolled is like showClient for a client with a new key.
+func (s *Service) showEnrolled(tenant, client, key string) (*api.Enrolled, error) {
+	c, err := s.showClient(tenant, client)
+	return &api.Enrolled{Tenant: tenant, Client: opt.Value(c), Key: opt.Of(key)}, err
 }
 
 // Setup exchanges the one-time setup code for the first tenant and administrator. The code works only once,
 // so a caller that lost the response must retry with the same idempotency key.
-func (s *Service) Setup(ctx context.Context, c access.Caller, code, organisation, name string, idem *proposal.Idempotency) (*Enrolment, error) {
+func (s *Service) Setup(ctx context.Context, c access.Caller, code, organisation, name string, idem *proposal.Idempotency) (*api.Enrolled, error) {
 	if err := s.codes.beginAttempt(s.Now()); err != nil {
 		return nil, err
 	}
@@ -112,7 +146,7 @@ func (s *Service) Setup(ctx context.Context, c access.Caller, code, organisation
 	if a.Replay != nil {
 		return s.replayResponse(c, idem)
 	}
-	return &Enrolment{client, key}, nil
+	return enrolled(client, key), nil
 }
 
 // checkCode validates the setup code before any keys are created. The state machine makes the final check.
@@ -186,7 +220,7 @@ func hashCertificate(text string) (hash [32]byte, err error) {
 
 // CreateTenant creates a tenant with its first administrator. For a test tenant, test gives its purpose
 // (state.SpecimenTenant or state.LoadTestTenant).
-func (s *Service) CreateTenant(ctx context.Context, c access.Caller, organisation, test, name string, idem *proposal.Idempotency) (*Enrolment, error) {
+func (s *Service) CreateTenant(ctx context.Context, c access.Caller, organisation, test, name string, idem *proposal.Idempotency) (*api.Enrolled, error) {
 	if again, err := s.replayResponse(c, idem); again != nil || err != nil {
 		return again, err
 	}
@@ -212,15 +246,9 @@ func (s *Service) CreateTenant(ctx context.Context, c access.Caller, organisatio
 	return s.enrolClient(ctx, c, command.Type_CREATE_TENANT, &command.CreateTenant{Tenant: t, Admin: client}, client, key, idem, e, made)
 }
 
-// CreateClient registers an API client without a branch in the caller's tenant.
-func (s *Service) CreateClient(ctx context.Context, c access.Caller, name string, roles []access.Role, certificate string,
-	idem *proposal.Idempotency) (*Enrolment, error) {
-	return s.CreateLimitedClient(ctx, c, name, Limits{}, roles, certificate, idem)
-}
-
-// CreateLimitedClient registers an API client with a branch or limits.
-func (s *Service) CreateLimitedClient(ctx context.Context, c access.Caller, name string, limits Limits, roles []access.Role, certificate string,
-	idem *proposal.Idempotency) (*Enrolment, error) {
+// CreateClient registers an API client in the caller's tenant.
+func (s *Service) CreateClient(ctx context.Context, c access.Caller, name string, limits Limits, roles []access.Role, certificate string,
+	idem *proposal.Idempotency) (*api.Enrolled, error) {
 	if again, err := s.replayResponse(c, idem); again != nil || err != nil {
 		return again, err
 	}
@@ -249,7 +277,7 @@ func (s *Service) CreateLimitedClient(ctx context.Context, c access.Caller, name
 // rebuilt. The response is therefore encrypted, stored with the idempotency record, and deleted with that
 // record after a day.
 func (s *Service) enrolClient(ctx context.Context, c access.Caller, t command.Type, payload proto.Message, client *command.Client,
-	key string, idem *proposal.Idempotency, events ...*command.Event) (*Enrolment, error) {
+	key string, idem *proposal.Idempotency, events ...*command.Event) (*api.Enrolled, error) {
 	row, err := s.tenantRow(c.Tenant)
 	if err != nil {
 		return nil, err
@@ -265,7 +293,7 @@ func (s *Service) enrolClient(ctx context.Context, c access.Caller, t command.Ty
 	if a.Replay != nil { // a call with the same idempotency key came first
 		return s.replayResponse(c, idem)
 	}
-	return &Enrolment{client, key}, nil
+	return enrolled(client, key), nil
 }
 
 // principal returns the name that scopes a caller's idempotency keys.
@@ -309,7 +337,7 @@ func (s *Service) tenantRow(tenant string) (row *command.Tenant, err error) {
 }
 
 // replayResponse returns the stored response if the request was already executed.
-func (s *Service) replayResponse(c access.Caller, idem *proposal.Idempotency) (*Enrolment, error) {
+func (s *Service) replayResponse(c access.Caller, idem *proposal.Idempotency) (*api.Enrolled, error) {
 	r, err := proposal.LookupReplay(s.State, principal(c), idem)
 	if r == nil || err != nil {
 		return nil, err
@@ -333,12 +361,11 @@ func (s *Service) replayResponse(c access.Caller, idem *proposal.Idempotency) (*
 	if err := json.Unmarshal(b, &k); err != nil {
 		return nil, err
 	}
-	e := &Enrolment{Key: k.Key}
-	return e, s.State.View(func(v *state.View) (err error) { e.Client, err = v.Client(k.Tenant, k.Client); return err })
+	return s.showEnrolled(k.Tenant, k.Client, k.Key)
 }
 
 // Revoke revokes a client's credential with immediate effect.
-func (s *Service) Revoke(ctx context.Context, c access.Caller, client string) (*command.Client, error) {
+func (s *Service) Revoke(ctx context.Context, c access.Caller, client string) (*api.Client, error) {
 	if err := id.Check(id.Client, client); err != nil {
 		return nil, problem.New(problem.NotFound, "the client does not exist")
 	}
@@ -356,21 +383,21 @@ func (s *Service) Revoke(ctx context.Context, c access.Caller, client string) (*
 		proposal.Event(c, audit.ClientRevoke, "client", client)); err != nil {
 		return nil, err
 	}
-	return row, s.State.View(func(v *state.View) (err error) { row, err = v.Client(c.Tenant, client); return err })
+	return s.showClient(c.Tenant, client)
 }
 
 // Clients lists up to limit clients of the caller's tenant, starting after the given ID.
-func (s *Service) Clients(ctx context.Context, c access.Caller, after string, limit int) (rows []*command.Client, err error) {
+func (s *Service) Clients(ctx context.Context, c access.Caller, after string, limit int) ([]api.Client, error) {
 	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	return rows, s.State.View(func(v *state.View) (err error) { rows, err = v.Clients(c.Tenant, after, limit); return err })
-}
-
-// Tenants lists all tenants.
-func (s *Service) Tenants(ctx context.Context) (rows []*command.Tenant, err error) {
-	if err := s.Cluster.Read(ctx); err != nil {
-		return nil, err
-	}
-	return rows, s.State.View(func(v *state.View) (err error) { rows, err = v.Tenants(); return err })
+	all := []api.Client{}
+	err := s.State.View(func(v *state.View) error {
+		rows, err := v.Clients(c.Tenant, after, limit)
+		for _, row := range rows {
+			all = append(all, DescribeClient(row))
+		}
+		return err
+	})
+	return all, err
 }

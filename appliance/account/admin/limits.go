@@ -5,6 +5,7 @@ import (
 	"context"
 	"strconv"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
@@ -44,24 +45,18 @@ func (l Limits) apply(v *state.View, row *command.Client, e *command.Event) erro
 	return nil
 }
 
-// LimitsChange is a change of a client's limits. What is nil stays as it is.
-type LimitsChange struct {
-	Branch     *string // the label of its future sessions; empty: none
-	OwnBranch  *bool
-	MinVersion *int
-}
-
-// ChangeLimits changes a client's branch or limits, with effect from its next request.
-func (s *Service) ChangeLimits(ctx context.Context, c access.Caller, client string, to LimitsChange) (*command.Client, error) {
+// ChangeLimits changes a client's branch or limits, with effect from its next request. What is nil
+// stays as it is.
+func (s *Service) ChangeLimits(ctx context.Context, c access.Caller, client string, to api.ClientLimits) (*api.Client, error) {
 	row, err := s.Client(ctx, c, client)
 	if err != nil {
 		return nil, err
 	}
-	if !MayManage(c, row) && to.MinVersion != nil && uint32(max(1, *to.MinVersion)) != max(1, row.MinApiVersion) {
+	if !MayManage(c, row) && to.MinimumApiVersion != nil && uint32(max(1, *to.MinimumApiVersion)) != max(1, row.MinApiVersion) {
 		return nil, problem.New(problem.Forbidden, "only a platform_admin can limit a platform_admin").WithField("client")
 	}
 	l := Limits{access.Branch{Label: *cmp.Or(to.Branch, &row.Branch), Own: *cmp.Or(to.OwnBranch, &row.OwnBranch)},
-		*cmp.Or(to.MinVersion, new(int(row.MinApiVersion)))}
+		*cmp.Or(to.MinimumApiVersion, new(int(row.MinApiVersion)))}
 	e := proposal.Event(c, audit.ClientBranch, "client", client)
 	e.Facts = map[string]string{}
 	if err := s.State.View(func(v *state.View) error { return l.apply(v, row, e) }); err != nil {
@@ -71,11 +66,11 @@ func (s *Service) ChangeLimits(ctx context.Context, c access.Caller, client stri
 	if to.OwnBranch != nil {
 		p.OwnBranch = &row.OwnBranch
 	}
-	if to.MinVersion != nil {
+	if to.MinimumApiVersion != nil {
 		p.MinApiVersion = &row.MinApiVersion
 	}
 	if _, err := s.Propose(ctx, c, command.Type_SET_BRANCH, p, nil, e); err != nil {
 		return nil, err
 	}
-	return row, s.State.View(func(v *state.View) (err error) { row, err = v.Client(c.Tenant, client); return err })
+	return s.showClient(c.Tenant, client)
 }

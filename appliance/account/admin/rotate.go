@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
@@ -45,7 +46,7 @@ func MayManage(c access.Caller, client *command.Client) bool {
 
 // RotateKey gives a client a new API key. Its old keys work for at most overlapHours more, so that the system
 // behind it can change over without an outage.
-func (s *Service) RotateKey(ctx context.Context, c access.Caller, client string, overlapHours int, idem *proposal.Idempotency) (*Enrolment, error) {
+func (s *Service) RotateKey(ctx context.Context, c access.Caller, client string, overlapHours int, idem *proposal.Idempotency) (*api.Enrolled, error) {
 	row, err := s.rotatableClient(ctx, c, client)
 	if err != nil {
 		return nil, err
@@ -74,11 +75,11 @@ func (s *Service) RotateKey(ctx context.Context, c access.Caller, client string,
 	if err != nil {
 		return nil, err
 	}
-	return made, s.State.View(func(v *state.View) (err error) { made.Client, err = v.Client(c.Tenant, client); return err })
+	return s.showEnrolled(c.Tenant, client, *made.Key)
 }
 
 // EndOverlap makes a client's old keys stop working at once.
-func (s *Service) EndOverlap(ctx context.Context, c access.Caller, client string) (*command.Client, error) {
+func (s *Service) EndOverlap(ctx context.Context, c access.Caller, client string) (*api.Client, error) {
 	row, err := s.rotatableClient(ctx, c, client)
 	if err != nil {
 		return nil, err
@@ -91,7 +92,7 @@ func (s *Service) EndOverlap(ctx context.Context, c access.Caller, client string
 	if _, err := s.Propose(ctx, c, command.Type_ROTATE_CLIENT_KEY, &command.RotateClientKey{Client: client}, nil, e); err != nil {
 		return nil, err
 	}
-	return row, s.State.View(func(v *state.View) (err error) { row, err = v.Client(c.Tenant, client); return err })
+	return s.showClient(c.Tenant, client)
 }
 
 // rotatableClient returns a client whose key the caller may replace.

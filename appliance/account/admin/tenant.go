@@ -9,7 +9,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/cluster"
@@ -39,6 +41,31 @@ func (s *Service) TenantRecords(ctx context.Context) (rows []*command.Tenant, er
 	return rows, err
 }
 
+// Tenants is TenantRecords as the API shows it, with the deleted tenants apart.
+func (s *Service) Tenants(ctx context.Context) (*api.Tenants, error) {
+	rows, err := s.TenantRecords(ctx)
+	out := &api.Tenants{Tenants: []api.Tenant{}}
+	for _, t := range rows {
+		if t.Deletion == nil {
+			out.Tenants = append(out.Tenants, describeTenant(t))
+		} else {
+			out.Deleted = new(append(opt.Value(out.Deleted), describeTenant(t)))
+		}
+	}
+	return out, err
+}
+
+func describeTenant(t *command.Tenant) api.Tenant {
+	var open []api.TenantActionStatus
+	for _, r := range t.Requests {
+		open = append(open, api.TenantActionStatus{Id: r.Id, Action: api.TenantAction(r.Action), Recipients: opt.Slice(r.Recipients),
+			RequestedBy: r.By.GetId(), RequestedAt: time.Unix(0, r.AtNs).UTC(), ExpiresAt: time.Unix(0, r.UntilNs).UTC(),
+			ApprovedBy: opt.Of(r.ApprovedBy.GetId())})
+	}
+	return api.Tenant{Id: t.Id, Organisation: t.Name, CreatedAt: time.Unix(0, t.CreatedNs).UTC(), Test: opt.Of(api.TenantTest(t.Test)),
+		SuspendedAt: opt.Time(t.SuspendedNs), DeletedAt: opt.Time(t.Deletion.GetAtNs()), Requests: opt.Slice(open)}
+}
+
 // tenantRecord is TenantRecords for one tenant.
 func (s *Service) tenantRecord(tenant string) (t *command.Tenant, err error) {
 	if id.Check(id.Tenant, tenant) != nil {
@@ -62,7 +89,7 @@ func (s *Service) tenantRecord(tenant string) (t *command.Tenant, err error) {
 
 // changeTenant proposes a cluster-wide command about a tenant, and returns the tenant afterwards.
 func (s *Service) changeTenant(ctx context.Context, c access.Caller, tenant string, t command.Type, payload proto.Message, action audit.Action,
-	idem *proposal.Idempotency) (*command.Tenant, error) {
+	idem *proposal.Idempotency) (*api.Tenant, error) {
 	if _, err := s.tenantRecord(tenant); err != nil {
 		return nil, err
 	}
@@ -83,23 +110,27 @@ func (s *Service) changeTenant(ctx context.Context, c access.Caller, tenant stri
 	if err != nil {
 		return nil, err
 	}
-	return s.tenantRecord(tenant)
+	row, err := s.tenantRecord(tenant)
+	if err != nil {
+		return nil, err
+	}
+	return new(describeTenant(row)), nil
 }
 
 // SuspendTenant stops a tenant from taking new work.
-func (s *Service) SuspendTenant(ctx context.Context, c access.Caller, tenant string) (*command.Tenant, error) {
+func (s *Service) SuspendTenant(ctx context.Context, c access.Caller, tenant string) (*api.Tenant, error) {
 	return s.changeTenant(ctx, c, tenant, command.Type_SUSPEND_TENANT, &command.SuspendTenant{Tenant: tenant}, audit.TenantSuspend, nil)
 }
 
 // ResumeTenant ends a suspension, and drops a request to delete the tenant.
-func (s *Service) ResumeTenant(ctx context.Context, c access.Caller, tenant string) (*command.Tenant, error) {
+func (s *Service) ResumeTenant(ctx context.Context, c access.Caller, tenant string) (*api.Tenant, error) {
 	return s.changeTenant(ctx, c, tenant, command.Type_SUSPEND_TENANT, &command.SuspendTenant{Tenant: tenant, Resume: true}, audit.TenantResume, nil)
 }
 
 // RequestTenantAction asks a second platform administrator to approve the deletion of a tenant, or its export to the
 // given age recipients.
 func (s *Service) RequestTenantAction(ctx context.Context, c access.Caller, tenant, action string, recipients []string,
-	idem *proposal.Idempotency) (*command.Tenant, error) {
+	idem *proposal.Idempotency) (*api.Tenant, error) {
 	if err := checkTenantAction(action, recipients); err != nil {
 		return nil, err
 	}
@@ -127,7 +158,7 @@ func checkTenantAction(action string, recipients []string) error {
 
 // SettleTenantRequest approves or withdraws a request. The approval of a deletion deletes the tenant.
 func (s *Service) SettleTenantRequest(ctx context.Context, c access.Caller, tenant, request string, approve bool,
-	idem *proposal.Idempotency) (*command.Tenant, error) {
+	idem *proposal.Idempotency) (*api.Tenant, error) {
 	if id.Check(id.Request, request) != nil {
 		return nil, problem.New(problem.NotFound, "the tenant has no such request").WithField("request")
 	}

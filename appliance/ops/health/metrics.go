@@ -360,7 +360,7 @@ func (m *Metrics) registerWebhooks(n *webhook.Notifier) {
 			func(s webhook.Status) float64 { return s.Oldest.Seconds() }},
 		{"gatehouse_webhooks_alarm", "Whether a notification has been waiting for too long.", func(s webhook.Status) float64 { return boolToFloat(s.Alarm) }},
 		{"gatehouse_webhooks_undelivered", "Notifications that were abandoned and can be sent again.",
-			func(s webhook.Status) float64 { return float64(s.GivenUp) }},
+			func(s webhook.Status) float64 { return float64(s.Undelivered) }},
 	} {
 		m.registerGauge(g.name, g.help, nil, read(g.value))
 	}

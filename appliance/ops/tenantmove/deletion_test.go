@@ -48,7 +48,7 @@ func TestRefusedDeletionSaysWhatToDo(t *testing.T) {
 
 	row, err := tenants.RequestTenantAction(ctx, w.anna, tenant, state.ActionExport, []string{w.recipient}, nil)
 	must(t, err)
-	export := row.Requests[0].Id
+	export := (*row.Requests)[0].Id
 	refused(export+" awaits approval", "'gatehouse tenant withdraw "+tenant+" "+export+"'")
 	_, err = tenants.SettleTenantRequest(ctx, w.ben, tenant, export, true, nil)
 	must(t, err)

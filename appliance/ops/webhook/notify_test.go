@@ -44,12 +44,12 @@ func TestSignatures(t *testing.T) {
 	w.settled(h)
 	ids := map[string]bool{}
 	for _, q := range r.all() {
-		first, next := verified(h.Secret, q) == nil, verified(second.Secret, q) == nil
+		first, next := verified(*h.Secret, q) == nil, verified(*second.Secret, q) == nil
 		if first != (q.Data.Session != "ses_3") || next != (q.Data.Session != "ses_1") {
 			t.Errorf("%s: the first secret verifies it: %t, the second: %t", q.body, first, next)
 		}
 		q.body = bytes.Replace(q.body, []byte("ses_"), []byte("sex_"), 1)
-		if verified(h.Secret, q) == nil || verified(second.Secret, q) == nil {
+		if verified(*h.Secret, q) == nil || verified(*second.Secret, q) == nil {
 			t.Error("an altered body is verified")
 		}
 		ids[q.header.Get("webhook-id")] = true
@@ -145,16 +145,16 @@ func TestGivenUp(t *testing.T) {
 	}
 	d, err := n.Deliveries(t.Context(), admin(), h.Id)
 	must(t, err)
-	if len(d.GivenUp) != 1 || d.GivenUp[0].Failure != egress.RefusedStatus || d.GivenUp[0].Status != 500 || len(d.Tries) != 5 {
+	if len(d.Undelivered) != 1 || d.Undelivered[0].Cause != egress.RefusedStatus || *d.Undelivered[0].Status != 500 || len(d.Attempts) != 5 {
 		t.Errorf("%+v", d)
 	}
 	well.Store(true)
-	_, err = n.Resend(t.Context(), admin(), h.Id, []string{d.GivenUp[0].Id}, nil)
+	_, err = n.Resend(t.Context(), admin(), h.Id, []string{d.Undelivered[0].Event}, nil)
 	must(t, err)
 	n.Wake()
 	w.settled(h)
 	all := r.all()
-	if last := all[len(all)-1]; last.Type != state.EventReturned || last.header.Get("webhook-id") != d.GivenUp[0].Id || w.backlog(h).GivenUp != 0 {
+	if last := all[len(all)-1]; last.Type != state.EventReturned || last.header.Get("webhook-id") != d.Undelivered[0].Event || w.backlog(h).GivenUp != 0 {
 		t.Errorf("the last is %s, %v", last.body, w.backlog(h))
 	}
 }

@@ -21,7 +21,7 @@ func TestReplayedRequestIsRejected(t *testing.T) {
 	run(t, n)
 	w.session("ses_1")
 	w.settled(h)
-	v, err := standardwebhooks.NewWebhook(h.Secret)
+	v, err := standardwebhooks.NewWebhook(*h.Secret)
 	must(t, err)
 	q := r.all()[0]
 	must(t, v.VerifyIgnoringTimestamp(q.body, q.header))

@@ -8,12 +8,12 @@ import (
 
 // Status summarises the webhooks of one tenant or of all tenants.
 type Status struct {
-	Webhooks int
-	Waiting  uint64        // pending events
-	Oldest   time.Duration // age of the oldest pending event
-	GivenUp  uint64
-	Dropped  uint64 // counts only webhooks that still exist
-	Alarm    bool   // Oldest is more than five minutes
+	Webhooks    int
+	Waiting     uint64        // pending events
+	Oldest      time.Duration // age of the oldest pending event
+	Undelivered uint64
+	Dropped     uint64 // counts only webhooks that still exist
+	Alarm       bool   // Oldest is more than five minutes
 }
 
 // Status returns the status of a tenant's webhooks, or of all tenants' if tenant is empty. It is the same on
@@ -33,7 +33,7 @@ func (n *Notifier) Status(tenant string) (s Status, err error) {
 			}
 			s.Webhooks++
 			s.Waiting += b.Waiting
-			s.GivenUp += b.GivenUp
+			s.Undelivered += b.GivenUp
 			s.Dropped += b.Dropped
 			if len(oldest) > 0 {
 				s.Oldest = max(s.Oldest, now.Sub(time.Unix(0, oldest[0].SinceNs)))

@@ -25,7 +25,7 @@ type TestResult struct {
 
 // Test sends a test message to a webhook immediately, from this node.
 func (n *Notifier) Test(ctx context.Context, c access.Caller, webhook string, idem *proposal.Idempotency) (*TestResult, error) {
-	w, owner, err := n.loadWebhook(c.Tenant, webhook)
+	w, owner, _, err := n.loadWebhook(c.Tenant, webhook)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (n *Notifier) Test(ctx context.Context, c access.Caller, webhook string, id
 		return nil, err
 	}
 	t := &TestResult{}
-	t.Status, t.Took, err = n.send(ctx, owner, w.Webhook, "msg_"+hex.EncodeToString(random), b)
+	t.Status, t.Took, err = n.send(ctx, owner, w, "msg_"+hex.EncodeToString(random), b)
 	if err != nil && !errors.As(err, &t.Failure) {
 		return nil, err
 	}

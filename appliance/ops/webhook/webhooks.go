@@ -7,9 +7,12 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/egress"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
@@ -19,16 +22,16 @@ import (
 	"gatehouse/store/state"
 )
 
-// Webhook is a webhook with its backlog.
-type Webhook struct {
-	*command.Webhook
-	Backlog *command.Backlog
-	Secret  string // set only in the response that creates it
+// describe returns a webhook as the API and the console show it.
+func describe(w *command.Webhook, b *command.Backlog) *api.Webhook {
+	return &api.Webhook{Id: w.Id, Url: w.Url, CreatedAt: time.Unix(0, w.CreatedNs).UTC(), CreatedBy: w.CreatedBy, Secrets: len(w.Secrets), Off: opt.Of(w.Off),
+		Events: opt.Slice(opt.Strings[api.WebhookEvent](w.Types)), Kinds: opt.Slice(opt.Strings[api.SessionKind](w.Kinds)),
+		Waiting: int(b.GetWaiting()), Undelivered: int(b.GetGivenUp()), Dropped: int(b.GetDropped())}
 }
 
 // Add adds a webhook to the caller's tenant. It receives the given event types, or the default ones if types is empty,
 // about the given kinds of session, or all if kinds is empty.
-func (n *Notifier) Add(ctx context.Context, c access.Caller, address string, types, kinds []string, idem *proposal.Idempotency) (*Webhook, error) {
+func (n *Notifier) Add(ctx context.Context, c access.Caller, address string, types, kinds []string, idem *proposal.Idempotency) (*api.Webhook, error) {
 	if again, err := proposal.LookupReplay(n.State, c.Client, idem); again != nil || err != nil {
 		return n.replayResponse(c, again, err)
 	}
@@ -46,7 +49,9 @@ func (n *Notifier) Add(ctx context.Context, c access.Caller, address string, typ
 	if a.Replay != nil { // a concurrent call with the same idempotency key came first
 		return n.replayResponse(c, a.Replay, nil)
 	}
-	return &Webhook{w, &command.Backlog{}, secret}, nil
+	added := describe(w, nil)
+	added.Secret = &secret
+	return added, nil
 }
 
 // newRow builds a webhook's row with a new secret, without storing it.
@@ -79,26 +84,26 @@ func changeEvent(c access.Caller, webhook, how, address string) *command.Event {
 
 // replayResponse rebuilds the response to a repeated request that created a secret. The secret is read from
 // the row.
-func (n *Notifier) replayResponse(c access.Caller, r *command.Replay, err error) (*Webhook, error) {
+func (n *Notifier) replayResponse(c access.Caller, r *command.Replay, err error) (*api.Webhook, error) {
 	if err != nil {
 		return nil, err
 	}
-	w, owner, err := n.loadWebhook(c.Tenant, r.Id)
+	row, owner, w, err := n.loadWebhook(c.Tenant, r.Id)
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(w.Secrets, func(s *command.Secret) bool { return s.CreatedNs == r.AtNs })
+	i := slices.IndexFunc(row.Secrets, func(s *command.Secret) bool { return s.CreatedNs == r.AtNs })
 	if i < 0 {
 		return nil, problem.New(problem.NotFound, "the secret that this request created has since been replaced")
 	}
-	all, err := n.decryptSecrets(owner, w.Webhook)
+	all, err := n.decryptSecrets(owner, row)
 	if err != nil {
 		return nil, err
 	}
-	w.Secret = all[i]
-	if r.Type == command.Type_ADD_WEBHOOK { // as in the original response
-		w.Backlog = &command.Backlog{}
+	if r.Type == command.Type_ADD_WEBHOOK { // without a backlog, as in the original response
+		w = describe(row, nil)
 	}
+	w.Secret = &all[i]
 	return w, nil
 }
 
@@ -129,39 +134,48 @@ func (n *Notifier) checkKinds(kinds []string) error {
 	return n.State.View(func(v *state.View) error { return access.RequireLimits(v, "the kinds of a webhook") })
 }
 
-// loadWebhook returns a webhook and its tenant's row.
-func (n *Notifier) loadWebhook(tenant, webhook string) (*Webhook, *command.Tenant, error) {
-	w, owner := &Webhook{}, (*command.Tenant)(nil)
-	err := id.Check(id.Webhook, webhook)
-	if err == nil {
+// loadWebhook returns the rows of a webhook and its tenant, and the webhook as it is shown.
+func (n *Notifier) loadWebhook(tenant, webhook string) (row *command.Webhook, owner *command.Tenant, shown *api.Webhook, err error) {
+	if err = id.Check(id.Webhook, webhook); err == nil {
 		err = n.State.View(func(v *state.View) (err error) {
-			if w.Webhook, err = v.Webhook(tenant, webhook); err == nil {
-				if w.Backlog, err = v.Backlog(tenant, webhook); err == nil {
-					owner, err = v.Tenant(tenant)
-				}
+			if row, err = v.Webhook(tenant, webhook); err != nil {
+				return err
 			}
+			b, err := v.Backlog(tenant, webhook)
+			if err != nil {
+				return err
+			}
+			shown = describe(row, b)
+			owner, err = v.Tenant(tenant)
 			return err
 		})
 	}
 	if errors.Is(err, id.ErrMalformed) || errors.Is(err, state.ErrNotFound) {
 		err = proposal.Refusal(state.NoWebhook)
 	}
-	return w, owner, err
+	return row, owner, shown, err
+}
+
+// show is loadWebhook for callers that need no row.
+func (n *Notifier) show(tenant, webhook string) (*api.Webhook, error) {
+	_, _, w, err := n.loadWebhook(tenant, webhook)
+	return w, err
 }
 
 // Webhooks returns the webhooks of the caller's tenant.
-func (n *Notifier) Webhooks(ctx context.Context, c access.Caller) (all []*Webhook, err error) {
+func (n *Notifier) Webhooks(ctx context.Context, c access.Caller) ([]api.Webhook, error) {
 	if err := n.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	err = n.State.View(func(v *state.View) error {
+	all := []api.Webhook{}
+	err := n.State.View(func(v *state.View) error {
 		rows, err := v.Webhooks(c.Tenant)
 		for _, w := range rows {
 			b, err := v.Backlog(w.Tenant, w.Id)
 			if err != nil {
 				return err
 			}
-			all = append(all, &Webhook{Webhook: w, Backlog: b})
+			all = append(all, *describe(w, b))
 		}
 		return err
 	})
@@ -169,16 +183,15 @@ func (n *Notifier) Webhooks(ctx context.Context, c access.Caller) (all []*Webhoo
 }
 
 // Webhook returns a webhook of the caller's tenant.
-func (n *Notifier) Webhook(ctx context.Context, c access.Caller, webhook string) (*Webhook, error) {
+func (n *Notifier) Webhook(ctx context.Context, c access.Caller, webhook string) (*api.Webhook, error) {
 	if err := n.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	w, _, err := n.loadWebhook(c.Tenant, webhook)
-	return w, err
+	return n.show(c.Tenant, webhook)
 }
 
 // Change sets a webhook's URL, event types and kinds. Pending events go to the new URL.
-func (n *Notifier) Change(ctx context.Context, c access.Caller, webhook, address string, types, kinds []string) (*Webhook, error) {
+func (n *Notifier) Change(ctx context.Context, c access.Caller, webhook, address string, types, kinds []string) (*api.Webhook, error) {
 	if err := cmp.Or(n.CheckAddress(address), checkTypes(types), n.checkKinds(kinds)); err != nil {
 		return nil, err
 	}
@@ -187,27 +200,26 @@ func (n *Notifier) Change(ctx context.Context, c access.Caller, webhook, address
 }
 
 // DropSecret removes the older of a webhook's two secrets.
-func (n *Notifier) DropSecret(ctx context.Context, c access.Caller, webhook string) (*Webhook, error) {
+func (n *Notifier) DropSecret(ctx context.Context, c access.Caller, webhook string) (*api.Webhook, error) {
 	return n.proposeChange(ctx, c, &command.ChangeWebhook{Webhook: webhook, Drop: true}, changeEvent(c, webhook, "secret dropped", ""))
 }
 
-func (n *Notifier) proposeChange(ctx context.Context, c access.Caller, p *command.ChangeWebhook, e *command.Event) (*Webhook, error) {
-	if _, _, err := n.loadWebhook(c.Tenant, p.Webhook); err != nil {
+func (n *Notifier) proposeChange(ctx context.Context, c access.Caller, p *command.ChangeWebhook, e *command.Event) (*api.Webhook, error) {
+	if _, err := n.show(c.Tenant, p.Webhook); err != nil {
 		return nil, err
 	}
 	if _, err := n.Propose(ctx, c, command.Type_CHANGE_WEBHOOK, p, nil, e); err != nil {
 		return nil, err
 	}
-	w, _, err := n.loadWebhook(c.Tenant, p.Webhook)
-	return w, err
+	return n.show(c.Tenant, p.Webhook)
 }
 
 // AddSecret adds a second secret. Both sign until the older one is dropped.
-func (n *Notifier) AddSecret(ctx context.Context, c access.Caller, webhook string, idem *proposal.Idempotency) (*Webhook, error) {
+func (n *Notifier) AddSecret(ctx context.Context, c access.Caller, webhook string, idem *proposal.Idempotency) (*api.Webhook, error) {
 	if again, err := proposal.LookupReplay(n.State, c.Client, idem); again != nil || err != nil {
 		return n.replayResponse(c, again, err)
 	}
-	if _, _, err := n.loadWebhook(c.Tenant, webhook); err != nil {
+	if _, err := n.show(c.Tenant, webhook); err != nil {
 		return nil, err
 	}
 	secret, sealed, err := n.newSecret(c, webhook)
@@ -222,14 +234,16 @@ func (n *Notifier) AddSecret(ctx context.Context, c access.Caller, webhook strin
 	if a.Replay != nil {
 		return n.replayResponse(c, a.Replay, nil)
 	}
-	w, _, err := n.loadWebhook(c.Tenant, webhook)
-	w.Secret = secret
+	w, err := n.show(c.Tenant, webhook)
+	if err == nil {
+		w.Secret = &secret
+	}
 	return w, err
 }
 
 // Remove removes a webhook and its pending events.
-func (n *Notifier) Remove(ctx context.Context, c access.Caller, webhook string) (*Webhook, error) {
-	w, _, err := n.loadWebhook(c.Tenant, webhook)
+func (n *Notifier) Remove(ctx context.Context, c access.Caller, webhook string) (*api.Webhook, error) {
+	w, err := n.show(c.Tenant, webhook)
 	if err != nil {
 		return nil, err
 	}
@@ -239,45 +253,46 @@ func (n *Notifier) Remove(ctx context.Context, c access.Caller, webhook string) 
 
 // Resend requeues the named abandoned events. If notices is empty it requeues all of them, and the events that
 // wait for their next attempt are tried at once.
-func (n *Notifier) Resend(ctx context.Context, c access.Caller, webhook string, notices []string, idem *proposal.Idempotency) (*Webhook, error) {
-	if _, _, err := n.loadWebhook(c.Tenant, webhook); err != nil {
+func (n *Notifier) Resend(ctx context.Context, c access.Caller, webhook string, notices []string, idem *proposal.Idempotency) (*api.Webhook, error) {
+	if _, err := n.show(c.Tenant, webhook); err != nil {
 		return nil, err
 	}
 	if _, err := n.Propose(ctx, c, command.Type_RESEND_NOTICES, &command.ResendNotices{Webhook: webhook, Notices: notices}, idem,
 		proposal.Event(c, audit.WebhookReplay, "webhook", webhook)); err != nil {
 		return nil, err
 	}
-	w, _, err := n.loadWebhook(c.Tenant, webhook)
-	return w, err
+	return n.show(c.Tenant, webhook)
 }
 
-// Deliveries holds a webhook's latest attempts, newest first, and its oldest abandoned events.
-type Deliveries struct {
-	Tries   []Attempt
-	GivenUp []state.QueuedWebhookEvent
-}
-
-// Deliveries returns a webhook's delivery history.
-func (n *Notifier) Deliveries(ctx context.Context, c access.Caller, webhook string) (*Deliveries, error) {
+// Deliveries returns a webhook's latest attempts, newest first, and its oldest undelivered events. If only the leader's
+// attempts cannot be read, it returns the events with the error.
+func (n *Notifier) Deliveries(ctx context.Context, c access.Caller, webhook string) (*api.WebhookDeliveries, error) {
 	if err := n.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	if _, _, err := n.loadWebhook(c.Tenant, webhook); err != nil {
+	if _, err := n.show(c.Tenant, webhook); err != nil {
 		return nil, err
 	}
-	d := &Deliveries{}
-	err := n.State.View(func(v *state.View) (err error) {
-		d.GivenUp, err = v.AbandonedEvents(c.Tenant, webhook, maxHistory)
+	d := &api.WebhookDeliveries{Attempts: []api.WebhookAttempt{}, Undelivered: []api.UndeliveredEvent{}}
+	err := n.State.View(func(v *state.View) error {
+		all, err := v.AbandonedEvents(c.Tenant, webhook, maxHistory)
+		for _, e := range all {
+			d.Undelivered = append(d.Undelivered, api.UndeliveredEvent{Event: e.Id, Type: e.Type, Session: e.Session, At: time.Unix(0, e.AtNs).UTC(),
+				AbandonedAt: time.Unix(0, e.GivenUpNs).UTC(), Cause: e.Failure, Status: opt.Of(int(e.Status))})
+		}
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	if n.IsLeader() {
-		d.Tries = n.Attempts(webhook)
-		return d, nil
+	tries := n.Attempts(webhook)
+	if !n.IsLeader() {
+		tries, err = n.LeaderAttempts(ctx, webhook)
 	}
-	d.Tries, err = n.LeaderAttempts(ctx, webhook)
+	for _, t := range tries {
+		d.Attempts = append(d.Attempts, api.WebhookAttempt{At: t.At, Event: t.Notice, Type: t.Type, Session: t.Session, Attempt: t.Number,
+			Status: opt.Of(t.Status), Ms: float32(t.Took.Seconds() * 1000), Error: opt.Of(t.Failure)})
+	}
 	return d, err
 }
 

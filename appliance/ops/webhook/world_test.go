@@ -22,6 +22,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/proposal"
@@ -215,21 +216,21 @@ func (r *receiver) of(session string) string {
 	return strings.Join(slices.Compact(all), " ")
 }
 
-func (w *world) add(n *webhook.Notifier, url string, types ...string) *webhook.Webhook {
+func (w *world) add(n *webhook.Notifier, url string, types ...string) *api.Webhook {
 	w.t.Helper()
 	h, err := n.Add(w.t.Context(), admin(), url, types, nil, nil)
 	must(w.t, err)
 	return h
 }
 
-func (w *world) backlog(h *webhook.Webhook) (b *command.Backlog) {
+func (w *world) backlog(h *api.Webhook) (b *command.Backlog) {
 	w.t.Helper()
 	must(w.t, w.s.View(func(v *state.View) (err error) { b, err = v.Backlog(bank, h.Id); return err }))
 	return b
 }
 
 // settled waits until a webhook's queue is empty.
-func (w *world) settled(h *webhook.Webhook) {
+func (w *world) settled(h *api.Webhook) {
 	w.t.Helper()
 	testwait.For(w.t, "an empty outbox", func() bool { return w.backlog(h).Waiting == 0 })
 }

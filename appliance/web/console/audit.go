@@ -51,13 +51,8 @@ func (v *requestContext) searchAudit(p *ui.Audit, in url.Values) error {
 	if q.Action != "" && !audit.Action(q.Action).Valid() {
 		return problem.New(problem.BadValue, "unknown action %.40q", q.Action).WithField("action")
 	}
-	if q.After, err = parseDay("after", p.After); err != nil {
+	if q.After, q.Before, err = parseDays(p.After, p.Before); err != nil {
 		return err
-	}
-	if q.Before, err = parseDay("before", p.Before); err != nil {
-		return err
-	} else if !q.Before.IsZero() {
-		q.Before = q.Before.AddDate(0, 0, 1) // include the whole day
 	}
 	if below := in.Get("below"); below != "" {
 		if q.Below, err = strconv.ParseInt(below, 10, 64); err != nil || q.Below < 1 {
@@ -142,7 +137,7 @@ func (v *requestContext) downloadProof() error {
 	if err != nil {
 		return err
 	}
-	return v.sendAttachment(fmt.Sprintf("event-%d.tlog-proof", seq), "text/plain; charset=utf-8", proof)
+	return v.sendText(fmt.Sprintf("event-%d.tlog-proof", seq), proof)
 }
 
 // downloadTrustPolicy responds with the keys that an auditor needs to verify an export.
@@ -151,7 +146,7 @@ func (v *requestContext) downloadTrustPolicy() error {
 	if err != nil {
 		return err
 	}
-	return v.sendAttachment("trust-policy.txt", "text/plain; charset=utf-8", []byte(policy))
+	return v.sendText("trust-policy.txt", []byte(policy))
 }
 
 func (v *requestContext) downloadCheckpoint() error {
@@ -163,41 +158,24 @@ func (v *requestContext) downloadCheckpoint() error {
 	if err != nil {
 		return err
 	}
-	return v.sendAttachment("checkpoint.txt", "text/plain; charset=utf-8", note)
+	return v.sendText("checkpoint.txt", note)
 }
 
-// sendAttachment sends b as a file attachment.
-func (v *requestContext) sendAttachment(name, kind string, b []byte) error {
-	h := v.w.Header()
-	h.Set("Content-Type", kind)
-	h.Set("Content-Disposition", `attachment; filename="`+name+`"`)
-	h.Set("Content-Length", strconv.Itoa(len(b)))
-	v.w.WriteHeader(http.StatusOK)
-	_, _ = v.w.Write(b) // a write error means that the client is gone
-	return nil
+// sendText responds with a text file whose name needs no escaping.
+func (v *requestContext) sendText(name string, b []byte) error {
+	v.w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
+	return v.send(http.StatusOK, "text/plain; charset=utf-8", b)
 }
 
 func (v *requestContext) exportAudit() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
 	in := v.r.PostForm
 	log, err := v.selectLog(in.Get("log"))
 	if err != nil {
 		return err
 	}
 	want := auditlog.Range{Nonce: in.Get("nonce")}
-	if want.After, err = parseDay("after", in.Get("after")); err != nil {
+	if want.After, want.Before, err = parseDays(in.Get("after"), in.Get("before")); err != nil {
 		return err
 	}
-	if want.Before, err = parseDay("before", in.Get("before")); err != nil {
-		return err
-	} else if !want.Before.IsZero() {
-		want.Before = want.Before.AddDate(0, 0, 1)
-	}
-	return v.Export(v.ctx(), v.w, v.who, log, want, idem)
+	return v.Export(v.ctx(), v.w, v.who, log, want, v.idem)
 }

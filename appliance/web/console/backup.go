@@ -18,14 +18,6 @@ const (
 	backupSetupTitle = "Set up a backup"
 )
 
-func (v *requestContext) showBackups() error {
-	p, err := v.backupsPage()
-	if err != nil {
-		return err
-	}
-	return v.render(backupsTitle, p)
-}
-
 // backupsPage describes the backups as this node sees them. As in the API, a tenant that does not run the cluster
 // learns only whether there is one.
 func (v *requestContext) backupsPage() (*ui.Backups, error) {
@@ -115,11 +107,7 @@ func (v *requestContext) finishBackupAction(err error, done string) error {
 	if err == nil {
 		return v.redirect(backupsPath, "done", done)
 	}
-	p, failed := v.backupsPage()
-	if failed != nil {
-		return err
-	}
-	return &formError{backupsTitle, p, err}
+	return refuseForm(backupsTitle, v.backupsPage, err)
 }
 
 func (v *requestContext) runBackup() error {

@@ -77,9 +77,6 @@ func (v *requestContext) createWithLink(u *upload) (string, error) {
 }
 
 func (v *requestContext) issueLink() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
 	id := v.r.PathValue("session")
 	if _, err := v.Sessions.Get(v.ctx(), v.who, id); err != nil {
 		return err

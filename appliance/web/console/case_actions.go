@@ -2,7 +2,6 @@ package console
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,59 +19,34 @@ import (
 )
 
 func (v *requestContext) claimCase() error {
-	return v.runCaseAction(func(of string, idem *proposal.Idempotency) (*review.Case, error) {
-		return v.Reviews.Claim(v.ctx(), v.who, of, idem)
-	}, func(c *review.Case) error {
-		return v.redirect("/console/cases/" + c.ID)
-	})
+	c, err := v.Reviews.Claim(v.ctx(), v.who, v.r.PathValue("case"), v.idem)
+	if err != nil {
+		return err
+	}
+	return v.redirect("/console/cases/" + c.ID)
 }
 
 func (v *requestContext) releaseCase() error {
-	return v.runCaseAction(func(of string, idem *proposal.Idempotency) (*review.Case, error) {
-		return v.Reviews.Release(v.ctx(), v.who, of, idem)
-	}, func(*review.Case) error { return v.redirect("/console/queue", "done", "released") })
+	if _, err := v.Reviews.Release(v.ctx(), v.who, v.r.PathValue("case"), v.idem); err != nil {
+		return err
+	}
+	return v.redirect("/console/queue", "done", "released")
 }
 
 func (v *requestContext) reopenCase() error {
-	return v.runCaseAction(func(of string, idem *proposal.Idempotency) (*review.Case, error) {
-		return v.Reviews.Reopen(v.ctx(), v.who, of, v.r.PostForm.Get("note"), idem)
-	}, func(c *review.Case) error { return v.redirect("/console/cases/"+c.ID, "done", "reopened") })
-}
-
-// runCaseAction parses the form, runs do on the case, and passes the result to then.
-func (v *requestContext) runCaseAction(do func(of string, idem *proposal.Idempotency) (*review.Case, error), then func(*review.Case) error) error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
+	c, err := v.Reviews.Reopen(v.ctx(), v.who, v.r.PathValue("case"), v.r.PostForm.Get("note"), v.idem)
 	if err != nil {
 		return err
 	}
-	c, err := do(v.r.PathValue("case"), idem)
-	if err != nil {
-		return err
-	}
-	return then(c)
+	return v.redirect("/console/cases/"+c.ID, "done", "reopened")
 }
 
 // enterIdentity records and screens the identity that the user has typed.
 func (v *requestContext) enterIdentity() error {
 	of := v.r.PathValue("case")
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
 	typed := records.Identity(v.typedIdentity())
 	typed.Birth = directory.ISODate(typed.Birth)
-	c, err := v.Reviews.EnterIdentity(v.ctx(), v.who, of, typed, idem)
-	if errors.Is(err, problem.New(problem.NotClaimed, "")) { // the claim has expired, as in decideCase
-		if err = v.reclaimCase(of); err == nil {
-			c, err = v.Reviews.EnterIdentity(v.ctx(), v.who, of, typed, idem)
-		}
-	}
+	c, err := whileClaimed(v, of, func() (*review.Case, error) { return v.Reviews.EnterIdentity(v.ctx(), v.who, of, typed, v.idem) })
 	switch {
 	case err != nil:
 		return v.caseFormError(of, err)
@@ -106,16 +80,13 @@ func (v *requestContext) typedIdentity() ui.Identity {
 
 // noteCase saves the note of the decision's form without deciding.
 func (v *requestContext) noteCase() error {
-	return v.runCaseAction(func(of string, idem *proposal.Idempotency) (*review.Case, error) {
-		c, err := v.Reviews.AddNote(v.ctx(), v.who, of, v.r.PostForm.Get("note"), idem)
-		if err != nil {
-			return nil, v.caseFormError(of, err)
-		}
-		return c, nil
-	}, func(c *review.Case) error {
-		v.r.PostForm.Del("note")
-		return v.returnToCase(c.ID, "noted")
-	})
+	of := v.r.PathValue("case")
+	c, err := v.Reviews.AddNote(v.ctx(), v.who, of, v.r.PostForm.Get("note"), v.idem)
+	if err != nil {
+		return v.caseFormError(of, err)
+	}
+	v.r.PostForm.Del("note")
+	return v.returnToCase(c.ID, "noted")
 }
 
 // addAssignees adds the colleagues to whom the user can assign a case.
@@ -133,22 +104,19 @@ func (v *requestContext) addAssignees(p *ui.Case, c *review.Case) error {
 
 // assignCase assigns a case. A note in the same form is saved too, so that it goes along with the case.
 func (v *requestContext) assignCase() error {
-	return v.runCaseAction(func(of string, idem *proposal.Idempotency) (*review.Case, error) {
-		c, err := v.Reviews.Assign(v.ctx(), v.who, of, v.r.PostForm.Get("assignee"), idem)
-		if err == nil {
-			err = v.saveTypedNote(of)
-		}
-		if err != nil {
-			return nil, v.caseFormError(of, err)
-		}
-		return c, nil
-	}, func(c *review.Case) error {
-		if c.Assignee != "" && c.Assignee != v.who.Client {
-			return v.redirect("/console/queue", "done", "assigned", "case", c.ID)
-		}
-		v.r.PostForm.Del("note")
-		return v.returnToCase(c.ID, "reassigned")
-	})
+	of := v.r.PathValue("case")
+	c, err := v.Reviews.Assign(v.ctx(), v.who, of, v.r.PostForm.Get("assignee"), v.idem)
+	if err == nil {
+		err = v.saveTypedNote(of)
+	}
+	if err != nil {
+		return v.caseFormError(of, err)
+	}
+	if c.Assignee != "" && c.Assignee != v.who.Client {
+		return v.redirect("/console/queue", "done", "assigned", "case", c.ID)
+	}
+	v.r.PostForm.Del("note")
+	return v.returnToCase(c.ID, "reassigned")
 }
 
 // stepKey returns the idempotency key of a further command that one form causes.
@@ -162,16 +130,15 @@ const maxBlockReason = 1000
 
 // blockFace adds the face of a case to the blocklist, with the form's note as the reason.
 func (v *requestContext) blockFace() error {
-	return v.runCaseAction(func(of string, _ *proposal.Idempotency) (*review.Case, error) {
-		c, err := v.Reviews.Get(v.ctx(), v.who, of)
-		if err != nil {
-			return nil, err
-		}
-		if err := v.addToBlocklist(c, strings.TrimSpace(v.r.PostForm.Get("note"))); err != nil {
-			return nil, v.caseFormError(of, err)
-		}
-		return c, nil
-	}, func(c *review.Case) error { return v.redirect("/console/cases/"+c.ID, "done", "blocked", "case", c.ID) })
+	of := v.r.PathValue("case")
+	c, err := v.Reviews.Get(v.ctx(), v.who, of)
+	if err != nil {
+		return err
+	}
+	if err := v.addToBlocklist(c, strings.TrimSpace(v.r.PostForm.Get("note"))); err != nil {
+		return v.caseFormError(of, err)
+	}
+	return v.redirect("/console/cases/"+c.ID, "done", "blocked", "case", c.ID)
 }
 
 // addToBlocklist adds the face of a rejected case.

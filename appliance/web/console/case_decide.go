@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/verification/session"
@@ -65,25 +64,12 @@ func (v *requestContext) reasonOptions(outcome, slot string) []ui.Option {
 // form again with the user's input.
 func (v *requestContext) decideCase() error {
 	of := v.r.PathValue("case")
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
 	if in := v.r.PostForm; in.Get("decision") == reject && in.Has("blocklist") {
 		if err := v.checkBlockOnReject(of); err != nil {
 			return v.caseFormError(of, err)
 		}
 	}
-	c, err := v.applyDecision(of, idem)
-	if errors.Is(err, problem.New(problem.NotClaimed, "")) {
-		// The claim has expired. Accept the decision if nobody else has claimed the case and it is unchanged.
-		if err = v.reclaimCase(of); err == nil {
-			c, err = v.applyDecision(of, idem)
-		}
-	}
+	c, err := whileClaimed(v, of, func() (*review.Case, error) { return v.applyDecision(of) })
 	if err != nil {
 		return v.caseFormError(of, err)
 	}
@@ -137,7 +123,7 @@ func isFirstOfTwo(c *review.Case) bool {
 }
 
 // applyDecision carries out the decision in the submitted form.
-func (v *requestContext) applyDecision(of string, idem *proposal.Idempotency) (*review.Case, error) {
+func (v *requestContext) applyDecision(of string) (*review.Case, error) {
 	in := v.r.PostForm
 	note := in.Get("note")
 	switch in.Get("decision") {
@@ -149,9 +135,9 @@ func (v *requestContext) applyDecision(of string, idem *proposal.Idempotency) (*
 		if d.Reason == "" {
 			return nil, problem.New(problem.BadValue, "a decision needs a reason").WithField("reason").WithAdvice("choose a reason (keyboard shortcut: g)")
 		}
-		return v.Reviews.Decide(v.ctx(), v.who, of, d, idem)
+		return v.Reviews.Decide(v.ctx(), v.who, of, d, v.idem)
 	case escalate:
-		return v.Reviews.Escalate(v.ctx(), v.who, of, note, idem)
+		return v.Reviews.Escalate(v.ctx(), v.who, of, note, v.idem)
 	case askAgain:
 		again := map[string]string{}
 		for _, slot := range state.SlotsOfKind(state.PictureSlot) {
@@ -163,21 +149,25 @@ func (v *requestContext) applyDecision(of string, idem *proposal.Idempotency) (*
 			return nil, problem.New(problem.BadValue,
 				"say which picture must be taken again, and why").WithField("again").WithAdvice("choose a reason beside the picture")
 		}
-		return v.Reviews.RequestRetake(v.ctx(), v.who, of, again, note, idem)
+		return v.Reviews.RequestRetake(v.ctx(), v.who, of, again, note, v.idem)
 	}
 	return nil, problem.New(problem.BadValue, "choose a decision").WithField("decision").WithAdvice("the keyboard shortcuts are a, r, e and n")
 }
 
-// reclaimCase claims a case again, and fails if it has changed since the user loaded it.
-func (v *requestContext) reclaimCase(of string) error {
+// whileClaimed runs an action on a claimed case. If the claim has expired, it runs the action again under a new one,
+// provided that nobody else has claimed the case and it is unchanged since the user loaded it.
+func whileClaimed[T any](v *requestContext, of string, do func() (*T, error)) (*T, error) {
+	if out, err := do(); !errors.Is(err, problem.New(problem.NotClaimed, "")) {
+		return out, err
+	}
 	c, err := v.Reviews.Claim(v.ctx(), v.who, of, nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if caseRevision(c) != v.r.PostForm.Get("seen") {
-		return problem.New(problem.CaseClosed, "the case has changed since you opened it").WithAdvice("look at it again, then decide")
+		return nil, problem.New(problem.CaseClosed, "the case has changed since you opened it").WithAdvice("look at it again, then decide")
 	}
-	return nil
+	return do()
 }
 
 // caseFormError returns an error that shows the case form again, with the user's input and the cause.

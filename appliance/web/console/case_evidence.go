@@ -15,7 +15,9 @@ import (
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine"
+	"gatehouse/engine/chip"
 	"gatehouse/engine/document"
+	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -253,4 +255,68 @@ func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultD
 		o.Fields = append(o.Fields, row)
 	}
 	return o, &facesOf{Session: s, purpose: v.who.Purpose, who: label.Identity, link: o.Link}, nil
+}
+
+// rectifiedSuffix turns the name of a slot into that of its rectified view.
+const rectifiedSuffix = "-rectified"
+
+// withRectified puts the rectified document in the place of each picture that has an outline, and the original at the
+// end, so that the other pictures keep their keys. If the pictures may show several documents, the original keeps its
+// place, because the reason lies outside the outline.
+func (d *resultDetail) withRectified(all []ui.Picture, s *session.Session, purpose string) []ui.Picture {
+	for _, slot := range []string{state.SlotFront, state.SlotBack} {
+		i := slices.IndexFunc(all, func(p ui.Picture) bool { return p.Path == picturePath(s.Id, slot, purpose) })
+		if i < 0 || d.Outlines[state.EvidenceIn(s.Session, slot).GetId()] == nil {
+			continue
+		}
+		first, second := all[i], all[i]
+		first.Note, first.Path, second.Note = "rectified", picturePath(s.Id, slot+rectifiedSuffix, purpose), "original"
+		if hasFailed(s.Decision, ruleset.Single) {
+			first, second = second, first
+		}
+		all[i], second.Number = first, len(all)+1
+		all = append(all, second)
+	}
+	return all
+}
+
+// maxPairs is the number of face pairs that the style sheet can switch between.
+const maxPairs = 3
+
+func (d *resultDetail) chipFacts() (all []ui.ChipFact) {
+	for _, f := range wording.Chip(d.Chip) {
+		all = append(all, ui.ChipFact(f))
+	}
+	return all
+}
+
+// hasChipPortrait reports whether the session has a signed portrait. No other is shown, lest it pass as proven.
+func (d *resultDetail) hasChipPortrait(s *command.Session) bool {
+	return d.Chip != nil && d.Chip.Status == chip.Authentic && hasEvidence(s, state.SlotChip)
+}
+
+// withChipPortrait returns a session's pictures followed by the chip's portrait, if it has one.
+func (d *resultDetail) withChipPortrait(all []ui.Picture, s *command.Session, purpose string) []ui.Picture {
+	if !d.hasChipPortrait(s) {
+		return all
+	}
+	return append(all, ui.Picture{Number: len(all) + 1, Name: "Chip portrait", Path: picturePath(s.Id, state.SlotChip, purpose)})
+}
+
+// withChip returns the applicant's own pair with the portrait that the match has used, and then the printed
+// portrait beside the chip's. That pair comes first if the two differ, because a good match would distract from it.
+func (f *facesOf) withChip(own ui.FacePair, seen *resultDetail) []ui.FacePair {
+	if !seen.hasChipPortrait(f.Session.Session) {
+		return []ui.FacePair{own}
+	}
+	printed := own.Faces[0]
+	signed := ui.Face{Path: picturePath(f.Id, state.SlotChip, f.purpose), Alt: "Chip portrait: " + f.role, Role: "Chip", Name: "Signed by the issuer"}
+	if seen.Chip.Matched {
+		own.Faces = slices.Concat([]ui.Face{signed}, own.Faces[1:])
+	}
+	both := ui.FacePair{Name: "Chip and print", Faces: []ui.Face{signed, printed}}
+	if hasFailed(f.Decision, ruleset.ChipPortrait) {
+		return []ui.FacePair{both, own}
+	}
+	return []ui.FacePair{own, both}
 }

@@ -5,18 +5,15 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
-	"mime"
 	"strconv"
 	"strings"
-	"time"
 	"unicode"
 
 	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
-	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -39,7 +36,7 @@ func (v *requestContext) clientsPage() (*ui.Clients, error) {
 	}
 	p := &ui.Clients{Integration: v.newIntegration(), Roles: v.roleOptions([]string{string(access.Operator)})}
 	for _, row := range rows {
-		p.Clients = append(p.Clients, clientView(row, v.Now()))
+		p.Clients = append(p.Clients, v.clientView(row))
 	}
 	if len(rows) == clientsPerPage {
 		p.Next = clientsPath + "?after=" + rows[len(rows)-1].Id
@@ -47,17 +44,13 @@ func (v *requestContext) clientsPage() (*ui.Clients, error) {
 	return p, nil
 }
 
-func clientView(row *command.Client, now time.Time) ui.Client {
-	c := ui.Client{ID: row.Id, Name: row.Name, Branch: row.Branch, OwnBranch: row.OwnBranch, MinVersion: int(row.MinApiVersion),
-		Certificate: len(row.Certificate) > 0, TokenSubject: row.TokenSubject,
-		Created: timeFromNs(row.CreatedNs), Rotated: timeFromNs(row.RotatedNs), Revoked: timeFromNs(row.RevokedNs)}
-	for _, r := range row.Roles {
-		c.Roles = append(c.Roles, roleName(access.Role(r)))
+// clientView returns a client with the names of its roles, and without an overlap that has ended.
+func (v *requestContext) clientView(of api.Client) ui.Client {
+	c := ui.Client{Client: of, RoleNames: roleNames(opt.Strings[access.Role](of.Roles))}
+	if !opt.Value(c.OverlapEndsAt).After(v.Now()) {
+		c.OverlapEndsAt = nil
 	}
-	for _, old := range state.WorkingOldKeys(row, now.UnixNano()) {
-		c.OverlapEnds = timeFromNs(old.UntilNs) // the newest ends last
-	}
-	switch days := int(now.Sub(timeFromNs(cmp.Or(row.RotatedNs, row.CreatedNs))).Hours() / 24); {
+	switch days := int(v.Now().Sub(*cmp.Or(c.RotatedAt, &c.CreatedAt)).Hours() / 24); {
 	case days < 1:
 		c.KeyAge = "Under a day"
 	case days == 1:
@@ -73,45 +66,48 @@ func (v *requestContext) clientPage() (*ui.ClientDetail, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v.clientDetail(row), nil
+	p := v.clientDetail(admin.DescribeClient(row))
+	p.Manageable, p.CreatedBy = admin.MayManage(v.who, row), v.actorName(row.GetIssuer().GetId())
+	return p, nil
 }
 
-func (v *requestContext) clientDetail(row *command.Client) *ui.ClientDetail {
-	p := &ui.ClientDetail{Integration: v.newIntegration(), Client: clientView(row, v.Now()), Manageable: admin.MayManage(v.who, row), TypedBranch: row.Branch}
-	p.Versions = selectOption(strconv.Itoa(max(1, p.MinVersion)), ui.Option{Value: "1", Text: "Any"}, ui.Option{Value: "2", Text: "2 or later"},
+func (v *requestContext) clientDetail(c api.Client) *ui.ClientDetail {
+	p := &ui.ClientDetail{Integration: v.newIntegration(), Client: v.clientView(c), TypedBranch: opt.Value(c.Branch)}
+	p.Versions = selectOption(strconv.Itoa(max(1, opt.Value(c.MinimumApiVersion))), ui.Option{Value: "1", Text: "Any"},
+		ui.Option{Value: "2", Text: "2 or later"},
 		ui.Option{Value: "3", Text: "3 or later"})
-	p.CreatedBy = v.actorName(row.GetIssuer().GetId())
 	p.Overlaps = selectOption(cmp.Or(v.typed("overlap_hours"), strconv.Itoa(admin.DefaultOverlapHours)),
 		ui.Option{Value: "0", Text: "No time: the key has leaked"}, ui.Option{Value: "1", Text: "1 hour"}, ui.Option{Value: "24", Text: "1 day"},
 		ui.Option{Value: "168", Text: "7 days"}, ui.Option{Value: "720", Text: "30 days"}, ui.Option{Value: "2160", Text: "90 days"})
 	return p
 }
 
-// showEnrolment shows a client with its new key, this once.
-func (v *requestContext) showEnrolment(e *admin.Enrolment, err error) error {
+// showEnrolment shows a client with its new key, this once. by is who created the client, if that is known.
+func (v *requestContext) showEnrolment(e *api.Enrolled, by string, err error) error {
 	if err != nil {
 		return err
 	}
-	if e.Key == "" { // it has a certificate
+	if e.Key == nil { // it has a certificate
 		return v.redirect(clientsPath+"/"+e.Client.Id, "done", "client-created")
 	}
 	p := v.clientDetail(e.Client)
-	p.Secret = e.Key
+	p.Secret, p.Manageable, p.CreatedBy = *e.Key, true, by
 	return v.render(clientsTitle, p)
 }
 
-func (v *requestContext) createClient(p *ui.Clients, idem *proposal.Idempotency) error {
-	if err := v.checkFirstSubmission(idem); err != nil {
+func (v *requestContext) createClient(p *ui.Clients) error {
+	if err := v.checkFirstSubmission(); err != nil {
 		return err
 	}
 	p.Name, p.Branch, p.Certificate, p.Roles = v.typed("name"), v.typed("branch"), v.typed("certificate"), v.roleOptions(v.r.PostForm["role"])
 	p.OwnBranch = v.typed("own_branch") != ""
 	limits := admin.Limits{Branch: access.Branch{Label: p.Branch, Own: p.OwnBranch}}
-	return v.showEnrolment(v.Admin.CreateLimitedClient(v.ctx(), v.who, p.Name, limits, v.chosenRoles(), p.Certificate, idem))
+	e, err := v.Admin.CreateClient(v.ctx(), v.who, p.Name, limits, v.chosenRoles(), p.Certificate, v.idem)
+	return v.showEnrolment(e, "", err)
 }
 
-func (v *requestContext) rotateClientKey(p *ui.ClientDetail, idem *proposal.Idempotency) error {
-	if err := v.checkFirstSubmission(idem); err != nil {
+func (v *requestContext) rotateClientKey(p *ui.ClientDetail) error {
+	if err := v.checkFirstSubmission(); err != nil {
 		return err
 	}
 	if err := v.checkConfirmed(); err != nil {
@@ -121,36 +117,31 @@ func (v *requestContext) rotateClientKey(p *ui.ClientDetail, idem *proposal.Idem
 	if err != nil {
 		return problem.New(problem.BadValue, "choose how long the old key keeps working").WithField("overlap_hours")
 	}
-	return v.showEnrolment(v.Admin.RotateKey(v.ctx(), v.who, p.ID, hours, idem))
+	e, err := v.Admin.RotateKey(v.ctx(), v.who, p.Id, hours, v.idem)
+	return v.showEnrolment(e, p.CreatedBy, err)
 }
 
-func (v *requestContext) endClientOverlap(p *ui.ClientDetail, _ *proposal.Idempotency) error {
-	if err := v.checkConfirmed(); err != nil {
+func (v *requestContext) endClientOverlap(p *ui.ClientDetail) error {
+	if _, err := v.Admin.EndOverlap(v.ctx(), v.who, p.Id); err != nil {
 		return err
 	}
-	if _, err := v.Admin.EndOverlap(v.ctx(), v.who, p.ID); err != nil {
-		return err
-	}
-	return v.redirect(clientsPath+"/"+p.ID, "done", "overlap-ended")
+	return v.redirect(clientsPath+"/"+p.Id, "done", "overlap-ended")
 }
 
-func (v *requestContext) setClientBranch(p *ui.ClientDetail, _ *proposal.Idempotency) error {
+func (v *requestContext) setClientBranch(p *ui.ClientDetail) error {
 	p.TypedBranch = v.typed("branch")
-	to := admin.LimitsChange{Branch: &p.TypedBranch, OwnBranch: new(v.typed("own_branch") != "")}
+	to := api.ClientLimits{Branch: &p.TypedBranch, OwnBranch: new(v.typed("own_branch") != "")}
 	if n, err := strconv.Atoi(v.typed("minimum_api_version")); err == nil {
-		to.MinVersion = &n
+		to.MinimumApiVersion = &n
 	}
-	if _, err := v.Admin.ChangeLimits(v.ctx(), v.who, p.ID, to); err != nil {
+	if _, err := v.Admin.ChangeLimits(v.ctx(), v.who, p.Id, to); err != nil {
 		return err
 	}
-	return v.redirect(clientsPath+"/"+p.ID, "done", "client-branch")
+	return v.redirect(clientsPath+"/"+p.Id, "done", "client-branch")
 }
 
-func (v *requestContext) revokeClient(p *ui.ClientDetail, _ *proposal.Idempotency) error {
-	if err := v.checkConfirmed(); err != nil {
-		return err
-	}
-	if _, err := v.Admin.Revoke(v.ctx(), v.who, p.ID); err != nil {
+func (v *requestContext) revokeClient(p *ui.ClientDetail) error {
+	if _, err := v.Admin.Revoke(v.ctx(), v.who, p.Id); err != nil {
 		return err
 	}
 	return v.redirect(clientsPath, "done", "client-revoked")
@@ -181,9 +172,6 @@ func (v *requestContext) clientProfile(key string) (*api.Profile, error) {
 // downloadProfile wraps a key in a profile. The node has only the key's hash, so the key comes from the page that
 // showed it, and no later page can offer the download.
 func (v *requestContext) downloadProfile() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
 	row, err := v.Admin.Client(v.ctx(), v.who, v.r.PathValue("client"))
 	if err != nil {
 		return err
@@ -202,8 +190,5 @@ func (v *requestContext) downloadProfile() error {
 	}
 	words := strings.FieldsFunc(strings.ToLower(row.Name), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	name := cmp.Or(strings.Join(words, "-"), row.Id) + ".json"
-	v.w.Header().Set("Content-Type", "application/json")
-	v.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
-	_, _ = v.w.Write(append(b, '\n')) // a write error means that the client is gone
-	return nil
+	return v.sendFile(name, "application/json", append(b, '\n'))
 }

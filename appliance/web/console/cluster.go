@@ -2,13 +2,18 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"time"
 
+	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/manual"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/appliance/ops/tenantkey"
 	"gatehouse/engine/onnx"
+	"gatehouse/store/keys"
 	"gatehouse/ui"
 )
 
@@ -151,4 +156,75 @@ func formatSize(bytes uint64) string {
 		return fmt.Sprintf("%.1f GiB", float64(bytes)/(1<<30))
 	}
 	return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
+}
+
+// tenantKeysTimeout keeps the page of the cluster's health quick while nodes are down.
+const tenantKeysTimeout = 2 * time.Second
+
+// tenantKeyViews returns the protected tenants for a platform administrator. The page must also work while the
+// cluster has trouble, so it leaves them out if they cannot be read.
+func (v *requestContext) tenantKeyViews() (all []ui.TenantKey) {
+	if !v.who.HasRole(access.PlatformAdmin) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(v.ctx(), tenantKeysTimeout)
+	defer cancel()
+	tenants, _ := v.TenantKeys.Status(ctx)
+	for _, t := range tenants {
+		one := ui.TenantKey{Name: t.Name, ID: t.Tenant, Label: t.Label, Protection: "new data; the stored data follows", Well: true}
+		if t.Complete {
+			one.Protection = "all data"
+		} else if !t.SubjectsSince.IsZero() {
+			one.Protection = "all customers' data; users and settings follow"
+		}
+		if !t.Complete && slices.ContainsFunc(t.Nodes, func(n tenantkey.NodeStatus) bool { return n.State == tenantkey.Locked }) {
+			one.Protection += " once it is unlocked"
+		}
+		for _, n := range t.Nodes {
+			if n.State == tenantkey.Unlocked {
+				continue
+			}
+			text := fmt.Sprintf("%s: %s", n.Name, n.State)
+			if n.Problem != "" {
+				text += " (" + n.Problem + ")"
+			}
+			one.Well, one.States = false, append(one.States, text)
+		}
+		all = append(all, one)
+	}
+	return all
+}
+
+// unseal submits one secret to unseal the node. With shares, several calls may be needed.
+func (v *requestContext) unseal() error {
+	passphrase := []byte(v.r.PostForm.Get("passphrase"))
+	defer clear(passphrase)
+	m, err := v.unsealMethod(passphrase)
+	if err == nil {
+		err = v.Admin.Unseal(v.ctx(), v.who, m)
+	}
+	if err != nil {
+		return &formError{"Sealed", v.sealedPage(), err}
+	}
+	return v.redirect("/console/cluster", "done", "unsealed")
+}
+
+func (v *requestContext) unsealMethod(passphrase []byte) (keys.Method, error) {
+	switch in := v.r.PostForm; {
+	case in.Get("file") != "":
+		return keys.KeyFile{}, nil
+	case in.Get("hsm") != "":
+		return v.Admin.HSMMethod("")
+	case (len(passphrase) == 0) == (in.Get("share") == ""):
+		return nil, problem.New(problem.BadValue, "exactly one secret is needed")
+	case len(passphrase) > 0:
+		return keys.PassphraseText(passphrase), nil
+	default:
+		return keys.Shares{Share: in.Get("share")}, nil
+	}
+}
+
+func (v *requestContext) sealedPage() *ui.SealedPage {
+	seal := v.Admin.SealStatus()
+	return &ui.SealedPage{Form: newForm(), HasHSM: seal.Has(keys.HSM), HasKeyFile: seal.Has(keys.File), HSMProblem: v.HSM.Status().Problem}
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -44,7 +43,7 @@ func (v *requestContext) connectorsPage() (*ui.Connectors, error) {
 }
 
 // testConnector asks a connector as it is active, or as it is in the settings that await approval.
-func (v *requestContext) testConnector(p *ui.Connectors, idem *proposal.Idempotency) error {
+func (v *requestContext) testConnector(p *ui.Connectors) error {
 	var draft *string
 	if p.Waiting && v.typed("proposed") != "" {
 		d, err := v.Policies.Get(v.ctx(), v.who, state.Settings, &p.Proposed)
@@ -62,7 +61,7 @@ func (v *requestContext) testConnector(p *ui.Connectors, idem *proposal.Idempote
 	if i < 0 {
 		return problem.New(problem.BadValue, "these settings have no connector %.40q", name).WithAdvice("enter its address under Settings")
 	}
-	t, err := v.Connectors.Test(v.ctx(), v.who, all[i], nil, idem)
+	t, err := v.Connectors.Test(v.ctx(), v.who, all[i], nil, v.idem)
 	if err != nil {
 		return err
 	}
@@ -74,13 +73,13 @@ func (v *requestContext) testConnector(p *ui.Connectors, idem *proposal.Idempote
 	return v.render(connectorsTitle, p)
 }
 
-func (v *requestContext) addConnectorSecret(p *ui.Connectors, idem *proposal.Idempotency) error {
-	if err := v.checkFirstSubmission(idem); err != nil {
+func (v *requestContext) addConnectorSecret(p *ui.Connectors) error {
+	if err := v.checkFirstSubmission(); err != nil {
 		return err
 	}
 	name := v.typed("connector")
 	p.TypedName = name
-	secret, err := v.Connectors.AddSecret(v.ctx(), v.who, name, idem)
+	secret, err := v.Connectors.AddSecret(v.ctx(), v.who, name, v.idem)
 	if err != nil {
 		return err
 	}
@@ -91,10 +90,7 @@ func (v *requestContext) addConnectorSecret(p *ui.Connectors, idem *proposal.Ide
 	return v.render(connectorsTitle, p)
 }
 
-func (v *requestContext) dropConnectorSecret(p *ui.Connectors, _ *proposal.Idempotency) error {
-	if err := v.checkConfirmed(); err != nil {
-		return err
-	}
+func (v *requestContext) dropConnectorSecret(p *ui.Connectors) error {
 	// A form that is sent twice must not drop the new secret too.
 	name := v.typed("connector")
 	if !slices.ContainsFunc(p.Connectors, func(c ui.Connector) bool { return c.Name == name && strconv.Itoa(c.Secrets) == v.typed("secrets") }) {

@@ -18,6 +18,7 @@ import (
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/policy/trust"
@@ -123,4 +124,32 @@ func randomToken() string {
 	b := make([]byte, 18) // 144 bits
 	_, _ = rand.Read(b)   // it never fails
 	return base64.RawURLEncoding.EncodeToString(b)
+}
+
+// serveAsset serves a static file. Its name contains its hash, so it can be cached indefinitely.
+func (v *requestContext) serveAsset() error {
+	a, found := v.ui.Asset(v.r.PathValue("asset"))
+	if !found {
+		return problem.New(problem.NotFound, "the file belongs to another release").WithAdvice("load the page again")
+	}
+	v.w.Header().Set("Cache-Control", "public, max-age=31536000, immutable") // RFC 8246
+	return v.send(http.StatusOK, a.Type, a.Bytes)
+}
+
+// contentSecurityPolicy returns a page's policy (CSP 3). It allows only this server's files and the page's
+// own script, and forbids inline code and turning strings into HTML. Violations are reported.
+func contentSecurityPolicy(nonce string) string {
+	return strings.Join([]string{
+		"default-src 'none'", "script-src 'nonce-" + nonce + "'", "style-src 'self'", "img-src 'self'", "connect-src 'self'", "form-action 'self'",
+		"base-uri 'none'", "frame-ancestors 'none'", "require-trusted-types-for 'script'", "trusted-types 'none'", "report-uri " + reportsPath,
+	}, "; ")
+}
+
+// SetSecurityHeaders sets the headers that every console response has (OWASP ASVS 5, V3).
+func SetSecurityHeaders(h http.Header) {
+	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'") // pages override this
+	h.Set("Referrer-Policy", "no-referrer")
+	h.Set("Cross-Origin-Opener-Policy", "same-origin")
+	h.Set("Cross-Origin-Resource-Policy", "same-origin")
+	h.Set("Permissions-Policy", "camera=(), microphone=(), geolocation=()")
 }

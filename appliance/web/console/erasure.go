@@ -2,8 +2,6 @@ package console
 
 import (
 	"cmp"
-	"io"
-	"mime"
 	"slices"
 	"strings"
 
@@ -122,16 +120,12 @@ func (v *requestContext) addCertificate(p *ui.Customer) error {
 
 // downloadCertificate responds with the signed note of an erasure certificate.
 func (v *requestContext) downloadCertificate() error {
-	c, err := v.Subjects.Certificate(v.ctx(), v.who, v.r.PathValue("subject"))
+	return v.sendCertificate(v.Subjects.Certificate(v.ctx(), v.who, v.r.PathValue("subject")))
+}
+
+func (v *requestContext) sendCertificate(c *customers.Certificate, err error) error {
 	if err != nil {
 		return err
 	}
-	v.sendCertificate(c)
-	return nil
-}
-
-func (v *requestContext) sendCertificate(c *customers.Certificate) {
-	v.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	v.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": "erasure-" + c.Subject + ".txt"}))
-	_, _ = io.WriteString(v.w, c.Note) // a write error means that the client is gone
+	return v.sendFile("erasure-"+c.Subject+".txt", "text/plain; charset=utf-8", []byte(c.Note))
 }

@@ -50,14 +50,7 @@ func (v *requestContext) galleriesPage(s *faces.Stats) *ui.Galleries {
 }
 
 func (v *requestContext) rebuildGalleries() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
-	if _, err := v.Faces.RebuildGallery(v.ctx(), v.who, v.r.PostForm.Get("graph") != "", idem); err != nil {
+	if _, err := v.Faces.RebuildGallery(v.ctx(), v.who, v.r.PostForm.Get("graph") != "", v.idem); err != nil {
 		return err
 	}
 	return v.redirect("/console/galleries", "done", "rebuild")
@@ -67,13 +60,6 @@ func (v *requestContext) rebuildGalleries() error {
 const verifyTimeout = 10 * time.Minute
 
 func (v *requestContext) verifyGalleries() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
 	return v.Alone(v.who, v.r, func() error {
 		if err := http.NewResponseController(v.w).SetWriteDeadline(time.Now().Add(verifyTimeout)); err != nil {
 			return err
@@ -81,7 +67,7 @@ func (v *requestContext) verifyGalleries() error {
 		ctx, cancel := context.WithTimeout(v.ctx(), verifyTimeout)
 		defer cancel()
 		defer context.AfterFunc(v.Stopping, cancel)()
-		found, err := v.Faces.VerifyGallery(ctx, v.who, idem)
+		found, err := v.Faces.VerifyGallery(ctx, v.who, v.idem)
 		if err != nil {
 			return err
 		}

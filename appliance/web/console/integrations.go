@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/store/audit"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -50,49 +51,15 @@ func integrationFlash(done string) string {
 	}[done]
 }
 
-// integrationForm returns a handler that loads a page and passes it to do, which carries out the form and responds.
-// If do fails, the page is shown again with the error and with the input that do has put into it.
-func integrationForm[P formPage](title string, load func(*requestContext) (P, error),
-	do func(*requestContext, P, *proposal.Idempotency) error) func(*requestContext) error {
-	return func(v *requestContext) error {
-		if err := v.parseForm(); err != nil {
-			return err
-		}
-		idem, err := v.idempotencyKey()
-		if err != nil {
-			return err
-		}
-		p, err := load(v)
-		if err != nil {
-			return err
-		}
-		if err := do(v, p, idem); err != nil {
-			return &formError{title, p, err}
-		}
-		return nil
-	}
-}
-
 // checkFirstSubmission refuses a repetition of a form that creates a key or secret. The API answers a repeated request
 // with the same secret; in a browser, that would show it to whoever reloads the page.
-func (v *requestContext) checkFirstSubmission(idem *proposal.Idempotency) error {
-	again, err := proposal.LookupReplay(v.State, v.who.Client, idem)
+func (v *requestContext) checkFirstSubmission() error {
+	again, err := proposal.LookupReplay(v.State, v.who.Client, v.idem)
 	if again == nil {
 		return err
 	}
 	return problem.New(problem.Exists, "it was carried out the first time, and a key or secret is shown only once").
 		WithHeading("This form was already sent").WithAdvice("if you did not save it, rotate the key or create a new secret")
-}
-
-// integrationPage returns a handler that shows a page.
-func integrationPage[P ui.Page](title string, load func(*requestContext) (P, error)) func(*requestContext) error {
-	return func(v *requestContext) error {
-		p, err := load(v)
-		if err != nil {
-			return err
-		}
-		return v.render(title, p)
-	}
 }
 
 // typed returns a field of the form without the spaces that come along when a value is pasted.
@@ -115,4 +82,49 @@ func withoutQuery(address string) string {
 		return ""
 	}
 	return cmp.Or((&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String(), "–")
+}
+
+// integrationRoutes returns the routes under Integrations.
+func integrationRoutes() []route {
+	// change is for a form that grants or ends access, or redirects data, and so needs a recent confirmation.
+	change := func(operation, path string, leaves audit.Action, serve handler) route {
+		return post(operation, path, rolesOf(operation), leaves, 0, requireStepUp(serve))
+	}
+	onClient := func(do func(rc, *ui.ClientDetail) error) handler { return onPage(clientsTitle, rc.clientPage, do) }
+	onWebhook := func(do func(rc, *ui.WebhookDetail) error) handler { return onPage(webhooksTitle, rc.webhookPage, do) }
+	onProvider := func(do func(rc, *ui.SingleSignOn) error) handler { return onPage(ssoTitle, rc.ssoPage, do) }
+	onConnectors := func(do func(rc, *ui.Connectors) error) handler { return onPage(connectorsTitle, rc.connectorsPage, do) }
+	const client, webhook = clientsPath + "/{client}", webhooksPath + "/{webhook}"
+	return []route{
+		get("openIntegrations", integrationsPath, rolesOf("listConnectors"), "", 0, rc.redirectToIntegration),
+
+		get("openClients", clientsPath, rolesOf("listClients"), "", 0, show(clientsTitle, rc.clientsPage)),
+		change("createClient", clientsPath, audit.ClientCreate, onPage(clientsTitle, rc.clientsPage, rc.createClient)),
+		get("openClient", client, rolesOf("listClients"), "", 0, show(clientsTitle, rc.clientPage)),
+		post("downloadProfile", client+"/profile", rolesOf("createClient"), "", 0, withForm(rc.downloadProfile)),
+		post("setClientBranch", client+"/branch", rolesOf("setBranch"), audit.ClientBranch, 0, onClient(rc.setClientBranch)),
+		change("rotateClientKey", client+"/rotate", audit.ClientRotate, onClient(rc.rotateClientKey)),
+		change("endClientOverlap", client+"/overlap", audit.ClientRotate, onClient(confirmed(rc.endClientOverlap))),
+		change("revokeClient", client+"/revoke", audit.ClientRevoke, onClient(confirmed(rc.revokeClient))),
+
+		get("openWebhooks", webhooksPath, rolesOf("listWebhooks"), "", 0, show(webhooksTitle, rc.webhooksPage)),
+		change("addWebhook", webhooksPath, audit.WebhookChange, onPage(webhooksTitle, rc.webhooksPage, rc.addWebhook)),
+		get("openWebhook", webhook, rolesOf("webhookDeliveries"), "", 0, show(webhooksTitle, rc.webhookPage)),
+		change("changeWebhook", webhook, audit.WebhookChange, onWebhook(rc.changeWebhook)),
+		change("removeWebhook", webhook+"/delete", audit.WebhookChange, onWebhook(confirmed(rc.deleteWebhook))),
+		change("addWebhookSecret", webhook+"/secret", audit.WebhookChange, onWebhook(rc.addWebhookSecret)),
+		change("dropWebhookSecret", webhook+"/drop-secret", audit.WebhookChange, onWebhook(confirmed(rc.dropWebhookSecret))),
+		post("testWebhook", webhook+"/test", rolesOf("testWebhook"), audit.WebhookTest, 0, onWebhook(rc.testWebhook)),
+		post("resendWebhook", webhook+"/retry", rolesOf("resendWebhook"), audit.WebhookReplay, 0, onWebhook(rc.retryWebhook)),
+
+		get("openProvider", ssoPath, rolesOf("getProvider"), "", 0, show(ssoTitle, rc.ssoPage)),
+		change("checkProvider", ssoPath+"/check", audit.ProviderTest, onProvider(rc.checkProvider)),
+		change("setProvider", ssoPath, audit.TenantChange, onProvider(rc.saveProvider)),
+		change("removeProvider", ssoPath+"/remove", audit.TenantChange, onProvider(confirmed(rc.removeProvider))),
+
+		get("openConnectors", connectorsPath, rolesOf("listConnectors"), "", 0, show(connectorsTitle, rc.connectorsPage)),
+		post("testConnector", connectorsPath+"/test", rolesOf("testConnector"), audit.ConnectorTest, 0, onConnectors(rc.testConnector)),
+		change("addConnectorSecret", connectorsPath+"/secret", audit.ConnectorChange, onConnectors(rc.addConnectorSecret)),
+		change("dropConnectorSecret", connectorsPath+"/drop-secret", audit.ConnectorChange, onConnectors(confirmed(rc.dropConnectorSecret))),
+	}
 }

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -107,13 +106,6 @@ func (v *requestContext) historyView(h *review.ScreeningHistory) ui.ScreeningHis
 
 // judgeHit records a judgement. The form is that of the decision, whose other fields stay as they were typed.
 func (v *requestContext) judgeHit() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
 	of, in := v.r.PathValue("case"), v.r.PostForm
 	// The button's value is "JUDGEMENT GROUP", followed by " LIST ENTRY" if it is about one entry only.
 	pressed := append(strings.SplitN(in.Get("judge"), " ", 4), "", "", "")
@@ -125,12 +117,7 @@ func (v *requestContext) judgeHit() error {
 		return v.caseFormError(of, problem.New(problem.BadValue, "a judgement needs a rationale").WithField("rationale").
 			WithAdvice("say why the entry is or is not this customer"))
 	}
-	r, err := v.Reviews.Judge(v.ctx(), v.who, of, j, idem)
-	if errors.Is(err, problem.New(problem.NotClaimed, "")) { // the claim has expired, as in decideCase
-		if err = v.reclaimCase(of); err == nil {
-			r, err = v.Reviews.Judge(v.ctx(), v.who, of, j, idem)
-		}
-	}
+	r, err := whileClaimed(v, of, func() (*screening.Result, error) { return v.Reviews.Judge(v.ctx(), v.who, of, j, v.idem) })
 	if err != nil {
 		return v.caseFormError(of, err)
 	}

@@ -24,14 +24,6 @@ import (
 // maxListChanges limits the changes shown for a pending list version, as in the API.
 const maxListChanges = 200
 
-func (v *requestContext) showLists() error {
-	p, err := v.listsPage()
-	if err != nil {
-		return err
-	}
-	return v.render("Watchlists", p)
-}
-
 func (v *requestContext) listsPage() (*ui.Lists, error) {
 	all, err := v.Screening.Lists(v.ctx(), v.who)
 	if err != nil {
@@ -177,18 +169,13 @@ func (v *requestContext) activateList() error {
 	return v.switchListVersion(v.Screening.Activate, "activated")
 }
 
-func (v *requestContext) undoList() error { return v.switchListVersion(v.Screening.Undo, "undone") }
+func (v *requestContext) undoList() error {
+	return v.switchListVersion(v.Screening.Undo, "undone")
+}
 
 func (v *requestContext) switchListVersion(do func(context.Context, access.Caller, string, string, *proposal.Idempotency) (*command.List, error),
 	done string) error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
-	l, err := do(v.ctx(), v.who, v.r.PathValue("list"), v.r.PostForm.Get("version"), idem)
+	l, err := do(v.ctx(), v.who, v.r.PathValue("list"), v.r.PostForm.Get("version"), v.idem)
 	if errors.Is(err, screening.ErrUndoProposed) {
 		return v.redirect("/console/lists/"+v.r.PathValue("list"), "done", "waits")
 	}
@@ -207,13 +194,6 @@ func (v *requestContext) removeList() error {
 
 // screenName screens a name that the user has typed.
 func (v *requestContext) screenName() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
 	p, err := v.listsPage()
 	if err != nil {
 		return err
@@ -232,7 +212,7 @@ func (v *requestContext) screenName() error {
 		threshold, _ := strconv.ParseFloat(strings.Replace(ask.Threshold, ",", ".", 1), 64) // ScreenName refuses the 0 of a bad number
 		q.Threshold = &threshold
 	}
-	found, _, err := v.Screening.ScreenName(v.ctx(), v.who, q, idem)
+	found, _, err := v.Screening.ScreenName(v.ctx(), v.who, q, v.idem)
 	if err != nil {
 		return &formError{"Watchlists", p, err}
 	}
@@ -288,4 +268,26 @@ func hitView(h *screening.Hit, who *screenedPerson) ui.Hit {
 		out.Parts = append(out.Parts, ui.MatchFactor{Text: screening.Explain(part), Says: screening.DescribeWeight(part), Against: part.Bits <= -1})
 	}
 	return out
+}
+
+const fileScreeningTitle = "Screen a file of customers"
+
+func (v *requestContext) showFileScreening() error {
+	return v.render(fileScreeningTitle, &ui.FileScreening{Form: newForm()})
+}
+
+// screenFile responds with the result as a download, or with the form and what is wrong with the file.
+func (v *requestContext) screenFile() error {
+	if err := v.ScreenFile(v.w, v.r, v.who); err != nil {
+		return &formError{fileScreeningTitle, &ui.FileScreening{Form: newForm()}, err}
+	}
+	return nil
+}
+
+func (v *requestContext) endMonitoring() error {
+	of := v.r.PathValue("subject")
+	if _, err := v.Batch.End(v.ctx(), v.who, of); err != nil {
+		return err
+	}
+	return v.redirect("/console/customers/"+of, "purpose", "compliance", "done", "unmonitored")
 }

@@ -96,3 +96,15 @@ func (v *requestContext) roleText() string {
 }
 
 func roleName(r access.Role) string { return wording.Role(r) }
+
+// MenuPages yields the name and the route of each page of the navigation, for the manual.
+func MenuPages(yield func(string, access.Route) bool) {
+	routes := Routes()
+	for _, m := range menuEntries() {
+		for _, r := range routes {
+			if r.Operation == m.operation && !yield(m.name, r) {
+				return
+			}
+		}
+	}
+}

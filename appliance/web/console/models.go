@@ -20,14 +20,6 @@ import (
 
 const modelsPath = "/console/models"
 
-func (v *requestContext) showModels() error {
-	p, err := v.modelsPage()
-	if err != nil {
-		return err
-	}
-	return v.render("Models", p)
-}
-
 func (v *requestContext) modelsPage() (*ui.Models, error) {
 	s, err := v.Migration.Status(v.ctx())
 	if err != nil {
@@ -174,7 +166,7 @@ func (v *requestContext) importBuiltinPack() error {
 }
 
 // takeModelStep returns the handler of a step's form. It needs step-up authentication.
-func takeModelStep(name string) func(*requestContext) error {
+func takeModelStep(name string) handler {
 	return requireStepUp(func(v *requestContext) error {
 		idem, err := v.idempotencyKey()
 		if err != nil {
@@ -209,9 +201,5 @@ func (v *requestContext) finishModelStep(cause error) error {
 	if cause == nil {
 		return v.redirect(modelsPath)
 	}
-	p, err := v.modelsPage()
-	if err != nil {
-		return cause
-	}
-	return &formError{"Models", p, cause}
+	return refuseForm("Models", v.modelsPage, cause)
 }

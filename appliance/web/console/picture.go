@@ -10,7 +10,6 @@ import (
 	"image/jpeg"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -121,13 +120,8 @@ func (v *requestContext) renderPicture(of, view string) error {
 	if err := jpeg.Encode(&b, img, &jpeg.Options{Quality: jpegQuality}); err != nil {
 		return err
 	}
-	h := v.w.Header()
-	h.Set("Content-Type", "image/jpeg")
-	h.Set("Content-Length", strconv.Itoa(b.Len()))
-	h.Set("Content-Security-Policy", "default-src 'none'; sandbox")
-	v.w.WriteHeader(http.StatusOK)
-	_, _ = v.w.Write(b.Bytes()) // a write error means that the client is gone
-	return nil
+	v.w.Header().Set("Content-Security-Policy", "default-src 'none'; sandbox")
+	return v.send(http.StatusOK, "image/jpeg", b.Bytes())
 }
 
 // withWatermark returns img between two bands that repeat the viewer's name and the time, so that a photo of the

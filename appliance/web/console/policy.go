@@ -67,7 +67,7 @@ func (d *policyDraft) applyEdits() (err error) {
 }
 
 // showPolicy returns a handler that shows a tenant's rules or settings.
-func showPolicy(kind string) func(*requestContext) error {
+func showPolicy(kind string) handler {
 	return func(v *requestContext) error {
 		in := v.r.URL.Query()
 		d, err := v.loadDraft(kind, in.Get("version"))
@@ -313,7 +313,7 @@ func (v *requestContext) parsePolicyForm(field string) (uint64, *proposal.Idempo
 	return n, idem, err
 }
 
-func undoPolicy(kind string) func(*requestContext) error {
+func undoPolicy(kind string) handler {
 	return func(v *requestContext) error {
 		return v.handleDraft(kind, false, func(_ *policyDraft, seen uint64, idem *proposal.Idempotency) error {
 			d, err := v.Policies.Restore(v.ctx(), v.who, kind, nil, &seen, idem)
@@ -325,7 +325,7 @@ func undoPolicy(kind string) func(*requestContext) error {
 	}
 }
 
-func approvePolicy(kind string) func(*requestContext) error {
+func approvePolicy(kind string) handler {
 	return func(v *requestContext) error {
 		change, idem, err := v.parsePolicyForm("change")
 		if err != nil {

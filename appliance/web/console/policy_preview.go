@@ -21,7 +21,7 @@ const dryRunPeriod = 30 * 24 * time.Hour
 
 // dryRunPolicy returns a handler that shows what a draft would change, including its effect on the past month's
 // sessions.
-func dryRunPolicy(kind string) func(*requestContext) error {
+func dryRunPolicy(kind string) handler {
 	return func(v *requestContext) error {
 		return v.handleDraft(kind, true, func(d *policyDraft, seen uint64, idem *proposal.Idempotency) error {
 			beside, err := v.versionBeside(kind)
@@ -150,7 +150,7 @@ func unixLines(text []byte) []byte { return bytes.ReplaceAll(text, []byte("\r\n"
 
 // changePolicy returns a handler that publishes a draft, unless it was edited after its preview, or somebody else
 // has published since.
-func changePolicy(kind string) func(*requestContext) error {
+func changePolicy(kind string) handler {
 	return func(v *requestContext) error {
 		return v.handleDraft(kind, false, func(d *policyDraft, seen uint64, idem *proposal.Idempotency) error {
 			const advice = "preview your draft again, then publish it"

@@ -36,9 +36,6 @@ func (v *requestContext) showQueue() error { return v.renderQueue(v.r.URL.Query(
 // searchQueue applies the queue's form. It is posted, because the search text is personal data and must not appear
 // in a URL. Without a text, the filters get one.
 func (v *requestContext) searchQueue() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
 	in := v.r.PostForm
 	if text := strings.TrimSpace(in.Get("text")); text != "" {
 		return v.renderQueue(in, text)
@@ -265,14 +262,7 @@ func (v *requestContext) ownReason(code string) string {
 
 // claimNextCase claims the most urgent case that the user may take.
 func (v *requestContext) claimNextCase() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
-	c, err := v.Reviews.ClaimNext(v.ctx(), v.who, "", idem)
+	c, err := v.Reviews.ClaimNext(v.ctx(), v.who, "", v.idem)
 	if errors.Is(err, problem.New(problem.NoCase, "")) {
 		return v.redirect("/console/queue", "done", "none")
 	}

@@ -27,9 +27,10 @@ const maxForm = 512 << 10
 // requestContext holds one console request that the gate has admitted.
 type requestContext struct {
 	*Console
-	w   http.ResponseWriter
-	r   *http.Request
-	who access.Caller
+	w    http.ResponseWriter
+	r    *http.Request
+	who  access.Caller
+	idem *proposal.Idempotency // detects a repeated submission; set by withKey
 
 	reasons map[string]string // texts of the tenant's rules by reason code; loaded on first use
 }
@@ -77,13 +78,8 @@ func (v *requestContext) renderStatus(code int, title string, p ui.Page) error {
 	if err := v.ui.Render(&b, s, p); err != nil {
 		return err
 	}
-	h := v.w.Header()
-	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Length", strconv.Itoa(b.Len()))
-	h.Set("Content-Security-Policy", contentSecurityPolicy(s.Nonce))
-	v.w.WriteHeader(code)
-	_, _ = v.w.Write(b.Bytes()) // a write error means that the client is gone
-	return nil
+	v.w.Header().Set("Content-Security-Policy", contentSecurityPolicy(s.Nonce))
+	return v.send(code, "text/html; charset=utf-8", b.Bytes())
 }
 
 // redirect responds with 303 See Other. query holds alternating names and values.
@@ -262,6 +258,17 @@ func parseDay(name, value string) (time.Time, error) {
 		return time.Time{}, problem.New(problem.BadValue, "%s must be a day such as 2026-03-02", name).WithField(name)
 	}
 	return t, nil
+}
+
+// parseDays parses the fields "after" and "before" of a range of days. The range includes the whole last day.
+func parseDays(first, last string) (after, before time.Time, err error) {
+	if after, err = parseDay("after", first); err == nil {
+		before, err = parseDay("before", last)
+	}
+	if !before.IsZero() {
+		before = before.AddDate(0, 0, 1)
+	}
+	return after, before, err
 }
 
 // isPlatformTenant reports whether the user's tenant operates the cluster.

@@ -12,14 +12,6 @@ import (
 
 const rescreeningTitle = "Rescreening of all customers"
 
-func (v *requestContext) showRescreening() error {
-	p, err := v.rescreeningPage()
-	if err != nil {
-		return err
-	}
-	return v.render(rescreeningTitle, p)
-}
-
 func (v *requestContext) rescreeningPage() (*ui.FullRescreening, error) {
 	f, err := v.Screening.FullRescreening(v.ctx(), v.who)
 	if err != nil {
@@ -43,20 +35,13 @@ func (v *requestContext) rescreeningPage() (*ui.FullRescreening, error) {
 }
 
 func (v *requestContext) controlRescreening() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
 	form := v.r.PostForm
 	number := func(field string) *int {
 		n, _ := strconv.Atoi(strings.TrimSpace(form.Get(field))) // the service refuses 0, and names the range
 		return &n
 	}
 	in := screening.RescreeningControl{Action: form.Get("step"), MaxOpen: number("max_open"), DeadlineDays: number("deadline_days")}
-	if _, cause := v.Screening.ControlFullRescreening(v.ctx(), v.who, in, idem); cause != nil {
+	if _, cause := v.Screening.ControlFullRescreening(v.ctx(), v.who, in, v.idem); cause != nil {
 		p, err := v.rescreeningPage()
 		if err != nil {
 			return cause

@@ -44,14 +44,6 @@ func periodsText(p *command.Periods) string {
 	return strings.Join(all, ", ")
 }
 
-func (v *requestContext) showRetention() error {
-	p, err := v.retentionPage()
-	if err != nil {
-		return err
-	}
-	return v.render("Retention", p)
-}
-
 // retentionPage builds the retention page from the current state.
 func (v *requestContext) retentionPage() (*ui.Retention, error) {
 	in := v.r.URL.Query()
@@ -82,15 +74,15 @@ func (v *requestContext) retentionPage() (*ui.Retention, error) {
 		return nil, err
 	}
 	for _, u := range goes.Subjects {
-		p.Due = append(p.Due, ui.DueDeletion{Customer: u.Subject, Ended: timeFromNs(u.EndedNs), What: expiringData(&u, goes.Until), Held: u.Held})
+		p.Due = append(p.Due, ui.DueDeletion{Subject: u.Subject, Ended: timeFromNs(u.EndedNs), What: expiringData(&u, goes.Until), Held: u.Held})
 	}
 	if goes.Next != "" {
 		p.Next = "/console/retention?" + url.Values{"until": {p.Until}, "after": {goes.Next}}.Encode()
 	}
 	holds, err := v.Retention.Holds(v.ctx(), v.who, "", maxHoldsShown)
 	for _, h := range holds {
-		p.Holds = append(p.Holds, ui.Hold{ID: h.Object, Customer: h.Subject, By: v.actorLabel(h.By.GetId()),
-			Since: timeFromNs(h.CreatedNs), Until: timeFromNs(h.UntilNs)})
+		h.CreatedBy = v.actorLabel(h.CreatedBy)
+		p.Holds = append(p.Holds, ui.Hold{Hold: h})
 	}
 	if err != nil {
 		return nil, err
@@ -102,17 +94,17 @@ func (v *requestContext) retentionPage() (*ui.Retention, error) {
 func (v *requestContext) nameRetained(p *ui.Retention) error {
 	var ids []string
 	for _, d := range p.Due {
-		ids = append(ids, d.Customer)
+		ids = append(ids, d.Subject)
 	}
 	for _, h := range p.Holds {
-		ids = append(ids, h.Customer)
+		ids = append(ids, h.Subject)
 	}
 	labels, err := v.Subjects.Labels(v.ctx(), v.who, "retention", ids...)
 	for i, d := range p.Due {
-		p.Due[i].Name, p.Due[i].Reference = labels[d.Customer].Name, labels[d.Customer].Reference
+		p.Due[i].Name, p.Due[i].Reference = labels[d.Subject].Name, labels[d.Subject].Reference
 	}
 	for i, h := range p.Holds {
-		p.Holds[i].Name, p.Holds[i].Reference = labels[h.Customer].Name, labels[h.Customer].Reference
+		p.Holds[i].Name, p.Holds[i].Reference = labels[h.Subject].Name, labels[h.Subject].Reference
 	}
 	return err
 }
@@ -176,9 +168,6 @@ func (v *requestContext) approveRetention() error {
 }
 
 func (v *requestContext) withdrawRetention() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
 	idem, err := v.idempotencyKey()
 	if err == nil {
 		_, err = v.Retention.Withdraw(v.ctx(), v.who, idem)

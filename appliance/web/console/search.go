@@ -14,9 +14,6 @@ import (
 // find looks up an ID or searches for customers. The form is posted, because the text is personal data and must not
 // appear in a URL.
 func (v *requestContext) find() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
 	text := v.r.PostForm.Get("text")
 	for kind, path := range map[id.Kind]string{id.Session: "/console/sessions/", id.Subject: "/console/customers/", id.Case: "/console/cases/"} {
 		if named := strings.ToLower(strings.TrimSpace(text)); id.Check(kind, named) == nil {

@@ -87,17 +87,11 @@ func parseFilter(in url.Values) (q session.Query, err error) {
 	if !slices.ContainsFunc(stateOptions(), func(o ui.Option) bool { return o.Value == q.State }) {
 		return q, problem.New(problem.BadValue, "there is no state %.40q", q.State).WithField("state")
 	}
-	if q.After, err = parseDay("after", in.Get("after")); err != nil {
+	if q.After, q.Before, err = parseDays(in.Get("after"), in.Get("before")); err != nil {
 		return q, err
 	}
-	if q.Before, err = parseDay("before", in.Get("before")); err != nil {
-		return q, err
-	}
-	if !q.Before.IsZero() {
-		if q.Before.Before(q.After) {
-			return q, problem.New(problem.BadValue, "the last day is before the first").WithField("before")
-		}
-		q.Before = q.Before.AddDate(0, 0, 1) // include the whole day
+	if !q.Before.IsZero() && !q.Before.After(q.After) {
+		return q, problem.New(problem.BadValue, "the last day is before the first").WithField("before")
 	}
 	if pair := strings.TrimSpace(in.Get("metadata")); pair != "" {
 		key, value, _ := strings.Cut(pair, ":")
@@ -179,5 +173,37 @@ func (v *requestContext) requirePurpose(chosen string) error {
 		return problem.New(problem.BadValue, "there is no purpose %.40q", chosen).WithField("purpose")
 	}
 	v.who.Purpose = chosen
+	return nil
+}
+
+const (
+	exportPath  = "/console/sessions/export"
+	exportTitle = "Export"
+)
+
+func (v *requestContext) exportPage(in url.Values) *ui.Export {
+	return &ui.Export{Form: newForm(), SessionFilter: filterView(in), Purposes: purposeOptions(in.Get("purpose")), MayAudit: v.mayOpen("exportLog"),
+		Separators: selectOption(in.Get("separator"), ui.Option{Value: "comma", Text: "Comma"}, ui.Option{Value: "semicolon", Text: "Semicolon"})}
+}
+
+func (v *requestContext) showExport() error {
+	return v.render(exportTitle, v.exportPage(v.r.URL.Query()))
+}
+
+func (v *requestContext) exportSessions() error {
+	in, separator := v.r.PostForm, ','
+	if in.Get("separator") == "semicolon" {
+		separator = ';'
+	}
+	q, err := parseFilter(in)
+	if err == nil && v.requirePurpose(in.Get("purpose")) != nil {
+		err = problem.New(problem.BadValue, "choose the purpose of the export").WithField("purpose")
+	}
+	if err == nil {
+		err = v.ExportSessions(v.w, v.r, v.who, q, separator)
+	}
+	if err != nil {
+		return &formError{exportTitle, v.exportPage(in), err}
+	}
 	return nil
 }

@@ -43,9 +43,6 @@ func passkeyView(c *staff.Challenge) *ui.Passkey {
 }
 
 func (v *requestContext) signIn() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
 	in := v.r.PostForm
 	done, err := v.Staff.SignIn(v.ctx(), v.visitor(),
 		staff.SignInForm{Tenant: in.Get("tenant"), Login: in.Get("login"), Password: in.Get("password"), Code: in.Get("code")})
@@ -53,9 +50,6 @@ func (v *requestContext) signIn() error {
 }
 
 func (v *requestContext) signInByPasskey() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
 	return v.finishSignIn(v.Staff.SignInPasskey(v.ctx(), v.visitor(), v.passkeyAnswer()))
 }
 
@@ -109,9 +103,6 @@ func (v *requestContext) beginProviderSignIn(tenant string, prompt staff.Prompt)
 // callback's check of state still prevents login CSRF. The gate admits this one form from other sites, so it
 // must change nothing. The code is useless to whoever sees the address, because of PKCE.
 func (v *requestContext) relayProviderForm() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
 	var query []string
 	for _, name := range []string{"code", "state", "error"} {
 		value := v.r.PostForm.Get(name)
@@ -203,4 +194,24 @@ func (v *requestContext) acceptInvitation() error {
 	}
 	v.setLoginCookies(in)
 	return v.redirect("/console/account")
+}
+
+// isDemo reports whether the node runs as a demo. The page of a node that is still starting has no services.
+func (c *Console) isDemo() bool { return c.Staff != nil && c.Staff.DemoSecret != "" }
+
+func (v *requestContext) showDemo() error {
+	secret := v.r.URL.Query().Get("secret")
+	if err := v.Staff.CheckDemoSecret(secret); err != nil {
+		return err
+	}
+	return v.render("Demo", &ui.DemoSignIn{Secret: secret})
+}
+
+func (v *requestContext) signInToDemo() error {
+	in, err := v.Staff.SignInToDemo(v.ctx(), v.visitor(), v.r.PostForm.Get("secret"), v.r.PostForm.Has("second"))
+	if err != nil {
+		return err
+	}
+	v.setLoginCookies(in)
+	return v.redirect("/console")
 }

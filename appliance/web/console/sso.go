@@ -11,7 +11,6 @@ import (
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/command"
 	"gatehouse/ui"
 )
@@ -79,8 +78,8 @@ func (v *requestContext) readProviderForm(p *ui.SingleSignOn) staff.ProviderSett
 }
 
 // runProviderCheck checks the settings and puts the findings into the page.
-func (v *requestContext) runProviderCheck(p *ui.SingleSignOn, n staff.ProviderSettings, idem *proposal.Idempotency) error {
-	found, err := v.Staff.CheckProvider(v.ctx(), v.who, n, v.visitor().Origin, idem)
+func (v *requestContext) runProviderCheck(p *ui.SingleSignOn, n staff.ProviderSettings) error {
+	found, err := v.Staff.CheckProvider(v.ctx(), v.who, n, v.visitor().Origin, v.idem)
 	if err != nil {
 		return err
 	}
@@ -93,8 +92,8 @@ func (v *requestContext) runProviderCheck(p *ui.SingleSignOn, n staff.ProviderSe
 	return nil
 }
 
-func (v *requestContext) checkProvider(p *ui.SingleSignOn, idem *proposal.Idempotency) error {
-	if err := v.runProviderCheck(p, v.readProviderForm(p), idem); err != nil {
+func (v *requestContext) checkProvider(p *ui.SingleSignOn) error {
+	if err := v.runProviderCheck(p, v.readProviderForm(p)); err != nil {
 		return err
 	}
 	return v.render(ssoTitle, p)
@@ -102,10 +101,10 @@ func (v *requestContext) checkProvider(p *ui.SingleSignOn, idem *proposal.Idempo
 
 // saveProvider stores settings that pass the check. The user can overrule it, because the provider may be down or
 // not be set up yet.
-func (v *requestContext) saveProvider(p *ui.SingleSignOn, idem *proposal.Idempotency) error {
+func (v *requestContext) saveProvider(p *ui.SingleSignOn) error {
 	n := v.readProviderForm(p)
 	if v.typed("unchecked") == "" {
-		err := v.runProviderCheck(p, n, idem)
+		err := v.runProviderCheck(p, n)
 		if p.Overridable = !p.Passed && !errors.Is(err, problem.New(problem.BadValue, "")); err != nil {
 			return err
 		}
@@ -120,10 +119,7 @@ func (v *requestContext) saveProvider(p *ui.SingleSignOn, idem *proposal.Idempot
 	return v.redirect(ssoPath, "done", "provider-saved")
 }
 
-func (v *requestContext) removeProvider(*ui.SingleSignOn, *proposal.Idempotency) error {
-	if err := v.checkConfirmed(); err != nil {
-		return err
-	}
+func (v *requestContext) removeProvider(*ui.SingleSignOn) error {
 	if _, err := v.Staff.RemoveProvider(v.ctx(), v.who); err != nil {
 		return err
 	}

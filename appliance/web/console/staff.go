@@ -2,14 +2,13 @@ package console
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"slices"
 
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/id"
 	"gatehouse/ui"
 )
@@ -53,62 +52,38 @@ func (v *requestContext) roleOptions(has []string) (all []ui.Option) {
 	return all
 }
 
-func (v *requestContext) chosenRoles() (all []access.Role) {
-	for _, r := range v.r.PostForm["role"] {
-		all = append(all, access.Role(r))
-	}
-	return all
+func (v *requestContext) chosenRoles() []access.Role {
+	return opt.Strings[access.Role](v.r.PostForm["role"])
 }
 
 func (v *requestContext) inviteUser() error {
-	return v.runUserAction(func(ctx context.Context, idem *proposal.Idempotency) (*staff.User, error) {
-		in := v.r.PostForm
-		return v.Staff.Invite(ctx, v.who, staff.Invitee{Login: in.Get("login"), Name: in.Get("name"), Roles: v.chosenRoles(),
-			Branch: access.Branch{Label: in.Get("branch"), Own: in.Has("own_branch")}}, idem)
-	})
+	in := v.r.PostForm
+	return v.finishUserAction(v.Staff.Invite(v.ctx(), v.who, staff.Invitee{Login: in.Get("login"), Name: in.Get("name"), Roles: v.chosenRoles(),
+		Branch: access.Branch{Label: in.Get("branch"), Own: in.Has("own_branch")}}, v.idem))
 }
 
 func (v *requestContext) changeRoles() error {
-	return v.runUserAction(func(ctx context.Context, _ *proposal.Idempotency) (*staff.User, error) {
-		return v.Staff.ChangeRoles(ctx, v.who, v.r.PathValue("user"), v.chosenRoles())
-	})
+	return v.finishUserAction(v.Staff.ChangeRoles(v.ctx(), v.who, v.r.PathValue("user"), v.chosenRoles()))
 }
 
 func (v *requestContext) changeUserBranch() error {
-	return v.runUserAction(func(ctx context.Context, _ *proposal.Idempotency) (*staff.User, error) {
-		return v.Staff.ChangeBranch(ctx, v.who, v.r.PathValue("user"), v.typed("branch"), new(v.r.PostForm.Has("own_branch")))
-	})
+	return v.finishUserAction(v.Staff.ChangeBranch(v.ctx(), v.who, v.r.PathValue("user"), v.typed("branch"), new(v.r.PostForm.Has("own_branch"))))
 }
 
 func (v *requestContext) resetUser() error {
-	return v.runUserAction(func(ctx context.Context, idem *proposal.Idempotency) (*staff.User, error) {
-		return v.Staff.Reset(ctx, v.who, v.r.PathValue("user"), idem)
-	})
+	return v.finishUserAction(v.Staff.Reset(v.ctx(), v.who, v.r.PathValue("user"), v.idem))
 }
 
 func (v *requestContext) signOutUser() error {
-	return v.runUserAction(func(ctx context.Context, _ *proposal.Idempotency) (*staff.User, error) {
-		return v.Staff.EndLogins(ctx, v.who, v.r.PathValue("user"))
-	})
+	return v.finishUserAction(v.Staff.EndLogins(v.ctx(), v.who, v.r.PathValue("user")))
 }
 
 func (v *requestContext) disableUser() error {
-	return v.runUserAction(func(ctx context.Context, _ *proposal.Idempotency) (*staff.User, error) {
-		return v.Staff.Disable(ctx, v.who, v.r.PathValue("user"))
-	})
+	return v.finishUserAction(v.Staff.Disable(v.ctx(), v.who, v.r.PathValue("user")))
 }
 
-// runUserAction runs do on a staff account and shows the updated staff page. A new invitation link is shown
-// only this once.
-func (v *requestContext) runUserAction(do func(context.Context, *proposal.Idempotency) (*staff.User, error)) error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
-	u, err := do(v.ctx(), idem)
+// finishUserAction shows the staff page after an action on an account. A new invitation link is shown only this once.
+func (v *requestContext) finishUserAction(u *staff.User, err error) error {
 	if errors.Is(err, problem.New(problem.NotFound, "")) {
 		return err
 	}

@@ -140,9 +140,6 @@ func (v *requestContext) tariffPage(values url.Values) *ui.Tariff {
 }
 
 func (v *requestContext) setTariff() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
 	t, err := tariffFromForm(v.r.PostForm)
 	if err == nil {
 		_, err = v.Costs.SetTariff(v.ctx(), v.who, t)

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"mime"
 	"net/url"
 	"slices"
 	"strconv"
@@ -133,9 +132,5 @@ func (v *requestContext) exportStatistics() error {
 	if err := statistics.WriteCSV(&b, f.Report); err != nil {
 		return err
 	}
-	name := fmt.Sprintf("statistics-%s-%s.csv", f.Query.From, f.Query.To)
-	v.w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	v.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
-	_, _ = v.w.Write(b.Bytes()) // a write error means that the client is gone
-	return nil
+	return v.sendFile(fmt.Sprintf("statistics-%s-%s.csv", f.Query.From, f.Query.To), "text/csv; charset=utf-8", b.Bytes())
 }

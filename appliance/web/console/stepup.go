@@ -19,7 +19,7 @@ const (
 
 // requireStepUp wraps a form handler so that it requires recent authentication, not just a login cookie.
 // Otherwise it asks the user to confirm their identity, and then resubmits the original form.
-func requireStepUp(serve func(*requestContext) error) func(*requestContext) error {
+func requireStepUp(serve handler) handler {
 	return func(v *requestContext) error {
 		if err := v.parseForm(); err != nil {
 			return err

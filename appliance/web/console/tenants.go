@@ -1,11 +1,9 @@
 package console
 
 import (
-	"net/http"
 	"slices"
 	"strings"
 
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/review/approval"
 	"gatehouse/store/audit"
@@ -16,32 +14,19 @@ import (
 
 const tenantsPath = "/console/tenants"
 
-// tenantRoutes returns the routes of the page Tenants. Each admits the roles of the API operation that does its work.
+// tenantRoutes returns the routes of the page Tenants.
 func tenantRoutes() []route {
-	type rc = *requestContext
-	get := func(operation, api, path string, serve func(rc) error) route {
-		return route{access.Route{Operation: operation, Method: http.MethodGet, Path: tenantsPath + path, Roles: access.RolesFor(api)}, serve}
-	}
-	post := func(operation, path string, leaves audit.Action, change func(v rc, tenant string) (done string, err error)) route {
-		return route{access.Route{Operation: operation, Method: http.MethodPost, Path: tenantsPath + path, Roles: access.RolesFor(operation), Audit: leaves},
-			requireStepUp(func(v rc) error { return v.changeTenant(change) })}
+	change := func(operation, path string, leaves audit.Action, do func(v rc, tenant string) (done string, err error)) route {
+		return post(operation, tenantsPath+path, rolesOf(operation), leaves, 0, requireStepUp(func(v rc) error { return v.changeTenant(do) }))
 	}
 	return []route{
-		get("openTenants", "listTenants", "", rc.showTenants),
-		get("downloadTenantCertificate", "getTenantCertificate", "/certificate", rc.downloadTenantCertificate),
-		post("suspendTenant", "/suspend", audit.TenantSuspend, rc.suspendTenant),
-		post("resumeTenant", "/resume", audit.TenantResume, rc.resumeTenant),
-		post("requestTenantAction", "/delete", audit.TenantRequest, rc.requestTenantDeletion),
-		post("approveTenantAction", "/approval", audit.TenantRequestApprove, rc.settleTenantRequest),
+		get("openTenants", tenantsPath, rolesOf("listTenants"), "", 0, show("Tenants", rc.tenantsPage)),
+		get("downloadTenantCertificate", tenantsPath+"/certificate", rolesOf("getTenantCertificate"), "", 0, rc.downloadTenantCertificate),
+		change("suspendTenant", "/suspend", audit.TenantSuspend, rc.suspendTenant),
+		change("resumeTenant", "/resume", audit.TenantResume, rc.resumeTenant),
+		change("requestTenantAction", "/delete", audit.TenantRequest, rc.requestTenantDeletion),
+		change("approveTenantAction", "/approval", audit.TenantRequestApprove, rc.settleTenantRequest),
 	}
-}
-
-func (v *requestContext) showTenants() error {
-	p, err := v.tenantsPage()
-	if err != nil {
-		return err
-	}
-	return v.render("Tenants", p)
 }
 
 func (v *requestContext) tenantsPage() (*ui.Tenants, error) {
@@ -78,11 +63,7 @@ func (v *requestContext) changeTenant(change func(v *requestContext, tenant stri
 	if cause == nil {
 		return v.redirect(v.pageAfterApproval(tenantsPath), "done", done)
 	}
-	p, err := v.tenantsPage()
-	if err != nil {
-		return cause
-	}
-	return &formError{"Tenants", p, cause}
+	return refuseForm("Tenants", v.tenantsPage, cause)
 }
 
 func (v *requestContext) suspendTenant(tenant string) (string, error) {
@@ -116,19 +97,14 @@ func (v *requestContext) settleTenantRequest(tenant string) (string, error) {
 	switch {
 	case !approve:
 		return "dropped", err
-	case t.GetDeletion() != nil:
+	case err == nil && t.DeletedAt != nil:
 		return "tenant-deleted", err
 	}
 	return "tenant-approved", err
 }
 
 func (v *requestContext) downloadTenantCertificate() error {
-	c, err := v.Subjects.TenantCertificate(v.ctx(), v.who, v.r.URL.Query().Get("tenant"))
-	if err != nil {
-		return err
-	}
-	v.sendCertificate(c)
-	return nil
+	return v.sendCertificate(v.Subjects.TenantCertificate(v.ctx(), v.who, v.r.URL.Query().Get("tenant")))
 }
 
 // describeTenantRequest describes a request on the page Approvals. It is approved on the page Tenants, which shows an

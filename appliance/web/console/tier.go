@@ -17,14 +17,6 @@ const (
 	suggestedTierDays = "30"
 )
 
-func (v *requestContext) showTier() error {
-	p, err := v.tierPage()
-	if err != nil {
-		return err
-	}
-	return v.render(tierTitle, p)
-}
-
 // tierPage describes the storage tier. As in the API, a tenant that does not run the cluster learns only whether there is one.
 func (v *requestContext) tierPage() (*ui.StorageTier, error) {
 	platform, err := v.isPlatformTenant()

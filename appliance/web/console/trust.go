@@ -80,9 +80,6 @@ func (v *requestContext) importTrust() error {
 }
 
 func (v *requestContext) removeTrust() error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
 	return v.proposeTrust(trust.Change{Remove: v.r.PostForm["remove"]})
 }
 
@@ -98,12 +95,8 @@ func (v *requestContext) proposeTrust(change trust.Change) error {
 }
 
 func (v *requestContext) approveTrust() error {
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
 	approve := v.r.PostForm.Get("approve") == "yes"
-	if _, err := v.Trust.Resolve(v.ctx(), v.who, v.r.PostForm.Get("version"), approve, idem); err != nil {
+	if _, err := v.Trust.Resolve(v.ctx(), v.who, v.r.PostForm.Get("version"), approve, v.idem); err != nil {
 		return v.trustFormError(trust.Change{}, err)
 	}
 	return v.redirect(trustPath, "done", map[bool]string{true: "trust-approved", false: "dropped"}[approve])

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/egress"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/ops/webhook"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -61,8 +61,8 @@ func (v *requestContext) checkDuplicate(f *ui.WebhookForm, own string) error {
 	if err != nil {
 		return err
 	}
-	same := slices.DeleteFunc(all, func(w *webhook.Webhook) bool { return w.Url != f.URL })
-	f.Duplicate = len(same) > 0 && !slices.ContainsFunc(same, func(w *webhook.Webhook) bool { return w.Id == own })
+	same := slices.DeleteFunc(all, func(w api.Webhook) bool { return w.Url != f.URL })
+	f.Duplicate = len(same) > 0 && !slices.ContainsFunc(same, func(w api.Webhook) bool { return w.Id == own })
 	if !f.Duplicate || v.typed("duplicate") == "yes" {
 		return nil
 	}
@@ -70,9 +70,10 @@ func (v *requestContext) checkDuplicate(f *ui.WebhookForm, own string) error {
 		WithHeading("A webhook with this address already exists").WithAdvice("change that webhook, or tick the box to use the address twice")
 }
 
-func (v *requestContext) webhookView(w *webhook.Webhook) ui.Webhook {
-	return ui.Webhook{ID: w.Id, Address: withoutQuery(w.Url), CreatedBy: v.actorLabel(w.CreatedBy), Created: timeFromNs(w.CreatedNs), Types: w.Types,
-		Off: w.Off, Rotating: len(w.Secrets) > 1, Waiting: w.Backlog.Waiting, Undelivered: w.Backlog.GivenUp, Dropped: w.Backlog.Dropped}
+// webhookView returns a webhook with its creator's name, and without the query of its address, which may hold a token.
+func (v *requestContext) webhookView(w api.Webhook) api.Webhook {
+	w.Url, w.CreatedBy = withoutQuery(w.Url), v.actorLabel(w.CreatedBy)
+	return w
 }
 
 func webhookForm(address string, types, kinds []string) ui.WebhookForm {
@@ -106,18 +107,19 @@ func (v *requestContext) webhookPage() (*ui.WebhookDetail, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	for _, t := range d.Tries {
-		p.Attempts = append(p.Attempts, ui.Delivery{At: t.At, Type: t.Type, Session: t.Session, Error: toSentence(t.Failure), Number: t.Number,
-			Status: t.Status, Milliseconds: int(t.Took.Milliseconds())})
+	for _, t := range d.Attempts {
+		if t.Error != nil {
+			*t.Error = toSentence(*t.Error)
+		}
 	}
-	for _, n := range d.GivenUp {
-		p.Abandoned = append(p.Abandoned, ui.Delivery{At: timeFromNs(n.AtNs), Event: n.Id, Type: n.Type, Session: n.Session,
-			Error: deliveryFailureText(n.Failure), Status: int(n.Status)})
+	for i, e := range d.Undelivered {
+		d.Undelivered[i].Cause = deliveryFailureText(e.Cause)
 	}
+	p.Deliveries = *d
 	return p, nil
 }
 
-// deliveryFailureText explains the failure code that the state keeps of an abandoned event.
+// deliveryFailureText explains the failure code that the state keeps of an undelivered event.
 func deliveryFailureText(code string) string {
 	return cmp.Or(map[string]string{
 		egress.NotAllowed: "The node may not connect to this network", egress.NameUnknown: "Unknown host name", egress.Certificate: "Untrusted certificate",
@@ -127,26 +129,27 @@ func deliveryFailureText(code string) string {
 }
 
 // webhookDetail returns a webhook's page without its deliveries. It has the secret only if that was just created.
-func (v *requestContext) webhookDetail(w *webhook.Webhook) (*ui.WebhookDetail, error) {
-	p := &ui.WebhookDetail{Integration: v.newIntegration(), WebhookForm: webhookForm(w.Url, w.Types, w.Kinds), Webhook: v.webhookView(w)}
+func (v *requestContext) webhookDetail(w *api.Webhook) (*ui.WebhookDetail, error) {
+	p := &ui.WebhookDetail{Integration: v.newIntegration(), Webhook: v.webhookView(*w),
+		WebhookForm: webhookForm(w.Url, opt.Strings[string](opt.Value(w.Events)), opt.Strings[string](opt.Value(w.Kinds)))}
 	e, err := v.Policies.WebhookEffectOfVersion(v.who.Tenant, nil)
 	if err != nil {
 		return nil, err
 	}
-	p.Secret, p.Fixed = w.Secret, fixedWebhooks(e)
+	p.Secret, p.Fixed = opt.Value(w.Secret), fixedWebhooks(e)
 	p.Listed = slices.ContainsFunc(e.Listed.GetAll(), func(one *command.Webhook) bool { return one.Url == w.Url })
 	return p, nil
 }
 
-func (v *requestContext) addWebhook(p *ui.Webhooks, idem *proposal.Idempotency) error {
-	if err := v.checkFirstSubmission(idem); err != nil {
+func (v *requestContext) addWebhook(p *ui.Webhooks) error {
+	if err := v.checkFirstSubmission(); err != nil {
 		return err
 	}
 	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"], v.r.PostForm["kind"])
 	if err := v.checkDuplicate(&p.WebhookForm, ""); err != nil {
 		return err
 	}
-	w, err := v.Webhooks.Add(v.ctx(), v.who, p.URL, v.r.PostForm["event"], v.r.PostForm["kind"], idem)
+	w, err := v.Webhooks.Add(v.ctx(), v.who, p.URL, v.r.PostForm["event"], v.r.PostForm["kind"], v.idem)
 	if err != nil {
 		return err
 	}
@@ -157,51 +160,45 @@ func (v *requestContext) addWebhook(p *ui.Webhooks, idem *proposal.Idempotency) 
 	return v.render(webhooksTitle, added)
 }
 
-func (v *requestContext) changeWebhook(p *ui.WebhookDetail, _ *proposal.Idempotency) error {
+func (v *requestContext) changeWebhook(p *ui.WebhookDetail) error {
 	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"], v.r.PostForm["kind"])
-	if err := v.checkDuplicate(&p.WebhookForm, p.ID); err != nil {
+	if err := v.checkDuplicate(&p.WebhookForm, p.Webhook.Id); err != nil {
 		return err
 	}
-	if _, err := v.Webhooks.Change(v.ctx(), v.who, p.ID, p.URL, v.r.PostForm["event"], v.r.PostForm["kind"]); err != nil {
+	if _, err := v.Webhooks.Change(v.ctx(), v.who, p.Webhook.Id, p.URL, v.r.PostForm["event"], v.r.PostForm["kind"]); err != nil {
 		return err
 	}
-	return v.redirect(webhooksPath+"/"+p.ID, "done", "webhook-changed")
+	return v.redirect(webhooksPath+"/"+p.Webhook.Id, "done", "webhook-changed")
 }
 
-func (v *requestContext) deleteWebhook(p *ui.WebhookDetail, _ *proposal.Idempotency) error {
-	if err := v.checkConfirmed(); err != nil {
-		return err
-	}
-	if _, err := v.Webhooks.Remove(v.ctx(), v.who, p.ID); err != nil {
+func (v *requestContext) deleteWebhook(p *ui.WebhookDetail) error {
+	if _, err := v.Webhooks.Remove(v.ctx(), v.who, p.Webhook.Id); err != nil {
 		return err
 	}
 	return v.redirect(webhooksPath, "done", "webhook-deleted")
 }
 
-func (v *requestContext) addWebhookSecret(p *ui.WebhookDetail, idem *proposal.Idempotency) error {
-	if err := v.checkFirstSubmission(idem); err != nil {
+func (v *requestContext) addWebhookSecret(p *ui.WebhookDetail) error {
+	if err := v.checkFirstSubmission(); err != nil {
 		return err
 	}
-	w, err := v.Webhooks.AddSecret(v.ctx(), v.who, p.ID, idem)
+	w, err := v.Webhooks.AddSecret(v.ctx(), v.who, p.Webhook.Id, v.idem)
 	if err != nil {
 		return err
 	}
-	p.Webhook, p.Secret = v.webhookView(w), w.Secret
+	p.Webhook, p.Secret = v.webhookView(*w), *w.Secret
 	return v.render(webhooksTitle, p)
 }
 
-func (v *requestContext) dropWebhookSecret(p *ui.WebhookDetail, _ *proposal.Idempotency) error {
-	if err := v.checkConfirmed(); err != nil {
+func (v *requestContext) dropWebhookSecret(p *ui.WebhookDetail) error {
+	if _, err := v.Webhooks.DropSecret(v.ctx(), v.who, p.Webhook.Id); err != nil {
 		return err
 	}
-	if _, err := v.Webhooks.DropSecret(v.ctx(), v.who, p.ID); err != nil {
-		return err
-	}
-	return v.redirect(webhooksPath+"/"+p.ID, "done", "secret-dropped")
+	return v.redirect(webhooksPath+"/"+p.Webhook.Id, "done", "secret-dropped")
 }
 
-func (v *requestContext) testWebhook(p *ui.WebhookDetail, idem *proposal.Idempotency) error {
-	t, err := v.Webhooks.Test(v.ctx(), v.who, p.ID, idem)
+func (v *requestContext) testWebhook(p *ui.WebhookDetail) error {
+	t, err := v.Webhooks.Test(v.ctx(), v.who, p.Webhook.Id, v.idem)
 	if err != nil {
 		return err
 	}
@@ -213,9 +210,9 @@ func (v *requestContext) testWebhook(p *ui.WebhookDetail, idem *proposal.Idempot
 }
 
 // retryWebhook resends the event whose button was pressed, or else all.
-func (v *requestContext) retryWebhook(p *ui.WebhookDetail, idem *proposal.Idempotency) error {
-	if _, err := v.Webhooks.Resend(v.ctx(), v.who, p.ID, v.r.PostForm["event"], idem); err != nil {
+func (v *requestContext) retryWebhook(p *ui.WebhookDetail) error {
+	if _, err := v.Webhooks.Resend(v.ctx(), v.who, p.Webhook.Id, v.r.PostForm["event"], v.idem); err != nil {
 		return err
 	}
-	return v.redirect(webhooksPath+"/"+p.ID, "done", "webhook-retried")
+	return v.redirect(webhooksPath+"/"+p.Webhook.Id, "done", "webhook-retried")
 }

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"context"
 	"mime"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/ops/auditlog"
@@ -18,50 +20,33 @@ import (
 	"gatehouse/store/audit/bundle"
 )
 
-func (s *Server) SearchAudit(w http.ResponseWriter, r *http.Request, params api.SearchAuditParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.AuditQuery
-		idem, err := s.readIdempotent(r, c, &in, params.IdempotencyKey)
-		if err != nil {
-			return err
-		}
-		log, err := s.selectLog(c, (*string)(in.Log))
-		if err != nil {
-			return err
-		}
-		if log, err = s.AuditLog.SelectEpoch(log, derefString(in.Cluster), in.Epoch); err != nil {
-			return err
-		}
-		q, err := parseAuditQuery(&in)
-		if err != nil {
-			return err
-		}
-		found, err := s.AuditLog.Search(r.Context(), c, log, q, idem)
-		if err != nil {
-			return err
-		}
-		out := api.AuditFound{Origin: found.Origin, Size: found.Size, Root: found.Root.String(), Total: found.Total}
-		if out.Events, err = decodeEvents(found.Leaves); err != nil {
-			return err
-		}
-		if found.Next > 0 {
-			out.Next = ptrOrNil(encodeCursor(strconv.FormatInt(found.Next, 10)))
-		}
-		return writeJSON(w, http.StatusOK, out)
-	})
-}
-
-// readIdempotent decodes a JSON body and returns the request's idempotency value.
-func (s *Server) readIdempotent(r *http.Request, c access.Caller, into any, key *api.IdempotencyKey) (*proposal.Idempotency, error) {
-	hash, err := readJSON(r, into)
+func (s *Server) searchAudit(r *request, in api.AuditQuery) (*api.AuditFound, error) {
+	if err := r.checkReplay(); err != nil {
+		return nil, err
+	}
+	log, err := s.selectLog(r.who, (*string)(in.Log))
 	if err != nil {
 		return nil, err
 	}
-	idem, err := s.idempotencyKey(c, key, hash)
-	if err == nil {
-		_, err = proposal.LookupReplay(s.Sources.State, c.Client, idem) // fails if another request has used the key
+	if log, err = s.AuditLog.SelectEpoch(log, opt.Value(in.Cluster), in.Epoch); err != nil {
+		return nil, err
 	}
-	return idem, err
+	q, err := parseAuditQuery(&in)
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.AuditLog.Search(r.ctx, r.who, log, q, r.idem)
+	if err != nil {
+		return nil, err
+	}
+	out := api.AuditFound{Origin: found.Origin, Size: found.Size, Root: found.Root.String(), Total: found.Total}
+	if out.Events, err = decodeEvents(found.Leaves); err != nil {
+		return nil, err
+	}
+	if found.Next > 0 {
+		out.Next = opt.Of(encodeCursor(strconv.FormatInt(found.Next, 10)))
+	}
+	return &out, nil
 }
 
 // parseAuditQuery validates and converts an audit log query.
@@ -103,21 +88,7 @@ func parseAuditQuery(in *api.AuditQuery) (q auditlog.Query, err error) {
 
 // parseTimeRange validates the bounds of a search or range. An absent bound is the zero time.
 func parseTimeRange(after, before *time.Time) (from, to time.Time, err error) {
-	for _, t := range []struct {
-		name string
-		in   *time.Time
-		out  *time.Time
-	}{{"after", after, &from}, {"before", before, &to}} {
-		if t.in == nil {
-			continue
-		}
-		// The time must fit into a leaf's nanosecond timestamp.
-		if y := t.in.UTC().Year(); y < 1970 || y > 2261 {
-			return from, to, problem.New(problem.BadValue, "%s must be a time between 1970 and 2261", t.name).WithField(t.name)
-		}
-		*t.out = *t.in
-	}
-	return from, to, nil
+	return opt.Value(after), opt.Value(before), cmp.Or(checkTime("after", after), checkTime("before", before))
 }
 
 // exportTimeout limits the download of an export. A million events are 700 MB, which take five minutes at 20
@@ -127,39 +98,30 @@ const exportTimeout = time.Hour
 // noncePattern keeps free text out of nonces, because they are stored unencrypted in the audit log.
 var noncePattern = regexp.MustCompile(`^[A-Za-z0-9_.+/=:-]{8,128}$`)
 
-func (s *Server) ExportAudit(w http.ResponseWriter, r *http.Request, params api.ExportAuditParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if params.Purpose != nil {
-			if err := checkPurpose(*params.Purpose); err != nil {
-				return err
-			}
+func (s *Server) exportAudit(r *request, params api.ExportAuditParams, in api.AuditRange) error {
+	if err := r.checkReplay(); err != nil {
+		return err
+	}
+	log, err := s.exportedLog(r.ctx, r.who, &in)
+	if err != nil {
+		return err
+	}
+	if log, err = s.AuditLog.SelectEpoch(log, opt.Value(in.Cluster), in.Epoch); err != nil {
+		return err
+	}
+	want, err := parseAuditRange(&in)
+	if err != nil {
+		return err
+	}
+	if want.Recipient != nil {
+		if params.Purpose == nil {
+			return problem.New(problem.BadValue, "disclosing personal data requires a Purpose header").WithField("Purpose")
 		}
-		var in api.AuditRange
-		idem, err := s.readIdempotent(r, c, &in, params.IdempotencyKey)
-		if err != nil {
-			return err
+		if !r.who.HasRole(access.Compliance) {
+			return problem.New(problem.Forbidden, "disclosures require the role compliance").WithField("recipient")
 		}
-		log, err := s.exportedLog(r.Context(), c, &in)
-		if err != nil {
-			return err
-		}
-		if log, err = s.AuditLog.SelectEpoch(log, derefString(in.Cluster), in.Epoch); err != nil {
-			return err
-		}
-		want, err := parseAuditRange(&in)
-		if err != nil {
-			return err
-		}
-		if want.Recipient != nil {
-			if params.Purpose == nil {
-				return problem.New(problem.BadValue, "disclosing personal data requires a Purpose header").WithField("Purpose")
-			}
-			if !c.HasRole(access.Compliance) {
-				return problem.New(problem.Forbidden, "disclosures require the role compliance").WithField("recipient")
-			}
-		}
-		return s.SendBundle(r.Context(), w, c, log, want, idem)
-	})
+	}
+	return s.SendBundle(r.ctx, r.w, r.who, log, want, r.idem)
 }
 
 // SendBundle responds with an audit bundle, unless too many exports are already running.
@@ -227,75 +189,52 @@ func parseAuditRange(in *api.AuditRange) (out auditlog.Range, err error) {
 	return out, nil
 }
 
-func (s *Server) CosignAudit(w http.ResponseWriter, r *http.Request, params api.CosignAuditParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.CosignRequest
-		idem, err := s.readIdempotent(r, c, &in, params.IdempotencyKey)
-		if err != nil {
-			return err
-		}
-		done, err := s.AuditLog.Cosign(r.Context(), c, strings.TrimSpace(in.Witness), []byte(in.Checkpoint), idem)
-		if err != nil {
-			return err
-		}
-		return writeJSON(w, http.StatusCreated, api.Cosigned{Origin: done.Origin, Size: done.Size, Witness: done.Witness, SignedAt: done.At})
-	})
+func (s *Server) cosignAudit(r *request, in api.CosignRequest) (*api.Cosigned, error) {
+	if err := r.checkReplay(); err != nil {
+		return nil, err
+	}
+	done, err := s.AuditLog.Cosign(r.ctx, r.who, strings.TrimSpace(in.Witness), []byte(in.Checkpoint), r.idem)
+	if err != nil {
+		return nil, err
+	}
+	return &api.Cosigned{Origin: done.Origin, Size: done.Size, Witness: done.Witness, SignedAt: done.At}, nil
 }
 
-func (s *Server) GetAuditPolicy(w http.ResponseWriter, r *http.Request, params api.GetAuditPolicyParams) {
-	s.handle(w, r, func(c access.Caller) (err error) {
-		log := c.Tenant
-		if params.DeletedTenant != nil {
-			if log, err = s.deletedTenantLog(r.Context(), c, *params.DeletedTenant); err != nil {
-				return err
-			}
-		}
-		policy, err := s.AuditLog.TrustPolicy(r.Context(), log)
-		if err != nil {
+func (s *Server) getAuditPolicy(r *request, params api.GetAuditPolicyParams) error {
+	var err error
+	log := r.who.Tenant
+	if params.DeletedTenant != nil {
+		if log, err = s.deletedTenantLog(r.ctx, r.who, *params.DeletedTenant); err != nil {
 			return err
 		}
-		writeText(w, "text/plain; charset=utf-8", []byte(policy))
-		return nil
-	})
-}
-
-func (s *Server) RotateAuditKey(w http.ResponseWriter, r *http.Request, params api.RotateAuditKeyParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := requireNoBody(r); err != nil {
-			return err
-		}
-		idem, err := s.idempotencyKey(c, params.IdempotencyKey, requestHash(r))
-		if err != nil {
-			return err
-		}
-		if err := s.AuditLog.RotateSigningKey(r.Context(), c, idem); err != nil {
-			return err
-		}
-		return s.writeAuditKeys(w)
-	})
-}
-
-func (s *Server) RetireAuditKey(w http.ResponseWriter, r *http.Request, params api.RetireAuditKeyParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := requireNoBody(r); err != nil {
-			return err
-		}
-		early := params.Early != nil && *params.Early
-		idem, err := s.idempotencyKey(c, params.IdempotencyKey, requestHash(r, strconv.AppendBool(nil, early)))
-		if err != nil {
-			return err
-		}
-		if err := s.AuditLog.RetireSigningKey(r.Context(), c, early, idem); err != nil {
-			return err
-		}
-		return s.writeAuditKeys(w)
-	})
-}
-
-func (s *Server) writeAuditKeys(w http.ResponseWriter) error {
-	all, err := s.AuditLog.SigningKeys()
+	}
+	policy, err := s.AuditLog.TrustPolicy(r.ctx, log)
 	if err != nil {
 		return err
+	}
+	return r.sendText("text/plain; charset=utf-8", []byte(policy))
+}
+
+func (s *Server) rotateAuditKey(r *request) (*api.AuditKeys, error) {
+	return s.auditKeysAfter(s.AuditLog.RotateSigningKey(r.ctx, r.who, r.idem))
+}
+
+func (s *Server) retireAuditKey(r *request, params api.RetireAuditKeyParams) (*api.AuditKeys, error) {
+	early := opt.Value(params.Early)
+	if err := r.checkKeyOf(strconv.AppendBool(nil, early)); err != nil {
+		return nil, err
+	}
+	return s.auditKeysAfter(s.AuditLog.RetireSigningKey(r.ctx, r.who, early, r.idem))
+}
+
+// auditKeysAfter returns the signing keys after a change of them, or passes on its error.
+func (s *Server) auditKeysAfter(err error) (*api.AuditKeys, error) {
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.AuditLog.SigningKeys()
+	if err != nil {
+		return nil, err
 	}
 	out := api.AuditKeys{}
 	for _, k := range all {
@@ -305,5 +244,5 @@ func (s *Server) writeAuditKeys(w http.ResponseWriter) error {
 		}
 		out.Keys = append(out.Keys, api.AuditSigningKey{CreatedAt: k.Created, Key: k.Key, State: state})
 	}
-	return writeJSON(w, http.StatusOK, out)
+	return &out, nil
 }

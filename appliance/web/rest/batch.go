@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/oneline"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/screening/batch"
 	"gatehouse/appliance/kyc/verification/records"
@@ -23,8 +24,8 @@ import (
 // stallTimeout is how long a client may leave one part of a long response unread.
 const stallTimeout = 2 * time.Minute
 
-func (s *Server) ScreenFile(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error { return s.ServeFileScreening(w, r, c) })
+func (s *Server) screenFile(r *request) error {
+	return s.ServeFileScreening(r.w, r.Request, r.who)
 }
 
 // ServeFileScreening screens the file of a multipart form, and streams the result. It returns an error only if
@@ -85,26 +86,18 @@ func (s *Server) receiveCustomers(w http.ResponseWriter, r *http.Request, c acce
 		if err != nil {
 			return run, nil, err
 		}
-		name := next.FormName()
-		switch _, twice := said[name]; {
-		case twice:
-			return run, nil, problem.New(problem.Malformed, "the part %s appears twice", name).WithField(name)
-		case name == "file":
-			body := &partReader{Reader: next}
-			if run, err = s.Batch.Read(r.Context(), c, uploadName(next.FileName()), body); body.err != nil {
-				return run, nil, wrapFormError(body.err)
-			} else if err != nil {
-				return nil, nil, err
-			}
-			said[name] = ""
-		case name == "monitor", name == "separator":
-			b, err := io.ReadAll(io.LimitReader(next, maxJSON))
-			if err != nil {
-				return run, nil, wrapFormError(err)
-			}
-			said[name] = string(b)
+		switch {
+		case next.FormName() != "file":
+			err = readText(said, next, "monitor", "separator")
+		case run != nil:
+			err = repeatedPart("file")
 		default:
-			return run, nil, problem.New(problem.UnknownMember, "unknown part %.80q", name).WithField(strings.ToValidUTF8(name, "?"))
+			body := &partReader{Reader: next}
+			run, err = s.Batch.Read(r.Context(), c, uploadName(next.FileName()), body)
+			err = body.explain(err)
+		}
+		if err != nil {
+			return run, nil, err
 		}
 	}
 }
@@ -136,27 +129,19 @@ func (s *steadyWriter) Write(b []byte) (int, error) {
 	return n, errors.Join(s.control.Flush(), s.control.SetWriteDeadline(time.Time{}))
 }
 
-func (s *Server) EndMonitoring(w http.ResponseWriter, r *http.Request, subject api.SubjectID) {
-	s.handle(w, r, func(c access.Caller) error {
-		record, err := s.Batch.End(r.Context(), c, subject)
-		if err != nil {
-			return err
-		}
-		return writeJSON(w, http.StatusOK, api.EndedMonitoring{Subject: record.Subject, Session: record.Id, State: api.SessionState(record.State),
-			EndedAt: timeFromNs(record.MonitoringEndedNs)})
-	})
+func (s *Server) endMonitoring(r *request, subject string) (*api.EndedMonitoring, error) {
+	record, err := s.Batch.End(r.ctx, r.who, subject)
+	if err != nil {
+		return nil, err
+	}
+	return &api.EndedMonitoring{Subject: record.Subject, Session: record.Id, State: api.SessionState(record.State),
+		EndedAt: timeFromNs(record.MonitoringEndedNs)}, nil
 }
 
 func monitoredCustomerResponse(c *records.Customer) *api.MonitoredCustomer {
 	if c == nil {
 		return nil
 	}
-	optional := func(values []string) *[]string {
-		if len(values) == 0 {
-			return nil
-		}
-		return &values
-	}
-	return &api.MonitoredCustomer{Type: ptrOrNil(c.Kind), Names: c.Names, Births: optional(c.Births), Nationalities: optional(c.Nationalities),
-		Documents: optional(c.Documents), AlsoScreened: optional(c.Others)}
+	return &api.MonitoredCustomer{Type: opt.Of(c.Kind), Names: c.Names, Births: opt.Slice(c.Births), Nationalities: opt.Slice(c.Nationalities),
+		Documents: opt.Slice(c.Documents), AlsoScreened: opt.Slice(c.Others)}
 }

@@ -1,14 +1,15 @@
 package rest
 
 import (
+	"crypto/sha256"
+	"crypto/x509"
 	"encoding/base64"
-	"net/http"
+	"fmt"
 	"time"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/capture"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/web/envelope"
@@ -17,93 +18,63 @@ import (
 )
 
 // createWithLink creates a session and answers with its capture link.
-func (s *Server) createWithLink(w http.ResponseWriter, r *http.Request, c access.Caller, req session.Request, in api.CaptureRequest,
-	idem *proposal.Idempotency) error {
-	if VersionOf(r) == 1 { // the gate would remove the link from the response
-		return problem.New(problem.BadValue, "version 1 of the API has no capture links").WithField("capture").
+func (s *Server) createWithLink(r *request, req session.Request, in api.CaptureRequest) (*api.Session, error) {
+	if VersionOf(r.Request) == 1 { // the gate would remove the link from the response
+		return nil, problem.New(problem.BadValue, "version 1 of the API has no capture links").WithField("capture").
 			WithAdvice("send the header " + versionHeader + ": " + string(api.ApiVersionN3))
 	}
 	life, err := parseLinkLife(in, "capture.expires_in")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	req.Journey = journeyOf(in)
-	made, link, err := s.Capture.Create(r.Context(), c, req, life, idem)
+	made, link, err := s.Capture.Create(r.ctx, r.who, req, life, r.idem)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	out := sessionResponse(made, s.responseOptionsFor(r))
 	if out.CaptureLink, err = s.linkResponse(r, link); err != nil {
-		return err
+		return nil, err
 	}
-	w.Header().Set("Location", "/v1/sessions/"+made.Id)
-	return writeJSON(w, http.StatusCreated, out)
+	r.w.Header().Set("Location", "/v1/sessions/"+made.Id)
+	return &out, nil
 }
 
-func (s *Server) IssueCaptureLink(w http.ResponseWriter, r *http.Request, id api.SessionID, params api.IssueCaptureLinkParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.CaptureRequest
-		hash := requestHash(r)
-		if r.ContentLength != 0 { // the body is optional
-			var err error
-			if hash, err = readJSON(r, &in); err != nil {
-				return err
-			}
-		}
-		life, err := parseLinkLife(in, "expires_in")
-		if err != nil {
-			return err
-		}
-		idem, err := s.idempotencyKey(c, params.IdempotencyKey, hash)
-		if err != nil {
-			return err
-		}
-		link, err := s.Capture.Issue(r.Context(), c, id, life, journeyOf(in), idem)
-		if err != nil {
-			return err
-		}
-		out, err := s.linkResponse(r, link)
-		if err != nil {
-			return err
-		}
-		return writeJSON(w, http.StatusCreated, out)
-	})
+func (s *Server) issueCaptureLink(r *request, id string, in api.CaptureRequest) (*api.CaptureLink, error) {
+	life, err := parseLinkLife(in, "expires_in")
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkKey(); err != nil {
+		return nil, err
+	}
+	link, err := s.Capture.Issue(r.ctx, r.who, id, life, journeyOf(in), r.idem)
+	if err != nil {
+		return nil, err
+	}
+	return s.linkResponse(r, link)
 }
 
-func (s *Server) RecordConsent(w http.ResponseWriter, r *http.Request, id api.SessionID, params api.RecordConsentParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.Consent
-		hash, err := readJSON(r, &in)
-		if err != nil {
-			return err
-		}
-		consent, err := parseConsent(in, "", s.Now())
-		if err != nil {
-			return err
-		}
-		idem, err := s.idempotencyKey(c, params.IdempotencyKey, hash)
-		if err != nil {
-			return err
-		}
-		if err := s.Capture.RecordConsent(r.Context(), c, id, consent, idem); err != nil {
-			return err
-		}
-		found, err := s.Sessions.Get(r.Context(), c, id)
-		if err != nil {
-			return err
-		}
-		return writeJSON(w, http.StatusOK, sessionResponse(found, s.responseOptionsFor(r)))
-	})
+func (s *Server) recordConsent(r *request, id string, in api.Consent) (*api.Session, error) {
+	consent, err := parseConsent(in, "", s.Now())
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkKey(); err != nil {
+		return nil, err
+	}
+	if err := s.Capture.RecordConsent(r.ctx, r.who, id, consent, r.idem); err != nil {
+		return nil, err
+	}
+	found, err := s.Sessions.Get(r.ctx, r.who, id)
+	if err != nil {
+		return nil, err
+	}
+	return new(sessionResponse(found, s.responseOptionsFor(r))), nil
 }
 
-func journeyOf(in api.CaptureRequest) (j session.Journey) {
-	if in.ReturnUrl != nil {
-		j.ReturnURL = *in.ReturnUrl
-	}
-	if in.Language != nil {
-		j.Language = *in.Language
-	}
-	return j
+func journeyOf(in api.CaptureRequest) session.Journey {
+	return session.Journey{ReturnURL: opt.Value(in.ReturnUrl), Language: opt.Value(in.Language)}
 }
 
 func parseLinkLife(in api.CaptureRequest, field string) (time.Duration, error) {
@@ -116,9 +87,9 @@ func parseLinkLife(in api.CaptureRequest, field string) (time.Duration, error) {
 	return time.Duration(*in.ExpiresIn) * time.Second, nil
 }
 
-func (s *Server) linkResponse(r *http.Request, link *capture.Link) (*api.CaptureLink, error) {
+func (s *Server) linkResponse(r *request, link *capture.Link) (*api.CaptureLink, error) {
 	url := s.Capture.URL(link, "https://"+r.Host)
-	seed, err := s.Capture.UploadSecret(capture.Caller{Caller: callerFrom(r), Session: capture.SessionOf(link.Ticket)})
+	seed, err := s.Capture.UploadSecret(capture.Caller{Caller: r.who, Session: capture.SessionOf(link.Ticket)})
 	if err != nil {
 		return nil, err
 	}
@@ -139,10 +110,28 @@ func captureProgress(row *command.Session) *api.CaptureProgress {
 	}
 	out := &api.CaptureProgress{Step: api.CaptureStep(capture.StepOf(row)), Consented: row.Consent != nil, LinkExpiresAt: timeFromNs(t.LinkUntilNs)}
 	if t.Holder != "" {
-		out.StartedAt = optionalTime(t.RedeemedNs)
+		out.StartedAt = opt.Time(t.RedeemedNs)
 	}
 	if state.AwaitsStaff(row) {
-		out.StaffAskedAt = optionalTime(t.StaffAskedNs)
+		out.StaffAskedAt = opt.Time(t.StaffAskedNs)
 	}
 	return out
+}
+
+func (s *Server) getCapturePins(r *request) (*api.CapturePins, error) {
+	base, chain, err := s.CaptureEndpoint()
+	if err != nil {
+		return nil, err
+	}
+	out := api.CapturePins{Url: base + "/capture"}
+	for _, der := range chain {
+		cert, err := x509.ParseCertificate(der)
+		if err != nil {
+			return nil, fmt.Errorf("reading the capture page's certificate chain: %w", err)
+		}
+		sum := sha256.Sum256(cert.RawSubjectPublicKeyInfo)
+		out.Pins = append(out.Pins, api.CapturePin{Subject: cert.Subject.String(), SpkiSha256: base64.StdEncoding.EncodeToString(sum[:]),
+			ExpiresAt: cert.NotAfter.UTC()})
+	}
+	return &out, nil
 }

@@ -7,10 +7,9 @@ import (
 	"io"
 	"mime/multipart"
 	"net/http"
-	"strings"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/chip"
@@ -58,7 +57,7 @@ func (f *chipForm) add(p *multipart.Part) error {
 		}
 		return session.ChipProblem(f.files.Add(file, b))
 	case f.files.Response != nil:
-		return problem.New(problem.Malformed, "the part %s appears twice", name).WithField(name)
+		return repeatedPart(name)
 	case len(b) == 0:
 		return problem.New(problem.NotAChip, "the part %s is empty", name).WithField(name).
 			WithAdvice("send the chip's response to the nonce, or leave the part out")
@@ -67,25 +66,23 @@ func (f *chipForm) add(p *multipart.Part) error {
 	return nil
 }
 
-// PutChip stores one reading of a document's chip, completely or not at all.
-func (s *Server) PutChip(w http.ResponseWriter, r *http.Request, id api.SessionID) {
-	s.handle(w, r, func(c access.Caller) error {
-		r.Body = http.MaxBytesReader(w, r.Body, chip.MaxSize+FormOverhead)
-		parts, err := newFormReader(r)
-		if err != nil {
-			return err
-		}
-		form := &chipForm{files: &chip.Files{}, budget: &s.forms}
-		defer form.release()
-		if err := form.readAll(parts); err != nil {
-			return err
-		}
-		e, err := s.Sessions.Put(r.Context(), c, session.Upload{Session: id, Slot: state.SlotChip, Chip: form.files})
-		if err != nil {
-			return err
-		}
-		return writeJSON(w, http.StatusOK, chipResponse(e))
-	})
+// putChip stores one reading of a document's chip, completely or not at all.
+func (s *Server) putChip(r *request, id string) (*api.Chip, error) {
+	r.Body = http.MaxBytesReader(r.w, r.Body, chip.MaxSize+FormOverhead)
+	parts, err := newFormReader(r.Request)
+	if err != nil {
+		return nil, err
+	}
+	form := &chipForm{files: &chip.Files{}, budget: &s.forms}
+	defer form.release()
+	if err := form.readAll(parts); err != nil {
+		return nil, err
+	}
+	e, err := s.Sessions.Put(r.ctx, r.who, session.Upload{Session: id, Slot: state.SlotChip, Chip: form.files})
+	if err != nil {
+		return nil, err
+	}
+	return chipResponse(e), nil
 }
 
 // readAll reads a form that holds nothing but chip data.
@@ -99,7 +96,7 @@ func (f *chipForm) readAll(parts *formReader) error {
 			return err
 		}
 		if name := p.FormName(); name != state.SlotChip && name != session.ResponseField {
-			return problem.New(problem.UnknownMember, "unknown part %.80q", name).WithField(strings.ToValidUTF8(name, "?")).
+			return unknownPart(name).
 				WithAdvice("send each file of the chip as a part named chip, and its response to the nonce as chip_response")
 		}
 		if err := f.add(p); err != nil {
@@ -108,24 +105,19 @@ func (f *chipForm) readAll(parts *formReader) error {
 	}
 }
 
-// GetChip sends a session's chip data as a ZIP archive.
-func (s *Server) GetChip(w http.ResponseWriter, r *http.Request, id api.SessionID, params api.GetChipParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := checkPurpose(params.Purpose); err != nil {
-			return err
-		}
-		which, err := selectEvidence(state.SlotChip, params.Evidence)
-		if err != nil {
-			return err
-		}
-		e, data, err := s.Sessions.Chip(r.Context(), c, id, which)
-		if err != nil {
-			return err
-		}
-		w.Header().Set("Content-Disposition", `attachment; filename="chip.zip"`)
-		s.sendEvidence(w, c, e, data)
-		return nil
-	})
+// getChip sends a session's chip data as a ZIP archive.
+func (s *Server) getChip(r *request, id string, params api.GetChipParams) error {
+	which, err := selectEvidence(state.SlotChip, params.Evidence)
+	if err != nil {
+		return err
+	}
+	e, data, err := s.Sessions.Chip(r.ctx, r.who, id, which)
+	if err != nil {
+		return err
+	}
+	r.w.Header().Set("Content-Disposition", `attachment; filename="chip.zip"`)
+	s.sendEvidence(r, e, data)
+	return nil
 }
 
 func chipResponse(e *command.Evidence) *api.Chip {
@@ -138,6 +130,6 @@ func addChip(out *api.Session, row *command.Session) {
 		out.Chip = chipResponse(e)
 	}
 	if out.Chip != nil || row.State == state.Created || row.State == state.Collecting {
-		out.ChipNonce = ptrOrNil(hex.EncodeToString(row.ChipNonce))
+		out.ChipNonce = opt.Of(hex.EncodeToString(row.ChipNonce))
 	}
 }

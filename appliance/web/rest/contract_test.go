@@ -1,10 +1,13 @@
 package rest_test
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -86,19 +89,17 @@ func TestDescriptionIsServed(t *testing.T) {
 	}
 }
 
-// shown reports whether the description has an example of an operation's JSON body.
-func shown(doc *openapi3.T, id string) bool {
-	for _, item := range doc.Paths.Map() {
-		for _, o := range item.Operations() {
-			if o.OperationID == id && o.RequestBody != nil && o.RequestBody.Value.Content["application/json"] != nil {
-				return o.RequestBody.Value.Content["application/json"].Example != nil
-			}
-		}
+// example returns a copy of the description's example of a route's JSON body, or nil if it has none.
+func example(doc *openapi3.T, r access.Route) map[string]any {
+	if body := doc.Paths.Value(r.Path).GetOperation(r.Method).RequestBody; body != nil && body.Value.Content["application/json"] != nil {
+		fields, _ := body.Value.Content["application/json"].Example.(map[string]any)
+		return maps.Clone(fields)
 	}
-	return false
+	return nil
 }
 
-// Every example of a request is sent, in the order of the table.
+// Every example of a request is sent. The test names only those that need earlier steps or are refused on this node.
+// Any other must succeed, or else not find an object that the test has not made.
 func TestExamples(t *testing.T) {
 	t.Parallel()
 	doc := appliancetest.Description(t)
@@ -106,46 +107,36 @@ func TestExamples(t *testing.T) {
 	if day := time.Date(2026, 11, 25, 0, 0, 0, 0, time.UTC); time.Now().Before(day) {
 		n.Clock.Advance(time.Until(day)) // the day of the examples
 	}
-	sent := 0
+	sent := map[string]bool{}
 	send := func(c *appliancetest.Client, id string, change map[string]string) *appliancetest.Response {
 		t.Helper()
-		for path, item := range doc.Paths.Map() {
-			for method, o := range item.Operations() {
-				if o.OperationID != id {
-					continue
-				}
-				example, ok := o.RequestBody.Value.Content["application/json"].Example.(map[string]any)
-				if !ok {
-					t.Fatalf("%s has no example", id)
-				}
+		for _, r := range access.Routes() {
+			if path, body := r.Path, example(doc, r); r.Operation == id && body != nil {
 				for name, value := range change {
 					if in := "{" + name + "}"; strings.Contains(path, in) {
 						path = strings.ReplaceAll(path, in, value)
-						continue
+					} else {
+						body[name] = value
 					}
-					example[name] = value
 				}
-				sent++
-				return c.Do(t, method, path, appliancetest.JSON(example), "Purpose: review")
+				sent[id] = true
+				return c.Do(t, r.Method, path, appliancetest.JSON(body), "Purpose: review")
 			}
 		}
-		t.Fatalf("no operation %s", id)
+		t.Fatalf("%s has no example", id)
 		return nil
 	}
 	send(n.Anonymous(), "setup", nil).Refused(t, "wrong-setup-code") // nobody has that code
 	n.Clock.Advance(time.Minute)                                     // the delay after it
 	admin := n.As(send(n.Anonymous(), "setup", map[string]string{"code": n.SetupCode()}).Want(t, 201).Text(t, "key"))
-	sent--
 	tenant := send(admin, "createTenant", nil).Want(t, 201).Text(t, "tenant")
 	made := send(admin, "createClient", nil).Want(t, 201)
 	branch := n.As(made.Text(t, "key"))
 	begun := map[string]string{"session": send(branch, "createSession", nil).Want(t, 201).Text(t, "id")}
 	send(branch, "issueCaptureLink", begun).Want(t, 201)
 	send(branch, "recordConsent", begun).Want(t, 200)
-	send(admin, "addSlot", nil).Want(t, 201)
 	admin.Do(t, "POST", "/v1/seal/hsm/reset", nil).Want(t, 200)
 	send(admin, "confirmTenantExport", map[string]string{"tenant": tenant, "export": "req_none"}).Refused(t, "not-found")
-	send(admin, "rebuildGallery", nil).Want(t, 202)
 	for _, id := range []string{"trySettings", "changeSettings", "undoSettings", "tryRules", "changeRules", "undoRules"} {
 		send(admin, id, nil).Want(t, 200)
 	}
@@ -155,22 +146,9 @@ func TestExamples(t *testing.T) {
 	for _, id := range []string{"shadowModels", "canaryModels", "promoteModels", "withdrawModels", "rollBackModels", "retireModels"} {
 		send(admin, id, nil).Refused(t, "cluster-state") // no pack was imported
 	}
-	send(admin, "setQuota", map[string]string{"tenant": tenant}).Want(t, 200)
 	send(admin, "requestTenantAction", map[string]string{"tenant": tenant}).Refused(t, "tenant-in-use") // it is not suspended
 	send(admin, "approveTenantAction", map[string]string{"tenant": tenant}).Refused(t, "not-found")
 	send(admin, "setTenantKey", map[string]string{"tenant": tenant}).Refused(t, "cluster-state") // the node has no HSM
-	send(admin, "setBranch", map[string]string{"client": made.Text(t, "client.id")}).Want(t, 200)
-	send(admin, "setTariff", nil).Want(t, 200)
-	w := appliancetest.Witness(t)
-	for id, change := range map[string]map[string]string{ // the examples cannot know the log's contents
-		"searchAudit": nil, "exportAudit": nil, "cosignAudit": {"witness": w.Vkey(), "checkpoint": admin.Cosigned(t, w, "tenant")},
-	} {
-		if shown(doc, id) {
-			if a := send(admin, id, change); a.Status >= 300 {
-				t.Errorf("%s: %d %s", id, a.Status, a.Body)
-			}
-		}
-	}
 	send(admin, "addConnectorSecret", nil).Want(t, 201)
 	send(admin, "testConnector", nil).Want(t, 200)
 	here := map[string]string{"url": "https://localhost/"} // not on the node's allowlist
@@ -185,12 +163,9 @@ func TestExamples(t *testing.T) {
 	watch := staff.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Want(t, 201)
 	listed := map[string]string{"list": "watch", "version": watch.Text(t, "waiting.id")}
 	send(staff, "activateList", listed).Want(t, 200)
-	send(staff, "screenName", nil).Want(t, 200)
-	send(staff, "searchSubjects", nil).Want(t, 200)
 	send(staff, "controlRescreening", nil).Refused(t, "busy") // none is due in a new cluster
 	second := n.As(admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"second","roles":["compliance"]}`)).Want(t, 201).Text(t, "key"))
 	send(staff, "undoList", listed).Refused(t, "second-person") // records the proposal
-	sent--
 	send(second, "undoList", listed).Want(t, 200)
 	review := map[string]string{"case": staff.Do(t, "POST", "/v1/cases/next", nil).Want(t, 200).Text(t, "id")}
 	for _, id := range []string{"assignCase", "noteCase", "enterIdentity", "escalateCase", "decideCase", "reopenCase", "retakeCase"} {
@@ -205,25 +180,16 @@ func TestExamples(t *testing.T) {
 	somebody := staff.Do(t, "GET", "/v1/sessions/"+staff.Create(t), nil).Want(t, 200).Text(t, "subject")
 	send(second, "setRetention", nil).Want(t, 200)
 	send(staff, "approveRetention", nil).Want(t, 200)
-	send(staff, "setRelationship", map[string]string{"subject": somebody}).Want(t, 200)
-	send(staff, "setHold", map[string]string{"held": somebody}).Want(t, 200)
 	user := send(admin, "inviteUser", nil).Want(t, 201).Text(t, "id")
-	send(admin, "changeUser", map[string]string{"user": user}).Want(t, 200)
 	clerk := admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["operator"]}`)).Want(t, 201).Text(t, "id")
 	send(admin, "setUserBranch", map[string]string{"user": clerk}).Want(t, 200)
 	limited := admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"limited","roles":["operator"]}`)).Want(t, 201).Text(t, "client.id")
 	send(admin, "setClientLimits", map[string]string{"client": limited}).Want(t, 200)
 	send(admin, "resendAudit", nil).Refused(t, "bad-value") // the node has no sink
-	send(admin, "setProvider", nil).Want(t, 200)
-	send(admin, "checkProvider", nil).Want(t, 200) // its host is not on the node's allowlist
-	send(admin, "setTokenIssuer", nil).Want(t, 200)
 	rotated := admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"rotated","roles":["monitor"]}`)).Want(t, 201).Text(t, "client.id")
 	send(admin, "rotateClientKey", map[string]string{"client": rotated}).Want(t, 201)
-	send(admin, "inviteNode", nil).Want(t, 201)
 	send(admin, "transferLeadership", nil).Refused(t, "cluster-state") // the cluster has one node
 	self := admin.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).Text(t, "leader")
-	send(admin, "resizeMember", map[string]string{"member": self}).Want(t, 200)
-	send(admin, "changeMember", map[string]string{"member": self}).Want(t, 200)
 	secret, err := backup.NewSecret(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -231,14 +197,26 @@ func TestExamples(t *testing.T) {
 	send(admin, "enableBackup", map[string]string{"target": t.TempDir(), "keys_target": t.TempDir(), "secret": secret.Text()}).Want(t, 200)
 	send(admin, "changeBackupSecret", map[string]string{"secret": secret.Text()}).Want(t, 200)
 	send(admin, "enableTier", map[string]string{"target": t.TempDir()}).Want(t, 200)
+	have := map[string]string{"tenant": tenant, "client": made.Text(t, "client.id"), "subject": somebody, "held": somebody, "user": user, "member": self}
+	all := n.As(admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(map[string]any{"name": "all", "roles": access.Roles()})).Want(t, 201).Text(t, "key"))
+	for _, r := range access.Routes() {
+		if sent[r.Operation] || r.Operation == "unsealNode" || example(doc, r) == nil {
+			continue
+		}
+		params, known := map[string]string{}, true
+		for _, m := range regexp.MustCompile(`\{(\w+)\}`).FindAllStringSubmatch(r.Path, -1) {
+			params[m[1]], known = cmp.Or(have[m[1]], appliancetest.UnknownIDs()[m[1]], "nothing"), known && have[m[1]] != ""
+		}
+		// The client checks that the description lists the status.
+		if a := send(all, r.Operation, params); a.Status >= 300 && (known || a.Status != 404) {
+			t.Errorf("%s: %d %s", r.Operation, a.Status, a.Body)
+		}
+	}
 	admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
 	send(admin, "unsealNode", nil).Want(t, 200)
-	all := 0
+
 	for _, item := range doc.Paths.Map() {
 		for _, o := range item.Operations() {
-			if shown(doc, o.OperationID) {
-				all++
-			}
 			for status, r := range o.Responses.Map() {
 				for kind, media := range r.Value.Content {
 					if s, ok := media.Example.(string); ok && status == "200" && kind == "text/plain" {
@@ -249,9 +227,6 @@ func TestExamples(t *testing.T) {
 				}
 			}
 		}
-	}
-	if sent != all {
-		t.Errorf("%d of %d examples were sent", sent, all)
 	}
 }
 

@@ -8,36 +8,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"mime"
 	"net/http"
 	"net/url"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/picture"
 )
-
-// readJSON strictly decodes a JSON body, and returns a SHA-256 over the method, path and body.
-func readJSON(r *http.Request, into any) (hash [32]byte, err error) {
-	return readJSONLimit(r, into, maxJSON)
-}
-
-// readJSONLimit is like readJSON with a custom size limit.
-func readJSONLimit(r *http.Request, into any, most int64) (hash [32]byte, err error) {
-	if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != "application/json" {
-		return hash, problem.New(problem.BadMediaType, "the body must be application/json").WithField("Content-Type")
-	}
-	b, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, most))
-	if err != nil {
-		return hash, err
-	}
-	return requestHash(r, b), decodeStrict(b, into)
-}
 
 func requestHash(r *http.Request, parts ...[]byte) [32]byte {
 	h := sha256.New()
@@ -217,26 +202,15 @@ func QueryParams(operation string) (names []string, known bool) {
 	return names, true
 }
 
-// parseWait parses how long the caller wants to wait for a decision.
-func parseWait(text *api.Wait, usual time.Duration) (time.Duration, error) {
-	if text == nil {
-		return usual, nil
+// parseWait parses how long the caller wants to wait, and for which decision.
+func parseWait(text *api.Wait, d time.Duration, until *api.WaitUntil) (_ time.Duration, mode session.WaitMode, err error) {
+	if text != nil {
+		if d, err = time.ParseDuration(*text); err != nil || d < 0 || d > MaxWait {
+			return 0, 0, problem.New(problem.BadValue, "wait must be a duration like 10s").WithField("wait").WithLimit(MaxWait.String())
+		}
 	}
-	d, err := time.ParseDuration(*text)
-	if err != nil || d < 0 || d > MaxWait {
-		return 0, problem.New(problem.BadValue, "wait must be a duration like 10s").WithField("wait").WithLimit(MaxWait.String())
-	}
-	return d, nil
-}
-
-func parseLimit(n *api.Limit) (int, error) {
-	if n == nil {
-		return defaultLimit, nil
-	}
-	if *n < 1 || *n > maxLimit {
-		return 0, problem.New(problem.BadValue, "limit must be between 1 and %d", maxLimit).WithField("limit")
-	}
-	return *n, nil
+	mode, err = parseUntil(until)
+	return d, mode, err
 }
 
 // parseDigest parses a Digest header (RFC 3230). Only SHA-256 is supported.
@@ -268,4 +242,47 @@ func readPictures(r *http.Request, names ...string) (map[string][]byte, error) {
 		}
 	}
 	return all, nil
+}
+
+// checkTime refuses a time that does not fit into a nanosecond timestamp.
+func checkTime(field string, t *time.Time) error {
+	if t != nil && (t.UTC().Year() < 1970 || t.UTC().Year() > 2261) {
+		return problem.New(problem.BadValue, "%s must be a time between 1970 and 2261", field).WithField(field)
+	}
+	return nil
+}
+
+// versionHeader is the header in which a client states the API version that it was written for.
+const versionHeader = "Gatehouse-Version"
+
+// VersionOf returns the API version that a request names. A client that names none gets that of the first release.
+func VersionOf(r *http.Request) int {
+	newest := 1
+	for _, v := range r.Header.Values(versionHeader) {
+		n, err := strconv.Atoi(v)
+		if err != nil || !api.ApiVersion(v).Valid() { // checkVersion refuses it
+			return access.NewestVersion
+		}
+		newest = max(newest, n)
+	}
+	return newest
+}
+
+func checkVersion(r *http.Request) error {
+	for _, v := range r.Header.Values(versionHeader) {
+		if !api.ApiVersion(v).Valid() {
+			return problem.New(problem.BadValue, "unknown version %.20q; this node knows 1 to %d", v, access.NewestVersion).WithField(versionHeader).
+				WithAdvice("send " + versionHeader + ": " + string(api.ApiVersionN3) + ", or leave the header out for the answers of version 1")
+		}
+	}
+	return nil
+}
+
+// EventStream is the media type of server-sent events.
+const EventStream = "text/event-stream"
+
+// CheckRequest returns an error if the request has an unknown API version, or a query parameter that is not
+// listed in queries.
+func CheckRequest(r *http.Request, queries []string) error {
+	return errors.Join(checkVersion(r), checkQueryParams(queries, r))
 }

@@ -6,7 +6,6 @@ import (
 	"io"
 	"mime"
 	"mime/multipart"
-	"strings"
 	"time"
 
 	"gatehouse/appliance/base/problem"
@@ -114,10 +113,10 @@ func (f *formReader) nextBesidesChip(chips *chipForm) (*multipart.Part, error) {
 func (f *formReader) checkPicture(p *multipart.Part) (out formPicture, err error) {
 	out.slot, out.body = p.FormName(), p
 	if state.LookupSlot(out.slot).Kind != state.PictureSlot {
-		return out, problem.New(problem.UnknownMember, "unknown part %.80q", out.slot).WithField(strings.ToValidUTF8(out.slot, "?"))
+		return out, unknownPart(out.slot)
 	}
 	if f.seen[out.slot] {
-		return out, problem.New(problem.Malformed, "the part %s appears twice", out.slot).WithField(out.slot)
+		return out, repeatedPart(out.slot)
 	}
 	f.seen[out.slot] = true
 	if text := p.Header.Get("Content-Type"); text != "" && text != "application/octet-stream" {

@@ -6,9 +6,8 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/gallery"
@@ -26,47 +25,44 @@ const (
 	maxText = 64
 )
 
-func (s *Server) SearchFaces(w http.ResponseWriter, r *http.Request, params api.SearchFacesParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := checkPurpose(params.Purpose); err != nil {
-			return err
-		}
-		return s.RunLimited(c, r, func() error {
-			r.Body = http.MaxBytesReader(w, r.Body, int64(picture.DefaultLimits().Bytes)+FormOverhead)
-			in, err := readFields(r, map[string]int{"face": picture.DefaultLimits().Bytes, "session": maxText, "k": maxText,
-				"fpir": maxText, "list": maxText, "engine": maxText})
-			if err != nil {
-				return err
-			}
-			q, err := parseFaceQuery(in)
-			if err != nil {
-				return err
-			}
-			idem, err := s.idempotencyKey(c, params.IdempotencyKey, requestHash(r, in["face"], in["session"], in["k"], in["fpir"], in["list"], in["engine"]))
-			if err != nil {
-				return err
-			}
-			if _, err := proposal.LookupReplay(s.Sources.State, c.Client, idem); err != nil {
-				return err
-			}
-			found, err := s.Faces.SearchFaces(r.Context(), c, q, idem)
-			if err != nil {
-				return err
-			}
-			out := api.FaceSearch{Model: &found.Model, Test: ptrOrNil(c.Test != "")}
-			if q.Subjects {
-				out.Subjects = matchesResponse(&found.Subjects, state.FaceListSubjects)
-				out.Subjects.Recall = ptrOrNil(found.Recall)
-			}
-			if q.Blocklist {
-				out.Blocklist = matchesResponse(&found.Blocklist, state.FaceListBlocklist)
-			}
-			if q.Applicants {
-				out.Applicants = matchesResponse(found.Applicants, state.FaceListApplicants)
-			}
-			return writeJSON(w, http.StatusOK, out)
-		})
-	})
+func (s *Server) searchFaces(r *request) (*api.FaceSearch, error) {
+	release, err := s.acquireSlot(r.who, r.Request)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	r.Body = http.MaxBytesReader(r.w, r.Body, int64(picture.DefaultLimits().Bytes)+FormOverhead)
+	in, err := readFields(r.Request, map[string]int{"face": picture.DefaultLimits().Bytes, "session": maxText, "k": maxText,
+		"fpir": maxText, "list": maxText, "engine": maxText})
+	if err != nil {
+		return nil, err
+	}
+	q, err := parseFaceQuery(in)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkKeyOf(in["face"], in["session"], in["k"], in["fpir"], in["list"], in["engine"]); err != nil {
+		return nil, err
+	}
+	if err := r.checkReplay(); err != nil {
+		return nil, err
+	}
+	found, err := s.Faces.SearchFaces(r.ctx, r.who, q, r.idem)
+	if err != nil {
+		return nil, err
+	}
+	out := api.FaceSearch{Model: &found.Model, Test: opt.Of(r.who.Test != "")}
+	if q.Subjects {
+		out.Subjects = matchesResponse(&found.Subjects, state.FaceListSubjects)
+		out.Subjects.Recall = opt.Of(found.Recall)
+	}
+	if q.Blocklist {
+		out.Blocklist = matchesResponse(&found.Blocklist, state.FaceListBlocklist)
+	}
+	if q.Applicants {
+		out.Applicants = matchesResponse(found.Applicants, state.FaceListApplicants)
+	}
+	return &out, nil
 }
 
 // parseProbe returns the face to search for. The form must have exactly one of "session" and "face".
@@ -119,9 +115,9 @@ func parseFaceQuery(in map[string][]byte) (q faces.FaceQuery, err error) {
 func matchesResponse(g *measurement.ListResult, list string) *api.FaceMatches {
 	out := &api.FaceMatches{Outcome: api.SearchOutcomeUnknown, Compared: g.Compared, OtherModels: g.Others, Engine: api.SearchEngine(g.Engine),
 		Threshold: g.Threshold, ThresholdFmr: g.ThresholdFMR, Fpir: g.ActualFPIR(), BeyondCalibration: g.Beyond,
-		ComparedByOtherModel: ptrOrNil(g.Fallback), Candidates: []api.FaceCandidate{}}
+		ComparedByOtherModel: opt.Of(g.Fallback), Candidates: []api.FaceCandidate{}}
 	for _, one := range g.Candidates {
-		c := api.FaceCandidate{Subject: one.Subject, Model: ptrOrNil(one.Model), Similarity: one.Similarity, Fmr: one.FMR, Fpir: one.FPIR}
+		c := api.FaceCandidate{Subject: one.Subject, Model: opt.Of(one.Model), Similarity: one.Similarity, Fmr: one.FMR, Fpir: one.FPIR}
 		if list == state.FaceListBlocklist {
 			c.Entry = &one.ID
 		} else {
@@ -133,20 +129,18 @@ func matchesResponse(g *measurement.ListResult, list string) *api.FaceMatches {
 	return out
 }
 
-func (s *Server) GetFaceChanges(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		found, err := s.Faces.FindChanges(r.Context(), c)
-		if err != nil {
-			return err
-		}
-		out := api.FaceChanges{Customers: []api.FaceChange{}, Threshold: found.Threshold, Compared: found.Compared, NotCompared: found.NotCompared}
-		for _, one := range found.All {
-			out.Customers = append(out.Customers, api.FaceChange{Subject: one.Subject, EarlierSession: one.Earlier, Session: one.Later,
-				Similarity: one.Similarity, ApprovedAt: one.At, Reviewed: one.Reviewed})
-		}
-		if err := http.NewResponseController(w).SetWriteDeadline(time.Now().Add(MaxWait)); err != nil { // the scan may have used up the gate's
-			return err
-		}
-		return writeJSON(w, http.StatusOK, out)
-	})
+func (s *Server) getFaceChanges(r *request) (*api.FaceChanges, error) {
+	found, err := s.Faces.FindChanges(r.ctx, r.who)
+	if err != nil {
+		return nil, err
+	}
+	out := api.FaceChanges{Customers: []api.FaceChange{}, Threshold: found.Threshold, Compared: found.Compared, NotCompared: found.NotCompared}
+	for _, one := range found.All {
+		out.Customers = append(out.Customers, api.FaceChange{Subject: one.Subject, EarlierSession: one.Earlier, Session: one.Later,
+			Similarity: one.Similarity, ApprovedAt: one.At, Reviewed: one.Reviewed})
+	}
+	if err := http.NewResponseController(r.w).SetWriteDeadline(time.Now().Add(MaxWait)); err != nil { // the scan may have used up the gate's
+		return nil, err
+	}
+	return &out, nil
 }

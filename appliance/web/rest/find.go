@@ -1,9 +1,12 @@
 package rest
 
 import (
+	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"mime"
 	"net/http"
 	"regexp"
 	"strings"
@@ -12,8 +15,10 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/command"
 )
 
 var metadataKeyPattern = regexp.MustCompile(`^[a-z0-9_]{1,32}$`)
@@ -35,7 +40,7 @@ func checkMetadata(key, value string) error {
 // parseSessionQuery returns the filters and order of a session listing, without paging. The result is zero
 // for a plain listing.
 func parseSessionQuery(in *api.ListSessionsParams) (q session.Query, err error) {
-	q.Monitoring = in.Monitored != nil && *in.Monitored
+	q.Monitoring = opt.Value(in.Monitored)
 	bad := func(field, format string, args ...any) (session.Query, error) {
 		return q, problem.New(problem.BadValue, format, args...).WithField(field)
 	}
@@ -63,19 +68,10 @@ func parseSessionQuery(in *api.ListSessionsParams) (q session.Query, err error) 
 		}
 		q.Outcome = string(*in.Outcome)
 	}
-	for _, t := range []struct {
-		name string
-		in   *time.Time
-		out  *time.Time
-	}{{"created_after", in.CreatedAfter, &q.After}, {"created_before", in.CreatedBefore, &q.Before}} {
-		if t.in == nil {
-			continue
-		}
-		if y := t.in.UTC().Year(); y < 1970 || y > 2261 { // must fit into a nanosecond timestamp
-			return bad(t.name, "%s must be a time between 1970 and 2261", t.name)
-		}
-		*t.out = t.in.UTC()
+	if err := cmp.Or(checkTime("created_after", in.CreatedAfter), checkTime("created_before", in.CreatedBefore)); err != nil {
+		return q, err
 	}
+	q.After, q.Before = opt.Value(in.CreatedAfter).UTC(), opt.Value(in.CreatedBefore).UTC()
 	if in.Metadata != nil {
 		var found bool
 		if q.Metadata.Key, q.Metadata.Value, found = strings.Cut(*in.Metadata, ":"); !found {
@@ -96,34 +92,52 @@ func parseSessionQuery(in *api.ListSessionsParams) (q session.Query, err error) 
 
 // findSessions responds to a filtered listing. Its cursor holds the last session examined and a hash of the
 // query.
-func (s *Server) findSessions(w http.ResponseWriter, r *http.Request, c access.Caller, q session.Query, in *api.ListSessionsParams) error {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s %q", c.Tenant, []any{q.Reference, q.State + q.Kind, q.Outcome, q.After, q.Before, q.Metadata, q.Newest}))
+func (s *Server) findSessions(r *request, q session.Query, in *api.ListSessionsParams) (*api.Sessions, error) {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %q", r.who.Tenant, []any{q.Reference, q.State + q.Kind, q.Outcome, q.After, q.Before, q.Metadata, q.Newest}))
 	mark := "." + hex.EncodeToString(sum[:8])
 	last, err := decodeCursor(in.Cursor)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if last != "" {
 		var same bool
 		if q.Last, same = strings.CutSuffix(last, mark); !same {
 			p := problem.New(problem.BadValue, "the cursor belongs to another search").WithField("cursor")
 			p.Next = "send the filters of the first page with the cursor, or leave it out"
-			return p
+			return nil, p
 		}
 	}
 	if q.Limit, err = parseLimit(in.Limit); err != nil {
-		return err
+		return nil, err
 	}
-	rows, last, err := s.Sessions.Find(r.Context(), c, q)
-	if err != nil {
-		return err
-	}
-	out := api.Sessions{Sessions: []api.Session{}}
-	for _, row := range rows {
-		out.Sessions = append(out.Sessions, sessionResponse(&session.Session{Session: row}, s.responseOptionsFor(r)))
-	}
-	if last != "" {
-		out.Next = ptrOrNil(encodeCursor(last + mark))
-	}
-	return writeJSON(w, http.StatusOK, out)
+	rows, last, err := s.Sessions.Find(r.ctx, r.who, q)
+	return s.sessionsPage(r, rows, opt.If(encodeCursor(last+mark), last != "")), err
+}
+
+func (s *Server) sessionsPage(r *request, rows []*command.Session, next *string) *api.Sessions {
+	said := s.responseOptionsFor(r)
+	all := convertAll(rows, func(row *command.Session) api.Session { return sessionResponse(&session.Session{Session: row}, said) })
+	return &api.Sessions{Sessions: all, Next: next}
+}
+
+// SendSessionExport responds with the sessions that match a query, as CSV. It is for the console: programs page
+// through GET /v1/sessions.
+func (s *Server) SendSessionExport(w http.ResponseWriter, r *http.Request, c access.Caller, q session.Query, separator rune) error {
+	return s.withExportSlot(c.Tenant, func() error {
+		ctx, cancel := context.WithCancel(r.Context())
+		defer cancel()
+		defer context.AfterFunc(s.Stopping, cancel)()
+		write, err := s.Sessions.Export(ctx, c, q, separator)
+		if err != nil {
+			return err
+		}
+		name := "verifications-" + s.Now().UTC().Format(time.DateOnly) + ".csv"
+		w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
+		if err := write(&steadyWriter{w, http.NewResponseController(w)}); err != nil {
+			s.Log.Warn("an export was cut off", "request", c.Request, "error", err)
+			panic(http.ErrAbortHandler) // so that the client sees that the response is incomplete
+		}
+		return nil
+	})
 }

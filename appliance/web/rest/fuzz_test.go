@@ -116,7 +116,7 @@ func FuzzWait(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		d, err := parseWait(&text, time.Second)
+		d, _, err := parseWait(&text, time.Second, nil)
 		if err != nil {
 			bad(t, err)
 		} else if d < 0 || d > MaxWait {

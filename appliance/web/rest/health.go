@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/manual"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/cluster/watch"
 	"gatehouse/store/audit"
@@ -15,32 +16,23 @@ import (
 	"gatehouse/store/state"
 )
 
-func (s *Server) Livez(w http.ResponseWriter, _ *http.Request) {
-	writeText(w, "text/plain; charset=utf-8", []byte("ok\n"))
+func (s *Server) livez(r *request) error {
+	return r.sendText("text/plain; charset=utf-8", []byte("ok\n"))
 }
 
-func writeText(w http.ResponseWriter, kind string, b []byte) {
-	w.Header().Set("Content-Type", kind)
-	w.WriteHeader(http.StatusOK)
-	_, _ = w.Write(b) // a write error means that the client is gone
-}
-
-func (s *Server) Readyz(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		ready, checks := health.Ready(r.Context(), s.Sources)
-		code := http.StatusOK
-		if !ready {
-			code = http.StatusServiceUnavailable
-		}
-		if platform, err := s.isPlatformTenant(c); err != nil || !platform { // only the node's operators may see the details
-			return writeJSON(w, code, map[string]any{"ready": ready, "checks": []any{}})
-		}
-		out := api.Readiness{Ready: ready}
-		for _, c := range checks {
-			out.Checks = append(out.Checks, api.ReadinessCheck{Detail: ptrOrNil(c.Detail), Name: c.Name, Ok: c.OK})
-		}
-		return writeJSON(w, code, out)
-	})
+func (s *Server) readyz(r *request) (*api.Readiness, error) {
+	ready, checks := health.Ready(r.ctx, s.Sources)
+	if !ready {
+		r.status = http.StatusServiceUnavailable
+	}
+	if platform, err := s.isPlatformTenant(r.who); err != nil || !platform { // only the node's operators may see the details
+		checks = nil
+	}
+	out := &api.Readiness{Ready: ready, Checks: []api.ReadinessCheck{}}
+	for _, c := range checks {
+		out.Checks = append(out.Checks, api.ReadinessCheck{Detail: opt.Of(c.Detail), Name: c.Name, Ok: c.OK})
+	}
+	return out, nil
 }
 
 // isPlatformTenant reports whether the caller belongs to the tenant that operates the cluster.
@@ -54,28 +46,26 @@ func (s *Server) isPlatformTenant(c access.Caller) (runs bool, err error) {
 	return runs, s.Sources.State.View(func(v *state.View) (err error) { runs, err = v.IsPlatformTenant(c.Tenant); return err })
 }
 
-func (s *Server) GetMetrics(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		platform, err := s.isPlatformTenant(c)
-		if err != nil {
-			return err
-		}
-		h := s.Config.Metrics.HandlerFor(c.Tenant)
-		if platform {
-			h = s.Config.Metrics.Handler()
-		}
-		h.ServeHTTP(w, r)
-		return nil
-	})
+func (s *Server) getMetrics(r *request) error {
+	platform, err := s.isPlatformTenant(r.who)
+	if err != nil {
+		return err
+	}
+	h := s.Config.Metrics.HandlerFor(r.who.Tenant)
+	if platform {
+		h = s.Config.Metrics.Handler()
+	}
+	h.ServeHTTP(r.w, r.Request)
+	return nil
 }
 
-func (s *Server) GetDescription(w http.ResponseWriter, _ *http.Request) {
-	writeText(w, "application/yaml", []byte(api.Description))
+func (s *Server) getDescription(r *request) error {
+	return r.sendText("application/yaml", []byte(api.Description))
 }
 
-func (s *Server) GetDocumentation(w http.ResponseWriter, _ *http.Request) {
-	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
-	writeText(w, "text/html; charset=utf-8", []byte(api.Page))
+func (s *Server) getDocumentation(r *request) error {
+	r.w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
+	return r.sendText("text/html; charset=utf-8", []byte(api.Page))
 }
 
 // logHead returns the origin and size of an audit log.
@@ -84,91 +74,83 @@ func (s *Server) logHead(log string) (out api.LogHead, err error) {
 	return api.LogHead{Origin: h.Origin, Size: h.Size}, err
 }
 
-func (s *Server) GetStatus(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		node, pool := s.Sources.Node.Status(), s.Sources.Jobs.Stats()
-		index, hash := s.Sources.State.Applied()
-		out := api.Status{Version: s.Version, Role: node.Role, Node: s.Proposer.Node, Sealed: s.Sources.Keys.Sealed(),
-			AppliedIndex: int64(index), StateHash: hex.EncodeToString(hash[:]), Audit: []api.LogHead{}, Test: ptrOrNil(api.TenantTest(c.Test)),
-			AcceptSpecimens: ptrOrNil(s.AcceptSpecimens), Warnings: s.productionWarnings()}
-		err := s.Sources.State.View(func(v *state.View) error {
-			f, err := v.BootstrapRecord()
-			if err != nil {
-				return err
-			}
-			out.Cluster, out.SetUp = f.Cluster, v.IsSetUp()
-			return nil
-		})
+func (s *Server) getStatus(r *request) (*api.Status, error) {
+	node, pool := s.Sources.Node.Status(), s.Sources.Jobs.Stats()
+	index, hash := s.Sources.State.Applied()
+	out := api.Status{Version: s.Version, Role: node.Role, Node: s.Proposer.Node, Sealed: s.Sources.Keys.Sealed(),
+		AppliedIndex: int64(index), StateHash: hex.EncodeToString(hash[:]), Audit: []api.LogHead{}, Test: opt.Of(api.TenantTest(r.who.Test)),
+		AcceptSpecimens: opt.Of(s.AcceptSpecimens), Warnings: s.productionWarnings()}
+	err := s.Sources.State.View(func(v *state.View) error {
+		f, err := v.BootstrapRecord()
 		if err != nil {
 			return err
 		}
-		logs := []string{c.Tenant}
-		if c.HasRole(access.PlatformAdmin) {
-			logs = append(logs, audit.System)
-		}
-		for _, log := range logs {
-			h, err := s.logHead(log)
-			if err != nil {
-				return err
-			}
-			out.Audit = append(out.Audit, h)
-		}
-		kept, err := s.Retention.LocalRetention(c)
-		if err != nil {
-			return err
-		}
-		keeps := retentionResponse(kept)
-		out.Retention = &keeps
-		if why, err := s.Screening.NotScreened(c.Tenant); err == nil { // a node that cannot read the settings must still answer
-			out.NotScreened = ptrOrNil(why)
-		}
-		if err := s.warnOfMixedWebhooks(c, &out); err != nil {
-			return err
-		}
-		out.Forwarding = []api.Forwarding{}
-		if out.Webhooks, err = s.webhookBacklog(c); err != nil {
-			return err
-		}
-		if platform, err := s.isPlatformTenant(c); err != nil {
-			return err
-		} else if !platform {
-			return s.writeTenantStatus(w, c, &out)
-		}
-		out.Jobs.Waiting, out.Jobs.Running, out.Jobs.Workers = pool.Waiting+pool.Batch, pool.Running, pool.Workers
-		out.Jobs.ServiceMs = float64(pool.Service.Milliseconds())
-		var reserved uint64
-		if err := s.Sources.State.View(func(v *state.View) (err error) { reserved, err = v.ReservedPercent(); return err }); err != nil {
-			return err
-		}
-		out.Jobs.ReservedPercent = ptrOrNil(int64(reserved))
-		free, total := s.Sources.Disk.Space()
-		size, _ := s.Sources.State.Size()
-		out.Disk.FreeBytes, out.Disk.TotalBytes, out.Disk.StateBytes = int64(free), int64(total), size
-		out.Alarms, out.Devices = s.alarmsResponse(c, true), s.devicesResponse()
-		if out.Devices != nil {
-			out.Placements = s.placementsResponse()
-		}
-		if note, err := s.Migration.Recommendation(); err != nil {
-			return err
-		} else if note != "" {
-			out.Notes = &[]string{note}
-		}
-		if err := s.addRescreeningNotes(&out, ""); err != nil {
-			return err
-		}
-		if s.Members.Directory.IsInferenceNode(out.Node) { // its Raft role is follower, like a voter's
-			notes := []string{"this is an inference node: it takes verifications, and never votes or leads"}
-			if out.Notes != nil {
-				notes = append(notes, *out.Notes...)
-			}
-			out.Notes = &notes
-		}
-		for _, f := range s.Sources.Forward.Status() {
-			out.Forwarding = append(out.Forwarding,
-				api.Forwarding{Sink: f.Name, LagEvents: f.Lag, LagSeconds: f.LagSeconds, Alarm: f.Alarm, Error: ptrOrNil(f.LastError)})
-		}
-		return writeJSON(w, http.StatusOK, out)
+		out.Cluster, out.SetUp = f.Cluster, v.IsSetUp()
+		return nil
 	})
+	if err != nil {
+		return nil, err
+	}
+	logs := []string{r.who.Tenant}
+	if r.who.HasRole(access.PlatformAdmin) {
+		logs = append(logs, audit.System)
+	}
+	for _, log := range logs {
+		h, err := s.logHead(log)
+		if err != nil {
+			return nil, err
+		}
+		out.Audit = append(out.Audit, h)
+	}
+	if out.Retention, err = retentionResult(s.Retention.LocalRetention(r.who)); err != nil {
+		return nil, err
+	}
+	if why, err := s.Screening.NotScreened(r.who.Tenant); err == nil { // a node that cannot read the settings must still answer
+		out.NotScreened = opt.Of(why)
+	}
+	if err := s.warnOfMixedWebhooks(r.who, &out); err != nil {
+		return nil, err
+	}
+	out.Forwarding = []api.Forwarding{}
+	if out.Webhooks, err = s.webhookBacklog(r.who); err != nil {
+		return nil, err
+	}
+	if platform, err := s.isPlatformTenant(r.who); err != nil {
+		return nil, err
+	} else if !platform {
+		return s.tenantStatus(r, &out)
+	}
+	out.Jobs.Waiting, out.Jobs.Running, out.Jobs.Workers = pool.Waiting+pool.Batch, pool.Running, pool.Workers
+	out.Jobs.ServiceMs = float64(pool.Service.Milliseconds())
+	var reserved uint64
+	if err := s.Sources.State.View(func(v *state.View) (err error) { reserved, err = v.ReservedPercent(); return err }); err != nil {
+		return nil, err
+	}
+	out.Jobs.ReservedPercent = opt.Of(int64(reserved))
+	free, total := s.Sources.Disk.Space()
+	size, _ := s.Sources.State.Size()
+	out.Disk.FreeBytes, out.Disk.TotalBytes, out.Disk.StateBytes = int64(free), int64(total), size
+	out.Alarms, out.Devices = s.alarmsResponse(r.who, true), s.devicesResponse()
+	if out.Devices != nil {
+		out.Placements = s.placementsResponse()
+	}
+	if note, err := s.Migration.Recommendation(); err != nil {
+		return nil, err
+	} else if note != "" {
+		out.Notes = &[]string{note}
+	}
+	if err := s.addRescreeningNotes(&out, ""); err != nil {
+		return nil, err
+	}
+	if s.Members.Directory.IsInferenceNode(out.Node) { // its Raft role is follower, like a voter's
+		notes := []string{"this is an inference node: it takes verifications, and never votes or leads"}
+		out.Notes = new(append(notes, opt.Value(out.Notes)...))
+	}
+	for _, f := range s.Sources.Forward.Status() {
+		out.Forwarding = append(out.Forwarding,
+			api.Forwarding{Sink: f.Name, LagEvents: f.Lag, LagSeconds: f.LagSeconds, Alarm: f.Alarm, Error: opt.Of(f.LastError)})
+	}
+	return &out, nil
 }
 
 // productionWarnings returns the reasons why this node should not verify real customers, or nil.
@@ -188,10 +170,7 @@ func (s *Server) productionWarnings() *[]string {
 			"the model pack is starter, whose liveness model is weaker and sends many honest customers to review; install a release that was "+
 				"built with the full pack")
 	}
-	if all == nil {
-		return nil
-	}
-	return &all
+	return opt.Slice(all)
 }
 
 // alarmsResponse returns the caller's anomaly alarms, after this node's own for the platform tenant, or nil if there are none.
@@ -207,10 +186,7 @@ func (s *Server) alarmsResponse(c access.Caller, platform bool) *[]api.StatusAla
 	for _, a := range active {
 		all = append(all, api.StatusAlarm{Alarm: string(a.Kind), Detail: a.Detail, Next: manual.Cite(a.Kind.Advice(), a.Kind.Runbook())})
 	}
-	if all == nil {
-		return nil
-	}
-	return &all
+	return opt.Slice(all)
 }
 
 // devicesResponse returns the status of the GPUs, or nil if there are none.
@@ -218,17 +194,14 @@ func (s *Server) devicesResponse() *[]api.StatusDevice {
 	var all []api.StatusDevice
 	for _, d := range s.Engine.Devices() {
 		one := api.StatusDevice{Device: d.Name, Waiting: d.Waiting, Pictures: d.Pictures, Batches: d.Batches,
-			Failures: d.Failures, Problem: ptrOrNil(d.Problem)}
+			Failures: d.Failures, Problem: opt.Of(d.Problem)}
 		if h := d.Health; h != nil {
 			load, used, total := float32(h.Load), int64(h.Used), int64(h.Memory)
 			one.Load, one.MemoryUsedBytes, one.MemoryTotalBytes, one.Celsius = &load, &used, &total, &h.Degrees
 		}
 		all = append(all, one)
 	}
-	if all == nil {
-		return nil
-	}
-	return &all
+	return opt.Slice(all)
 }
 
 // placementsResponse returns where the node runs each model.
@@ -257,19 +230,19 @@ func (s *Server) webhookBacklog(c access.Caller) (*api.WebhookBacklog, error) {
 	}
 	b, err := s.Webhooks.Status(tenant)
 	return &api.WebhookBacklog{Webhooks: b.Webhooks, Waiting: int(b.Waiting), OldestSeconds: float32(b.Oldest.Seconds()),
-		Undelivered: int(b.GivenUp), Dropped: int(b.Dropped), Alarm: b.Alarm}, err
+		Undelivered: int(b.Undelivered), Dropped: int(b.Dropped), Alarm: b.Alarm}, err
 }
 
-// writeTenantStatus writes the status for a tenant other than the platform tenant: its own verifications, and
+// tenantStatus completes the status for a tenant other than the platform tenant: its own verifications, and
 // whether the disk is full. Other figures would reveal other tenants' activity.
-func (s *Server) writeTenantStatus(w http.ResponseWriter, c access.Caller, out *api.Status) error {
+func (s *Server) tenantStatus(r *request, out *api.Status) (*api.Status, error) {
 	var jobs []*command.Session
 	if err := s.Sources.State.View(func(v *state.View) (err error) { jobs, err = v.Jobs(); return err }); err != nil {
-		return err
+		return nil, err
 	}
 	for _, j := range jobs {
 		switch {
-		case j.Tenant != c.Tenant || j.Node != s.Proposer.Node:
+		case j.Tenant != r.who.Tenant || j.Node != s.Proposer.Node:
 		case s.Sources.Jobs.Running(j.Id):
 			out.Jobs.Running++
 		default:
@@ -277,25 +250,23 @@ func (s *Server) writeTenantStatus(w http.ResponseWriter, c access.Caller, out *
 		}
 	}
 	out.Jobs.Workers = s.Sources.Jobs.Stats().Workers
-	out.AppliedIndex, out.StateHash, out.Alarms = 0, "", s.alarmsResponse(c, false)
-	if err := s.addRescreeningNotes(out, c.Tenant); err != nil {
-		return err
+	out.AppliedIndex, out.StateHash, out.Alarms = 0, "", s.alarmsResponse(r.who, false)
+	if err := s.addRescreeningNotes(out, r.who.Tenant); err != nil {
+		return nil, err
 	}
 	_, total := s.Sources.Disk.Space()
 	if out.Disk.TotalBytes = int64(total); !s.Sources.Disk.Full() {
 		out.Disk.FreeBytes = out.Disk.TotalBytes
 	}
-	return writeJSON(w, http.StatusOK, out)
+	return out, nil
 }
 
-func (s *Server) GetSupport(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(access.Caller) error {
-		from, packs := s.Sources.Support, s.Sources.Models.Status()
-		settings := maps.Clone(from.Settings)
-		settings["active_pack"], settings["other_pack"] = packs.Active.String(), packs.Other.String()
-		return writeJSON(w, http.StatusOK, api.Support{Version: s.Version, Node: s.Proposer.Node, StartedAt: from.Started,
-			Settings: settings, Log: from.Lines(), Goroutines: from.Goroutines()})
-	})
+func (s *Server) getSupport(r *request) (*api.Support, error) {
+	from, packs := s.Sources.Support, s.Sources.Models.Status()
+	settings := maps.Clone(from.Settings)
+	settings["active_pack"], settings["other_pack"] = packs.Active.String(), packs.Other.String()
+	return &api.Support{Version: s.Version, Node: s.Proposer.Node, StartedAt: from.Started,
+		Settings: settings, Log: from.Lines(), Goroutines: from.Goroutines()}, nil
 }
 
 // pendingErasure describes the step that remains after every erasure.

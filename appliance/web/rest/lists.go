@@ -6,14 +6,13 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
@@ -28,11 +27,11 @@ func listVersionResponse(v *command.ListVersion) *api.ListVersion {
 	if v == nil {
 		return nil
 	}
-	out := &api.ListVersion{Id: v.Id, Format: v.Format, Files: []string{}, Published: optionalTime(v.PublishedNs),
-		Entries: int(v.Entries), Names: int(v.Names), UnreadDates: ptrOrNil(int(v.Unread)),
+	out := &api.ListVersion{Id: v.Id, Format: v.Format, Files: []string{}, Published: opt.Time(v.PublishedNs),
+		Entries: int(v.Entries), Names: int(v.Names), UnreadDates: opt.Of(int(v.Unread)),
 		Added: int(v.Added), Changed: int(v.Changed), Removed: int(v.Removed), SecondPerson: v.Second, ImportedBy: v.ImportedBy.GetId(),
 		ImportedAt:  timeFromNs(v.ImportedNs),
-		ActivatedBy: ptrOrNil(v.ActivatedBy.GetId()), ActivatedAt: optionalTime(v.ActivatedNs), CheckedAt: timeFromNs(v.CheckedNs)}
+		ActivatedBy: opt.Of(v.ActivatedBy.GetId()), ActivatedAt: opt.Time(v.ActivatedNs), CheckedAt: timeFromNs(v.CheckedNs)}
 	for _, f := range v.Files {
 		out.Files = append(out.Files, f.Name)
 	}
@@ -43,14 +42,14 @@ func (s *Server) listResponse(ctx context.Context, l *command.List) api.Screenin
 	out := api.ScreeningList{Name: l.Name, Active: listVersionResponse(l.Active), Waiting: listVersionResponse(l.Waiting),
 		Before: listVersionResponse(l.Before)}
 	if l.Active != nil {
-		out.Active.State, out.LeftOut = ptrOrNil(api.ListState(s.Screening.Freshness(l))), ptrOrNil(!state.ListApplies(l))
+		out.Active.State, out.LeftOut = opt.Of(api.ListState(s.Screening.Freshness(l))), opt.Of(!state.ListApplies(l))
 	}
 	for shown, v := range map[*api.ListVersion]*command.ListVersion{out.Active: l.Active, out.Waiting: l.Waiting} {
 		if v != nil {
-			shown.Content = ptrOrNil(s.Screening.Content(ctx, l.Tenant, v))
+			shown.Content = opt.Of(s.Screening.Content(ctx, l.Tenant, v))
 		}
 		if all := s.Screening.Warnings(ctx, l.Tenant, v); len(all) > 0 {
-			shown.Warnings, shown.Outdated = &all, ptrOrNil(screening.Outdated(v, s.Now()) != "")
+			shown.Warnings, shown.Outdated = &all, opt.Of(screening.Outdated(v, s.Now()) != "")
 		}
 	}
 	if p := state.PendingUndo(l, s.Now().UnixNano()); p != nil {
@@ -58,110 +57,101 @@ func (s *Server) listResponse(ctx context.Context, l *command.List) api.Screenin
 	}
 	if r := l.Repeat; r != nil {
 		out.Repeat = &api.ScreeningRepeat{Compared: int(r.Compared), Hits: int(r.Raised), Withdrawn: int(r.Withdrawn),
-			StartedAt: timeFromNs(r.StartedNs), FinishedAt: optionalTime(r.FinishedNs)}
+			StartedAt: timeFromNs(r.StartedNs), FinishedAt: opt.Time(r.FinishedNs)}
 	}
 	return out
 }
 
-// writeList returns a function that writes a list, or passes on the error.
-func (s *Server) writeList(w http.ResponseWriter, r *http.Request, code int) func(*command.List, error) error {
-	return func(l *command.List, err error) error {
-		if err != nil {
-			return err
-		}
-		return writeJSON(w, code, s.listResponse(r.Context(), l))
+// listResult converts the result of a change to a list.
+func (s *Server) listResult(r *request, l *command.List, err error) (*api.ScreeningList, error) {
+	if err != nil {
+		return nil, err
 	}
+	return new(s.listResponse(r.ctx, l)), nil
 }
 
-func (s *Server) GetLists(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		all, err := s.Screening.Lists(r.Context(), c)
-		if err != nil {
-			return err
-		}
-		why, err := s.Screening.NotScreened(c.Tenant)
-		if err != nil {
-			return err
-		}
-		out := api.ScreeningLists{Lists: []api.ScreeningList{}, NotScreened: ptrOrNil(why)}
-		for _, l := range all {
-			out.Lists = append(out.Lists, s.listResponse(r.Context(), l))
-		}
-		if f, err := s.Screening.FullRescreening(r.Context(), c); err != nil {
-			return err
-		} else if f.IsPending() {
-			out.Rescreening = fullRescreeningResponse(f)
-		}
-		return writeJSON(w, http.StatusOK, out)
-	})
+func (s *Server) getLists(r *request) (*api.ScreeningLists, error) {
+	all, err := s.Screening.Lists(r.ctx, r.who)
+	if err != nil {
+		return nil, err
+	}
+	why, err := s.Screening.NotScreened(r.who.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	out := api.ScreeningLists{Lists: []api.ScreeningList{}, NotScreened: opt.Of(why)}
+	for _, l := range all {
+		out.Lists = append(out.Lists, s.listResponse(r.ctx, l))
+	}
+	if f, err := s.Screening.FullRescreening(r.ctx, r.who); err != nil {
+		return nil, err
+	} else if f.IsPending() {
+		out.Rescreening = fullRescreeningResponse(f)
+	}
+	return &out, nil
 }
 
-func (s *Server) GetList(w http.ResponseWriter, r *http.Request, name string) {
-	s.handle(w, r, func(c access.Caller) error {
-		l, err := s.Screening.List(r.Context(), c, name)
-		if err != nil {
-			return err
-		}
-		out := s.listResponse(r.Context(), l)
-		salt, err := s.Screening.Salt(l)
-		if err != nil {
-			return err
-		}
-		out.Salt = ptrOrNil(salt)
-		if l.Waiting == nil {
-			return writeJSON(w, http.StatusOK, out)
-		}
-		if err := http.NewResponseController(w).SetWriteDeadline(time.Now().Add(screening.PreviewTimeout)); err != nil {
-			return err
-		}
-		all, reading, err := s.Screening.Changes(r.Context(), c, name, maxListChanges)
-		if err != nil {
-			return err
-		}
-		changes := []api.ListChange{}
-		for _, one := range all {
-			what, e := one.What()
-			changes = append(changes, api.ListChange{Change: api.ListChangeKind(what), Entry: e.ID, Name: e.Names[0].Text, Detail: ptrOrNil(one.Detail())})
-		}
-		out.Changes, out.Reading = &changes, listReadingResponse(reading, s.Now())
-		if out.Unread, err = s.unreadDates(r.Context(), l); err != nil {
-			return err
-		}
-		f, err := s.Screening.Forecast(r.Context(), c, name)
-		if err != nil {
-			return err
-		}
-		out.Forecast = &api.ListForecast{Compared: f.Compared, Alerts: f.Alerts, Cases: &f.Cases, Complete: f.Complete}
-		return writeJSON(w, http.StatusOK, out)
-	})
+func (s *Server) getList(r *request, name string) (*api.ScreeningList, error) {
+	l, err := s.Screening.List(r.ctx, r.who, name)
+	if err != nil {
+		return nil, err
+	}
+	out := s.listResponse(r.ctx, l)
+	salt, err := s.Screening.Salt(l)
+	if err != nil {
+		return nil, err
+	}
+	out.Salt = opt.Of(salt)
+	if l.Waiting == nil {
+		return &out, nil
+	}
+	if err := http.NewResponseController(r.w).SetWriteDeadline(time.Now().Add(screening.PreviewTimeout)); err != nil {
+		return nil, err
+	}
+	all, reading, err := s.Screening.Changes(r.ctx, r.who, name, maxListChanges)
+	if err != nil {
+		return nil, err
+	}
+	changes := []api.ListChange{}
+	for _, one := range all {
+		what, e := one.What()
+		changes = append(changes, api.ListChange{Change: api.ListChangeKind(what), Entry: e.ID, Name: e.Names[0].Text, Detail: opt.Of(one.Detail())})
+	}
+	out.Changes, out.Reading = &changes, listReadingResponse(reading, s.Now())
+	if out.Unread, err = s.unreadDates(r.ctx, l); err != nil {
+		return nil, err
+	}
+	f, err := s.Screening.Forecast(r.ctx, r.who, name)
+	if err != nil {
+		return nil, err
+	}
+	out.Forecast = &api.ListForecast{Compared: f.Compared, Alerts: f.Alerts, Cases: &f.Cases, Complete: f.Complete}
+	return &out, nil
 }
 
-func (s *Server) ImportList(w http.ResponseWriter, r *http.Request, params api.ImportListParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		d, said, err := s.ReceiveList(w, r, c, "list", "sha256")
-		if err != nil {
-			return err
-		}
-		defer d.Drop()
-		sums, err := parseFileHashes(said["sha256"])
-		if err != nil {
-			return err
-		}
-		idem, err := s.idempotencyKey(c, params.IdempotencyKey, requestHash(r, []byte(said["list"]), d.Sum()))
-		if err != nil {
-			return err
-		}
-		l, err := d.Import(r.Context(), said["list"], sums, idem)
-		if err != nil {
-			return err
-		}
-		out := s.listResponse(r.Context(), l)
-		out.Reading = listReadingResponse(d.Reading(), s.Now())
-		if out.Unread, err = s.unreadDates(r.Context(), l); err != nil {
-			return err
-		}
-		return writeJSON(w, http.StatusCreated, out)
-	})
+func (s *Server) importList(r *request) (*api.ScreeningList, error) {
+	d, said, err := s.ReceiveList(r.w, r.Request, r.who, "list", "sha256")
+	if err != nil {
+		return nil, err
+	}
+	defer d.Drop()
+	sums, err := parseFileHashes(said["sha256"])
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkKeyOf([]byte(said["list"]), d.Sum()); err != nil {
+		return nil, err
+	}
+	l, err := d.Import(r.ctx, said["list"], sums, r.idem)
+	if err != nil {
+		return nil, err
+	}
+	out := s.listResponse(r.ctx, l)
+	out.Reading = listReadingResponse(d.Reading(), s.Now())
+	if out.Unread, err = s.unreadDates(r.ctx, l); err != nil {
+		return nil, err
+	}
+	return &out, nil
 }
 
 func (s *Server) unreadDates(ctx context.Context, l *command.List) (*[]string, error) {
@@ -176,15 +166,11 @@ func listReadingResponse(r *list.Reading, now time.Time) *api.ListReading {
 	if r == nil {
 		return nil
 	}
-	out := &api.ListReading{Encoding: ptrOrNil(r.Encoding), Sheet: ptrOrNil(r.Sheet), DateOrder: ptrOrNil(r.DateOrder)}
-	if notes := r.Notes(now); len(notes) > 0 {
-		out.Notes = &notes
-	}
-	if len(r.IgnoredSheets) > 0 {
-		out.IgnoredSheets = &r.IgnoredSheets
-	}
+	out := &api.ListReading{Encoding: opt.Of(r.Encoding), Sheet: opt.Of(r.Sheet), DateOrder: opt.Of(r.DateOrder)}
+	out.Notes = opt.Slice(r.Notes(now))
+	out.IgnoredSheets = opt.Slice(r.IgnoredSheets)
 	for _, c := range r.Columns {
-		out.Columns = append(out.Columns, api.ListColumn{Header: c.Header, Field: ptrOrNil(c.Field)})
+		out.Columns = append(out.Columns, api.ListColumn{Header: c.Header, Field: opt.Of(c.Field)})
 	}
 	for _, e := range r.First {
 		out.FirstRows = append(out.FirstRows, listEntryResponse(e.ID, screening.Summarise(&e)))
@@ -219,26 +205,14 @@ func (s *Server) ReceiveList(w http.ResponseWriter, r *http.Request, c access.Ca
 		if err != nil {
 			return nil, nil, err
 		}
-		name := next.FormName()
-		_, twice := said[name]
-		switch {
-		case name == "file":
+		if next.FormName() == "file" {
 			body := &partReader{Reader: next}
-			if err := d.Add(r.Context(), next.FileName(), body); body.err != nil {
-				return nil, nil, wrapFormError(body.err)
-			} else if err != nil {
-				return nil, nil, err
-			}
-		case !slices.Contains(fields, name):
-			return nil, nil, problem.New(problem.UnknownMember, "unknown part %.80q", name).WithField(strings.ToValidUTF8(name, "?"))
-		case twice:
-			return nil, nil, problem.New(problem.Malformed, "the part %s appears twice", name).WithField(name)
-		default:
-			b, err := io.ReadAll(io.LimitReader(next, maxJSON))
-			if err != nil {
-				return nil, nil, wrapFormError(err)
-			}
-			said[name] = string(b)
+			err = body.explain(d.Add(r.Context(), next.FileName(), body))
+		} else {
+			err = readText(said, next, fields...)
+		}
+		if err != nil {
+			return nil, nil, err
 		}
 	}
 }
@@ -255,57 +229,33 @@ func parseFileHashes(text string) (all [][32]byte, err error) {
 	return all, nil
 }
 
-func (s *Server) RemoveList(w http.ResponseWriter, r *http.Request, name string) {
-	s.handle(w, r, func(c access.Caller) error {
-		return s.writeList(w, r, http.StatusOK)(s.Screening.Remove(r.Context(), c, name))
-	})
+func (s *Server) removeList(r *request, name string) (*api.ScreeningList, error) {
+	l, err := s.Screening.Remove(r.ctx, r.who, name)
+	return s.listResult(r, l, err)
 }
 
-func (s *Server) ActivateList(w http.ResponseWriter, r *http.Request, name string, params api.ActivateListParams) {
-	s.switchListVersion(w, r, params.IdempotencyKey, name, s.Screening.Activate)
+func (s *Server) activateList(r *request, name string, in api.ListChoice) (*api.ScreeningList, error) {
+	l, err := s.Screening.Activate(r.ctx, r.who, name, in.Version, r.idem)
+	return s.listResult(r, l, err)
 }
 
-func (s *Server) UndoList(w http.ResponseWriter, r *http.Request, name string, params api.UndoListParams) {
-	s.switchListVersion(w, r, params.IdempotencyKey, name, s.Screening.Undo)
+func (s *Server) undoList(r *request, name string, in api.ListChoice) (*api.ScreeningList, error) {
+	l, err := s.Screening.Undo(r.ctx, r.who, name, in.Version, r.idem)
+	return s.listResult(r, l, err)
 }
 
-// switchListVersion handles a request that activates or rolls back a list version.
-func (s *Server) switchListVersion(w http.ResponseWriter, r *http.Request, key *api.IdempotencyKey, name string,
-	do func(context.Context, access.Caller, string, string, *proposal.Idempotency) (*command.List, error)) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.ListChoice
-		hash, err := readJSON(r, &in)
-		if err != nil {
-			return err
-		}
-		idem, err := s.idempotencyKey(c, key, hash)
-		if err != nil {
-			return err
-		}
-		return s.writeList(w, r, http.StatusOK)(do(r.Context(), c, name, in.Version, idem))
-	})
-}
-
-func (s *Server) GetListEntry(w http.ResponseWriter, r *http.Request, name, entry string) {
-	s.handle(w, r, func(c access.Caller) error {
-		e, err := s.Screening.Entry(r.Context(), c, name, entry)
-		if err != nil {
-			return err
-		}
-		return writeJSON(w, http.StatusOK, listEntryResponse(e.ID, screening.Summarise(e)))
-	})
+func (s *Server) getListEntry(r *request, name, entry string) (*api.ListEntry, error) {
+	e, err := s.Screening.Entry(r.ctx, r.who, name, entry)
+	if err != nil {
+		return nil, err
+	}
+	return new(listEntryResponse(e.ID, screening.Summarise(e))), nil
 }
 
 func listEntryResponse(id string, l screening.EntrySummary) api.ListEntry {
-	out := api.ListEntry{Id: id, Kind: api.ListedKind(l.Kind), Names: l.Names, Remarks: ptrOrNil(l.Remarks), ValidUntil: ptrOrNil(l.Until),
-		Category: ptrOrNil(string(l.Category))}
-	for to, from := range map[**[]string][]string{&out.Births: l.Births, &out.Nationalities: l.Nationalities,
-		&out.Documents: l.Documents, &out.Programs: l.Programs} {
-		if len(from) > 0 {
-			*to = &from
-		}
-	}
-	return out
+	return api.ListEntry{Id: id, Kind: api.ListedKind(l.Kind), Names: l.Names, Remarks: opt.Of(l.Remarks), ValidUntil: opt.Of(l.Until),
+		Category: opt.Of(string(l.Category)), Births: opt.Slice(l.Births), Nationalities: opt.Slice(l.Nationalities),
+		Documents: opt.Slice(l.Documents), Programs: opt.Slice(l.Programs)}
 }
 
 // screeningResponse converts a screening result to its API form. It returns nil for nil.
@@ -313,82 +263,91 @@ func screeningResponse(r *screening.Result, test bool) *api.Screening {
 	if r == nil {
 		return nil
 	}
-	out := &api.Screening{Lists: []api.ScreeningSource{}, Hits: []api.ScreeningHit{}, Alerts: r.Alerts(), Missing: ptrOrNil(r.Missing), Test: ptrOrNil(test)}
+	out := &api.Screening{Lists: []api.ScreeningSource{}, Hits: []api.ScreeningHit{}, Alerts: r.Alerts(), Missing: opt.Of(r.Missing), Test: opt.Of(test)}
 	for _, l := range r.Lists {
 		one := api.ScreeningSource{List: l.List, Version: l.Version}
-		if !l.Published.IsZero() {
-			one.Published = &l.Published
-		}
+		one.Published = opt.If(l.Published, !l.Published.IsZero())
 		out.Lists = append(out.Lists, one)
 	}
 	for _, h := range r.Hits {
-		one := api.ScreeningHit{List: h.List, Version: h.Version, Entry: h.Entry, Score: h.Score, Certain: ptrOrNil(h.Certain),
-			Alert: h.Alert, Judgement: ptrOrNil(api.Judgement(h.Judged)),
-			Category: ptrOrNil(string(h.Category)), Pep: ptrOrNil(h.PEP), Group: ptrOrNil(h.Group),
+		one := api.ScreeningHit{List: h.List, Version: h.Version, Entry: h.Entry, Score: h.Score, Certain: opt.Of(h.Certain),
+			Alert: h.Alert, Judgement: opt.Of(api.Judgement(h.Judged)),
+			Category: opt.Of(string(h.Category)), Pep: opt.Of(h.PEP), Group: opt.Of(h.Group),
 			Parts: []api.ScreeningPart{}, Listed: listEntryResponse(h.Entry, h.EntrySummary)}
-		one.Accepted, one.ReversalProposedBy = ptrOrNil(h.Accepted), ptrOrNil(h.ReversalBy)
+		one.Accepted, one.ReversalProposedBy = opt.Of(h.Accepted), opt.Of(h.ReversalBy)
 		if !h.MonitoredAt.IsZero() {
-			one.MonitoredAt = optionalTime(h.MonitoredAt.UnixNano())
+			one.MonitoredAt = opt.Time(h.MonitoredAt.UnixNano())
 		}
 		for _, p := range h.Parts {
-			one.Parts = append(one.Parts, api.ScreeningPart{What: string(p.What), How: string(p.How), Asked: ptrOrNil(p.Asked),
-				Listed: ptrOrNil(p.Listed), Bits: p.Bits})
+			one.Parts = append(one.Parts, api.ScreeningPart{What: string(p.What), How: string(p.How), Asked: opt.Of(p.Asked),
+				Listed: opt.Of(p.Listed), Bits: p.Bits})
 		}
 		out.Hits = append(out.Hits, one)
 	}
 	return out
 }
 
-func (s *Server) ScreenName(w http.ResponseWriter, r *http.Request, params api.ScreenNameParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.ScreeningRequest
-		hash, err := readJSON(r, &in)
-		if err != nil {
-			return err
-		}
-		ask := screening.NameRequest{Name: in.Name, Threshold: in.Threshold}
-		if in.Kind != nil {
-			ask.Kind = list.Kind(*in.Kind)
-		}
-		if in.BirthDate != nil {
-			ask.Birth = *in.BirthDate
-		}
-		if in.Nationalities != nil {
-			ask.Nationalities = *in.Nationalities
-		}
-		if in.Documents != nil {
-			ask.Documents = *in.Documents
-		}
-		idem, err := s.idempotencyKey(c, params.IdempotencyKey, hash)
-		if err != nil {
-			return err
-		}
-		found, salt, err := s.Screening.ScreenName(r.Context(), c, ask, idem)
-		if err != nil {
-			return err
-		}
-		out := screeningResponse(found, c.Test != "")
-		out.Salt, out.Candidates = &salt, &screeningResponse(&screening.Result{Hits: found.Candidates}, false).Hits
-		return writeJSON(w, http.StatusOK, out)
-	})
+func (s *Server) screenName(r *request, in api.ScreeningRequest) (*api.Screening, error) {
+	ask := screening.NameRequest{Name: in.Name, Threshold: in.Threshold, Kind: list.Kind(opt.Value(in.Kind)), Birth: opt.Value(in.BirthDate),
+		Nationalities: opt.Value(in.Nationalities), Documents: opt.Value(in.Documents)}
+	found, salt, err := s.Screening.ScreenName(r.ctx, r.who, ask, r.idem)
+	if err != nil {
+		return nil, err
+	}
+	out := screeningResponse(found, r.who.Test != "")
+	out.Salt, out.Candidates = &salt, &screeningResponse(&screening.Result{Hits: found.Candidates}, false).Hits
+	return out, nil
 }
 
-func (s *Server) JudgeHit(w http.ResponseWriter, r *http.Request, id api.CaseID, params api.JudgeHitParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.HitJudgement
-		hash, err := readJSON(r, &in)
-		if err != nil {
-			return err
+func (s *Server) judgeHit(r *request, id string, in api.HitJudgement) (*api.Screening, error) {
+	found, err := s.Reviews.Judge(r.ctx, r.who, id, review.Judgement{List: in.List, Entry: in.Entry, Group: opt.Value(in.Group),
+		Judgement: string(in.Judgement), Rationale: opt.Value(in.Rationale)}, r.idem)
+	if err != nil {
+		return nil, err
+	}
+	return screeningResponse(found, r.who.Test != ""), nil
+}
+
+func (s *Server) getRescreening(r *request) (*api.FullRescreening, error) {
+	return rescreeningResult(s.Screening.FullRescreening(r.ctx, r.who))
+}
+
+func (s *Server) controlRescreening(r *request, in api.RescreeningControl) (*api.FullRescreening, error) {
+	control := screening.RescreeningControl{Action: opt.Value(in.Action), MaxOpen: in.MaxOpen, DeadlineDays: in.DeadlineDays}
+	return rescreeningResult(s.Screening.ControlFullRescreening(r.ctx, r.who, control, r.idem))
+}
+
+func fullRescreeningResponse(f screening.FullRescreening) *api.FullRescreening {
+	out := &api.FullRescreening{Stage: string(f.Stage()), Summary: f.Summary(), Matcher: opt.Of(int(f.GetMatcher())),
+		MaxOpen: opt.Of(int(f.GetMaxOpen())), DeadlineDays: opt.Of(int(f.GetDeadlineDays())),
+		Alerts: int(f.GetAlerts()), Cases: int(f.GetCases()), OpenCases: f.OpenCases, Waiting: int(f.GetWaiting()),
+		StartedAt: opt.Time(f.GetStartedNs()), PausedAt: opt.Time(f.GetPausedNs()), FinishedAt: opt.Time(f.GetFinishedNs())}
+	if f.Stage() == screening.Due {
+		out.StartsAt = opt.Time(f.StartsNs)
+	}
+	if p := f.GetPreview(); p != nil {
+		out.Preview = &api.RescreeningPreview{Compared: int(p.Compared), Unnamed: int(p.Unnamed), Cases: int(p.Cases),
+			Lists: []api.RescreeningCount{}, ComputedAt: timeFromNs(p.AtNs)}
+		for _, c := range p.Counts {
+			out.Preview.Alerts += int(c.Alerts)
+			out.Preview.Lists = append(out.Preview.Lists,
+				api.RescreeningCount{List: c.List, Category: c.Category, Alerts: int(c.Alerts), Customers: int(c.Customers)})
 		}
-		idem, err := s.idempotencyKey(c, params.IdempotencyKey, hash)
-		if err != nil {
-			return err
-		}
-		found, err := s.Reviews.Judge(r.Context(), c, id, review.Judgement{List: in.List, Entry: in.Entry, Group: derefString(in.Group),
-			Judgement: string(in.Judgement), Rationale: derefString(in.Rationale)}, idem)
-		if err != nil {
-			return err
-		}
-		return writeJSON(w, http.StatusOK, screeningResponse(found, c.Test != ""))
-	})
+	}
+	return out
+}
+
+// addRescreeningNotes adds the unfinished full rescreening of a tenant to a status, or that of every tenant if
+// tenant is empty.
+func (s *Server) addRescreeningNotes(out *api.Status, tenant string) error {
+	notes, err := s.Screening.FullRescreeningNotes(tenant)
+	out.Notes = opt.Slice(append(opt.Value(out.Notes), notes...))
+	return err
+}
+
+func rescreeningResult(f screening.FullRescreening, err error) (*api.FullRescreening, error) {
+	if err != nil {
+		return nil, err
+	}
+	return fullRescreeningResponse(f), nil
 }

@@ -2,12 +2,14 @@ package rest
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"mime/multipart"
 	"net/http"
+	"slices"
 	"strings"
 
 	"gatehouse/appliance/base/problem"
@@ -103,14 +105,14 @@ func (f *formReader) fields(most map[string]int) (map[string][]byte, error) {
 		name := p.FormName()
 		limit, known := most[name]
 		if !known {
-			return all, problem.New(problem.UnknownMember, "unknown part %.80q", name).WithField(strings.ToValidUTF8(name, "?"))
+			return all, unknownPart(name)
 		}
 		key := name
 		if strings.HasSuffix(name, "[]") {
 			key += p.FileName()
 		}
 		if all[key] != nil {
-			return all, problem.New(problem.Malformed, "the part %s appears twice", name).WithField(name)
+			return all, repeatedPart(name)
 		}
 		if len(all) >= len(most)+maxChipFiles { // no field takes more files
 			return all, problem.New(problem.Malformed, "the form has too many files").WithField(name)
@@ -155,3 +157,42 @@ func wrapFormError(err error) error {
 	}
 	return problem.New(problem.Malformed, "the multipart body is incomplete").WithCause(err)
 }
+
+// readText adds a part to said, if it is one of the named text fields and not a duplicate.
+func readText(said map[string]string, p *multipart.Part, names ...string) error {
+	name := p.FormName()
+	if !slices.Contains(names, name) {
+		return unknownPart(name)
+	}
+	if _, twice := said[name]; twice {
+		return repeatedPart(name)
+	}
+	b, err := io.ReadAll(io.LimitReader(p, maxJSON))
+	said[name] = string(b)
+	return wrapFormError(err)
+}
+
+func unknownPart(name string) *problem.Problem {
+	return problem.New(problem.UnknownMember, "unknown part %.80q", name).WithField(strings.ToValidUTF8(name, "?"))
+}
+
+func repeatedPart(name string) error {
+	return problem.New(problem.Malformed, "the part %s appears twice", name).WithField(name)
+}
+
+// partReader remembers a read error of a form part, to distinguish it from a storage error.
+type partReader struct {
+	io.Reader
+	err error
+}
+
+func (p *partReader) Read(b []byte) (int, error) {
+	n, err := p.Reader.Read(b)
+	if err != nil && !errors.Is(err, io.EOF) {
+		p.err = err
+	}
+	return n, err
+}
+
+// explain returns the read error if there was one, and otherwise err, which is that of storing the part.
+func (p *partReader) explain(err error) error { return cmp.Or(wrapFormError(p.err), err) }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models/packs"
@@ -19,34 +20,22 @@ import (
 	"gatehouse/engine/face"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/onnx"
+	"gatehouse/store/audit"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
-// writeJSON writes v as a JSON response.
-func writeJSON(w http.ResponseWriter, code int, v any) error {
-	b, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("Content-Length", strconv.Itoa(len(b)+1))
-	w.WriteHeader(code)
-	_, _ = w.Write(append(b, '\n')) // a write error means that the client is gone
-	return nil
-}
-
 // WriteProblem writes a problem document.
 func WriteProblem(w http.ResponseWriter, request string, err error) {
 	p := ToProblem(err)
 	doc := api.Problem{Type: "urn:gatehouse:problem:" + string(p.Kind), Title: p.Kind.Title(), Status: p.Kind.Status(), Detail: p.Detail,
-		Field: ptrOrNil(p.Field), Limit: ptrOrNil(p.Limit), Next: ptrOrNil(p.Advice()), RequestId: ptrOrNil(request)}
+		Field: opt.Of(p.Field), Limit: opt.Of(p.Limit), Next: opt.Of(p.Advice()), RequestId: opt.Of(request)}
 	if len(p.Mistakes) > 0 {
 		doc.Mistakes = &[]api.Mistake{}
 		for _, m := range p.Mistakes {
-			*doc.Mistakes = append(*doc.Mistakes, api.Mistake{Line: ptrOrNil(m.Line), Column: ptrOrNil(m.Column), Text: m.Text})
+			*doc.Mistakes = append(*doc.Mistakes, api.Mistake{Line: opt.Of(m.Line), Column: opt.Of(m.Column), Text: m.Text})
 		}
 	}
 	b, err := json.Marshal(doc)
@@ -116,29 +105,21 @@ func ToProblem(err error) *problem.Problem {
 	return problem.New(problem.Internal, "the request could not be answered")
 }
 
-// derefString returns *s, or "" if s is nil.
-func derefString(s *string) string {
-	if s == nil {
-		return ""
-	}
-	return *s
-}
-
-// ptrOrNil returns a pointer to v, or nil if v is the zero value.
-func ptrOrNil[T comparable](v T) *T {
-	var zero T
-	if v == zero {
-		return nil
-	}
-	return &v
-}
-
 func timeFromNs(ns int64) time.Time { return time.Unix(0, ns).UTC() }
 
-func optionalTime(ns int64) *time.Time {
-	if ns == 0 {
+// convertAll converts each element of a list. The result is never nil, so that JSON shows an empty list.
+func convertAll[From, To any](all []From, convert func(From) To) []To {
+	out := make([]To, len(all))
+	for i, one := range all {
+		out[i] = convert(one)
+	}
+	return out
+}
+
+// locationResponse converts a location to its API form, which is nil if nothing is known.
+func locationResponse(l audit.Location) *api.Location {
+	if l == (audit.Location{}) {
 		return nil
 	}
-	t := timeFromNs(ns)
-	return &t
+	return &api.Location{Node: opt.Of(l.Node), Zone: opt.Of(l.Zone), Site: opt.Of(l.Site), Country: opt.Of(l.Country)}
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/reporting"
 )
 
@@ -21,33 +20,21 @@ const (
 	maxMissingGlyphs = 100
 )
 
-func (s *Server) GetSessionReport(w http.ResponseWriter, r *http.Request, session api.SessionID, params api.GetSessionReportParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := checkPurpose(params.Purpose); err != nil {
-			return err
-		}
-		return SendReport(w, r, func(ctx context.Context) (*reporting.File, error) {
-			return s.Reporting.OfSession(ctx, c, session, reportFileFormat(params.Format))
-		})
+func (s *Server) getSessionReport(r *request, session string, params api.GetSessionReportParams) error {
+	return SendReport(r.w, r.Request, func(ctx context.Context) (*reporting.File, error) {
+		return s.Reporting.OfSession(ctx, r.who, session, reportFileFormat(params.Format))
 	})
 }
 
-func (s *Server) GetSubjectReport(w http.ResponseWriter, r *http.Request, subject api.SubjectID, params api.GetSubjectReportParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := checkPurpose(params.Purpose); err != nil {
-			return err
-		}
-		return SendReport(w, r, func(ctx context.Context) (*reporting.File, error) {
-			return s.Reporting.OfSubject(ctx, c, subject, reportFileFormat(params.Format))
-		})
+func (s *Server) getSubjectReport(r *request, subject string, params api.GetSubjectReportParams) error {
+	return SendReport(r.w, r.Request, func(ctx context.Context) (*reporting.File, error) {
+		return s.Reporting.OfSubject(ctx, r.who, subject, reportFileFormat(params.Format))
 	})
 }
 
-func (s *Server) GetSecurityReport(w http.ResponseWriter, r *http.Request, params api.GetSecurityReportParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		return SendReport(w, r, func(ctx context.Context) (*reporting.File, error) {
-			return s.Reporting.ISO27001(ctx, c, reportFileFormat(params.Format))
-		})
+func (s *Server) getSecurityReport(r *request, params api.GetSecurityReportParams) error {
+	return SendReport(r.w, r.Request, func(ctx context.Context) (*reporting.File, error) {
+		return s.Reporting.ISO27001(ctx, r.who, reportFileFormat(params.Format))
 	})
 }
 

@@ -2,29 +2,32 @@ package rest
 
 import (
 	"fmt"
-	"net/http"
 	"strings"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/keys"
 )
 
-func (s *Server) writeSeal(w http.ResponseWriter) error {
+// sealAfter returns the status of the seal after a change of it, or passes on its error.
+func (s *Server) sealAfter(err error) (*api.Seal, error) {
+	if err != nil {
+		return nil, err
+	}
 	st := s.Admin.SealStatus()
 	out := api.Seal{Sealed: st.Sealed, Slots: []api.SealSlot{}}
 	for _, slot := range st.Slots {
 		out.Slots = append(out.Slots, sealSlotResponse(slot))
 		if slot.Given > 0 {
-			out.SharesGiven, out.SharesNeeded = ptrOrNil(slot.Given), ptrOrNil(slot.Threshold)
+			out.SharesGiven, out.SharesNeeded = opt.Of(slot.Given), opt.Of(slot.Threshold)
 		}
 	}
 	if hsm := s.HSM.Status(); hsm.Token != "" || hsm.Problem != "" {
-		out.Hsm = &api.SealHSM{Token: hsm.Token, FailedLogins: hsm.FailedLogins, Problem: ptrOrNil(hsm.Problem)}
+		out.Hsm = &api.SealHSM{Token: hsm.Token, FailedLogins: hsm.FailedLogins, Problem: opt.Of(hsm.Problem)}
 	}
-	out.Manual, out.Warning = ptrOrNil(st.Manual), ptrOrNil(strings.Join(sealWarnings(st), "; "))
-	return writeJSON(w, http.StatusOK, out)
+	out.Manual, out.Warning = opt.Of(st.Manual), opt.Of(strings.Join(sealWarnings(st), "; "))
+	return &out, nil
 }
 
 func sealWarnings(st keys.Status) (all []string) {
@@ -41,54 +44,35 @@ func sealWarnings(st keys.Status) (all []string) {
 }
 
 func sealSlotResponse(slot keys.Slot) api.SealSlot {
-	return api.SealSlot{Id: slot.ID, Kind: api.SealSlotKind(slot.Kind), CreatedAt: slot.Created.UTC(), Path: ptrOrNil(slot.Path),
-		Threshold: ptrOrNil(slot.Threshold), Shares: ptrOrNil(slot.Shares), HsmToken: ptrOrNil(slot.HSMKey.Token), HsmKey: ptrOrNil(slot.HSMKey.Label)}
+	return api.SealSlot{Id: slot.ID, Kind: api.SealSlotKind(slot.Kind), CreatedAt: slot.Created.UTC(), Path: opt.Of(slot.Path),
+		Threshold: opt.Of(slot.Threshold), Shares: opt.Of(slot.Shares), HsmToken: opt.Of(slot.HSMKey.Token), HsmKey: opt.Of(slot.HSMKey.Label)}
 }
 
-func (s *Server) GetSealStatus(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		platform, err := s.isPlatformTenant(c)
-		if err != nil {
-			return err
-		}
-		if !platform { // only the cluster's operators may see how the node is unsealed
-			return writeJSON(w, http.StatusOK, api.Seal{Sealed: s.Admin.SealStatus().Sealed, Slots: []api.SealSlot{}})
-		}
-		return s.writeSeal(w)
-	})
+func (s *Server) getSealStatus(r *request) (*api.Seal, error) {
+	platform, err := s.isPlatformTenant(r.who)
+	if err != nil {
+		return nil, err
+	}
+	if !platform { // only the cluster's operators may see how the node is unsealed
+		return &api.Seal{Sealed: s.Admin.SealStatus().Sealed, Slots: []api.SealSlot{}}, nil
+	}
+	return s.sealAfter(nil)
 }
 
-func (s *Server) SealNode(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := requireNoBody(r); err != nil {
-			return err
-		}
-		if err := s.Admin.Seal(r.Context(), c); err != nil {
-			return err
-		}
-		return s.writeSeal(w)
-	})
+func (s *Server) sealNode(r *request) (*api.Seal, error) {
+	return s.sealAfter(s.Admin.Seal(r.ctx, r.who))
 }
 
-func (s *Server) UnsealNode(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.UnsealRequest
-		if _, err := readJSON(r, &in); err != nil {
-			return err
-		}
-		m, err := s.unsealMethod(in)
-		if err != nil {
-			return err
-		}
-		if err := s.Admin.Unseal(r.Context(), c, m); err != nil {
-			return err
-		}
-		return s.writeSeal(w)
-	})
+func (s *Server) unsealNode(r *request, in api.UnsealRequest) (*api.Seal, error) {
+	m, err := s.unsealMethod(in)
+	if err != nil {
+		return nil, err
+	}
+	return s.sealAfter(s.Admin.Unseal(r.ctx, r.who, m))
 }
 
 func (s *Server) unsealMethod(in api.UnsealRequest) (keys.Method, error) {
-	file, hsm := in.File != nil && *in.File, in.Hsm != nil && *in.Hsm
+	file, hsm := opt.Value(in.File), opt.Value(in.Hsm)
 	given := 0
 	for _, one := range []bool{file, hsm, in.Passphrase != nil, in.Share != nil} {
 		if one {
@@ -109,26 +93,18 @@ func (s *Server) unsealMethod(in api.UnsealRequest) (keys.Method, error) {
 	return nil, problem.New(problem.BadValue, "exactly one of file, passphrase, share and hsm is required")
 }
 
-func (s *Server) AddSlot(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.SlotRequest
-		if _, err := readJSON(r, &in); err != nil {
-			return err
-		}
-		m, err := s.slotMethod(in)
-		if err != nil {
-			return err
-		}
-		slot, texts, err := s.Admin.AddSlot(r.Context(), c, m)
-		if err != nil {
-			return err
-		}
-		out := api.SlotAdded{Slot: sealSlotResponse(slot)}
-		if len(texts) > 0 {
-			out.Shares = &texts
-		}
-		return writeJSON(w, http.StatusCreated, out)
-	})
+func (s *Server) addSlot(r *request, in api.SlotRequest) (*api.SlotAdded, error) {
+	m, err := s.slotMethod(in)
+	if err != nil {
+		return nil, err
+	}
+	slot, texts, err := s.Admin.AddSlot(r.ctx, r.who, m)
+	if err != nil {
+		return nil, err
+	}
+	out := api.SlotAdded{Slot: sealSlotResponse(slot)}
+	out.Shares = opt.Slice(texts)
+	return &out, nil
 }
 
 func (s *Server) slotMethod(in api.SlotRequest) (keys.Method, error) {
@@ -161,29 +137,52 @@ func (s *Server) slotMethod(in api.SlotRequest) (keys.Method, error) {
 		}
 		return keys.Shares{Threshold: *in.Threshold, Count: *in.Shares}, nil
 	}
-	if in.HsmKey == nil {
-		return s.Admin.HSMMethod("")
+	return s.Admin.HSMMethod(opt.Value(in.HsmKey))
+}
+
+func (s *Server) removeSlot(r *request, slot string) (*api.Seal, error) {
+	return s.sealAfter(s.Admin.RemoveSlot(r.ctx, r.who, slot))
+}
+
+func (s *Server) resetHSMLogins(r *request) (*api.Seal, error) {
+	return s.sealAfter(s.Admin.ResetHSMLogins(r.ctx, r.who))
+}
+
+func (s *Server) getKeys(r *request) (*api.Keys, error) {
+	platform, err := s.isPlatformTenant(r.who)
+	if err != nil {
+		return nil, err
 	}
-	return s.Admin.HSMMethod(*in.HsmKey)
+	if !platform { // the keys belong to the cluster, and their count reveals the number of tenants
+		return &api.Keys{Levels: []api.KeyLevel{}}, nil
+	}
+	return s.keyStatus(r)
 }
 
-func (s *Server) RemoveSlot(w http.ResponseWriter, r *http.Request, slot string) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := s.Admin.RemoveSlot(r.Context(), c, slot); err != nil {
-			return err
-		}
-		return s.writeSeal(w)
-	})
+func (s *Server) rotateKeys(r *request) (*api.Keys, error) {
+	if err := s.Keys.Rotate(r.ctx, r.who); err != nil {
+		return nil, err
+	}
+	return s.keyStatus(r)
 }
 
-func (s *Server) ResetHSMLogins(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := requireNoBody(r); err != nil {
-			return err
-		}
-		if err := s.Admin.ResetHSMLogins(r.Context(), c); err != nil {
-			return err
-		}
-		return s.writeSeal(w)
-	})
+func (s *Server) keyStatus(r *request) (*api.Keys, error) {
+	levels, err := s.Keys.Levels(r.ctx)
+	if err != nil {
+		return nil, err
+	}
+	pending, err := s.Keys.PendingNodes(r.ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i, node := range pending {
+		pending[i] = s.Members.Directory.Name(node)
+	}
+	progress := s.Keys.Progress(r.ctx)
+	out := api.Keys{Levels: []api.KeyLevel{}, Step: opt.Of(progress.Step), PausedUntil: opt.Of(progress.PausedUntil.UTC())}
+	out.PendingNodes = opt.Slice(pending)
+	for _, l := range levels {
+		out.Levels = append(out.Levels, api.KeyLevel{Name: api.KeyLevelName(l.Name), Keys: l.Keys, Old: l.Old, Since: opt.Of(l.Since)})
+	}
+	return &out, nil
 }

@@ -1,9 +1,10 @@
 // Package rest implements the HTTPS API. Package api defines its contract, from which the routing is also
 // generated.
 //
-// The gate admits requests only according to the table in package access. Handlers only translate between
-// HTTP and the services, which do the work. The package must never put personal data or a key into a log or a
-// problem document.
+// The gate admits requests only according to the table in package access. Each operation has a handler of
+// its name, which the generated type operations calls after the checks that the description implies. Handlers only
+// translate between the API's types and the services, which do the work. The package must never put personal data
+// or a key into a log or a problem document.
 package rest
 
 import (
@@ -98,7 +99,7 @@ type Config struct {
 	MaxStandaloneOps func() int
 }
 
-// Server implements the generated interface.
+// Server has a handler for each operation of the API.
 type Server struct {
 	Config
 	denied        func(access.Caller)
@@ -107,8 +108,6 @@ type Server struct {
 	exports       *fairSemaphore // running exports, per tenant
 	texts         *customer.Texts
 }
-
-var _ ServerInterface = (*Server)(nil)
 
 // New returns the API's handlers. They call denied when a use case refuses a caller for lack of a role.
 func New(c Config, denied func(access.Caller)) (*Server, error) {
@@ -122,5 +121,5 @@ func New(c Config, denied func(access.Caller)) (*Server, error) {
 
 // Register adds the handlers of all operations to a router.
 func (s *Server) Register(router ServeMux) {
-	HandlerWithOptions(s, StdHTTPServerOptions{BaseRouter: router, ErrorHandlerFunc: s.writeParameterError})
+	HandlerWithOptions(operations{s}, StdHTTPServerOptions{BaseRouter: router, ErrorHandlerFunc: s.writeParameterError})
 }

@@ -1,11 +1,11 @@
 package rest
 
 import (
-	"net/http"
 	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/policy/ruleset/customer"
 	"gatehouse/appliance/kyc/verification/records"
@@ -21,32 +21,33 @@ type responseOptions struct {
 	currentVersion, version3, test bool
 }
 
-func (s *Server) responseOptionsFor(r *http.Request) responseOptions {
-	test := callerFrom(r).Test != ""
-	if VersionOf(r) == 1 {
+func (s *Server) responseOptionsFor(r *request) responseOptions {
+	test := r.who.Test != ""
+	if VersionOf(r.Request) == 1 {
 		return responseOptions{s.texts.English(), false, false, test}
 	}
 	said := s.texts.Negotiate(strings.Join(r.Header.Values("Accept-Language"), ","))
-	if p, err := s.Policies.Active(callerFrom(r).Tenant); err == nil { // on error, use the built-in texts
+	if p, err := s.Policies.Active(r.who.Tenant); err == nil { // on error, use the built-in texts
 		said = said.WithOverrides(p.Settings.Branding.Texts[said.Tag])
 	}
-	return responseOptions{said, true, VersionOf(r) >= 3, test}
+	return responseOptions{said, true, VersionOf(r.Request) >= 3, test}
 }
 
 // sessionResponse converts a session to its API form.
 func sessionResponse(x *session.Session, said responseOptions) api.Session {
 	out := api.Session{
 		Id: x.Id, Subject: x.Subject, Kind: x.Kind, State: api.SessionState(x.State), Priority: api.SessionPriorityInteractive,
-		CreatedAt: timeFromNs(x.CreatedNs), ExpiresAt: timeFromNs(x.ExpiresNs), SubmittedAt: optionalTime(x.SubmittedNs),
-		FinishedAt: optionalTime(x.FinishedNs),
-		Evidence:   []api.Evidence{}, Attempt: ptrOrNil(int(x.Attempt)), Failure: ptrOrNil(x.Failure), Test: ptrOrNil(said.test),
+		CreatedAt: timeFromNs(x.CreatedNs), ExpiresAt: timeFromNs(x.ExpiresNs), SubmittedAt: opt.Time(x.SubmittedNs),
+		FinishedAt: opt.Time(x.FinishedNs),
+		Evidence:   convertAll(state.Pictures(x.Evidence), evidenceResponse),
+		Attempt:    opt.Of(int(x.Attempt)), Failure: opt.Of(x.Failure), Test: opt.Of(said.test),
 	}
-	out.Attended = ptrOrNil(x.Attended)
+	out.Attended = opt.Of(x.Attended)
 	if x.Batch {
 		out.Priority = api.SessionPriorityBatch
 	}
 	if said.currentVersion {
-		out.CancelledAt, out.FaceSession = optionalTime(x.CancelledNs), ptrOrNil(x.FaceSession)
+		out.CancelledAt, out.FaceSession = opt.Time(x.CancelledNs), opt.Of(x.FaceSession)
 	}
 	if said.version3 {
 		out.State = api.SessionState(state.ShownState(x.Session))
@@ -57,27 +58,16 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 	if x.State == state.Erased {
 		out.Attempt = nil
 	}
-	if len(x.Metadata) > 0 {
-		own := api.Metadata(x.Metadata)
-		out.Metadata = &own
-	}
-	for _, e := range state.Pictures(x.Evidence) {
-		out.Evidence = append(out.Evidence, evidenceResponse(e))
-	}
+	out.Metadata = opt.If(api.Metadata(x.Metadata), len(x.Metadata) > 0)
 	addChip(&out, x.Session)
 	out.Capture = captureProgress(x.Session)
-	if again := session.Retakes(x.Session); len(again) > 0 {
-		out.Retakes = &[]api.Retake{}
-		for _, one := range again {
-			*out.Retakes = append(*out.Retakes, retakeResponse(one, said))
-		}
-	}
+	out.Retakes = opt.Slice(convertAll(session.Retakes(x.Session), func(r session.Retake) api.Retake { return retakeResponse(r, said) }))
 	if state.IsMonitoring(x.Session) {
-		out.Case, out.Review = ptrOrNil(x.Case), reviewResponse(x.Votes)
+		out.Case, out.Review = opt.Of(x.Case), reviewResponse(x.Votes)
 	}
 	if x.Decision != nil {
 		out.Decision = decisionResponse(x.Decision, x.Reasons, said)
-		out.Case, out.Review = ptrOrNil(x.Case), reviewResponse(x.Votes)
+		out.Case, out.Review = opt.Of(x.Case), reviewResponse(x.Votes)
 		switch { // version 1 has a single outcome: the current one
 		case said.currentVersion:
 		case x.State == state.InReview:
@@ -117,7 +107,7 @@ func updateCustomerTexts(d *api.Decision, now api.SessionState, said responseOpt
 			text = ""
 		}
 		heard[text] = true
-		r.Customer = ptrOrNil(text)
+		r.Customer = opt.Of(text)
 	}
 }
 
@@ -131,7 +121,7 @@ func (s *Server) withAuditHead(c access.Caller, x api.Session) api.Session {
 
 func evidenceResponse(e *command.Evidence) api.Evidence {
 	return api.Evidence{Id: e.Id, Slot: api.Slot(e.Slot), MediaType: e.Class, Bytes: e.Size, Tries: int(e.Tries),
-		AddedAt: timeFromNs(e.AddedNs), Refused: ptrOrNil(e.Refused)}
+		AddedAt: timeFromNs(e.AddedNs), Refused: opt.Of(e.Refused)}
 }
 
 func retakeResponse(r session.Retake, said responseOptions) api.Retake {
@@ -146,12 +136,10 @@ func decisionResponse(d *records.Decision, codes []string, said responseOptions)
 	if d.Evidence != nil {
 		out.Evidence = &d.Evidence
 	}
-	out.Settings, out.NotScreened = ptrOrNil(d.Settings), ptrOrNil(d.NotScreened())
+	out.Settings, out.NotScreened = opt.Of(d.Settings), opt.Of(d.NotScreened())
 	out.Location = locationResponse(d.Location)
 	out.Assurance = &api.Assurance{Document: d.Assurance.Document, CloningExcluded: d.Assurance.CloningExcluded, Presence: d.Assurance.Presence}
-	if len(d.Assurance.Waived) > 0 {
-		out.Assurance.Waived = &d.Assurance.Waived
-	}
+	out.Assurance.Waived = opt.Slice(d.Assurance.Waived)
 	if n := d.Nearest; n != nil {
 		out.Nearest = &api.NearestDecision{Outcome: api.DecisionOutcome(n.Outcome), Changes: []api.SignalChange{}}
 		for _, c := range n.Changes {
@@ -165,12 +153,12 @@ func decisionResponse(d *records.Decision, codes []string, said responseOptions)
 			r.Customer = said.Text(ruleset.CustomerCode(codes[i], r.Text), string(r.Class))
 		}
 		out.Reasons = append(out.Reasons, api.Reason{Rule: r.Rule, Signal: r.Signal, Outcome: api.DecisionOutcome(r.Outcome),
-			Class: ptrOrNil(api.ReasonClass(r.Class)), Text: r.Text, Customer: ptrOrNil(r.Customer)})
+			Class: opt.Of(api.ReasonClass(r.Class)), Text: r.Text, Customer: opt.Of(r.Customer)})
 	}
 	for _, g := range d.Signals {
-		out.Signals = append(out.Signals, api.Signal{Name: g.Name, Value: g.Value, Unit: ptrOrNil(g.Unit), Threshold: g.Threshold,
+		out.Signals = append(out.Signals, api.Signal{Name: g.Name, Value: g.Value, Unit: opt.Of(g.Unit), Threshold: g.Threshold,
 			Status: api.SignalStatus(g.Status),
-			Fmr:    g.FMR, Model: ptrOrNil(g.Model), Ms: ptrOrNil(g.Milliseconds), Note: ptrOrNil(g.Note)})
+			Fmr:    g.FMR, Model: opt.Of(g.Model), Ms: opt.Of(g.Milliseconds), Note: opt.Of(g.Note)})
 	}
 	for _, m := range d.Models {
 		out.Models = append(out.Models, api.Model{Name: m.Name, Sha256: m.SHA256})

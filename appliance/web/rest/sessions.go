@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"mime"
@@ -16,6 +15,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/policy"
@@ -29,45 +29,34 @@ import (
 	"gatehouse/store/state"
 )
 
-func (s *Server) CreateSession(w http.ResponseWriter, r *http.Request, params api.CreateSessionParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.SessionRequest
-		hash, err := readJSON(r, &in)
-		if err != nil {
-			return err
-		}
-		req, err := ParseSessionRequest(in, s.Now())
-		if err != nil {
-			return err
-		}
-		idem, err := s.idempotencyKey(c, params.IdempotencyKey, hash)
-		if err != nil {
-			return err
-		}
-		req.Retakes = VersionOf(r) > 1
-		if in.Capture != nil {
-			return s.createWithLink(w, r, c, req, *in.Capture, idem)
-		}
-		made, err := s.Sessions.Create(r.Context(), c, req, idem)
-		if err != nil {
-			return err
-		}
-		w.Header().Set("Location", "/v1/sessions/"+made.Id)
-		return writeJSON(w, http.StatusCreated, sessionResponse(made, s.responseOptionsFor(r)))
-	})
+func (s *Server) createSession(r *request, in api.SessionRequest) (*api.Session, error) {
+	req, err := ParseSessionRequest(in, s.Now())
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkKey(); err != nil {
+		return nil, err
+	}
+	req.Retakes = VersionOf(r.Request) > 1
+	if in.Capture != nil {
+		return s.createWithLink(r, req, *in.Capture)
+	}
+	made, err := s.Sessions.Create(r.ctx, r.who, req, r.idem)
+	if err != nil {
+		return nil, err
+	}
+	r.w.Header().Set("Location", "/v1/sessions/"+made.Id)
+	return new(sessionResponse(made, s.responseOptionsFor(r))), nil
 }
 
 // ParseSessionRequest validates and converts a request for a new session.
 func ParseSessionRequest(in api.SessionRequest, now time.Time) (session.Request, error) {
-	out := session.Request{Kind: string(in.Kind), Batch: in.Priority != nil && *in.Priority == api.SessionPriorityBatch}
+	out := session.Request{Kind: string(in.Kind), Subject: opt.Value(in.Subject), Batch: opt.Value(in.Priority) == api.SessionPriorityBatch}
 	bad := func(field, format string, args ...any) (session.Request, error) {
 		return out, problem.New(problem.BadValue, format, args...).WithField(field)
 	}
 	if err := checkKind(in); err != nil {
 		return out, err
-	}
-	if in.Subject != nil {
-		out.Subject = *in.Subject
 	}
 	switch {
 	case in.Priority != nil && !in.Priority.Valid():
@@ -81,7 +70,7 @@ func ParseSessionRequest(in api.SessionRequest, now time.Time) (session.Request,
 			return out, err
 		}
 	}
-	out.Attended = in.Attended != nil && *in.Attended
+	out.Attended = opt.Value(in.Attended)
 	if in.SubjectRef != nil {
 		if n := utf8.RuneCountInString(*in.SubjectRef); n == 0 || n > 256 {
 			return bad("subject_ref", "subject_ref must have 1 to 256 characters")
@@ -137,71 +126,48 @@ func parseConsent(in api.Consent, prefix string, now time.Time) (*command.Consen
 	return &command.Consent{TextVersion: in.TextVersion, GivenAtNs: in.GivenAt.UnixNano(), Channel: string(in.Channel)}, nil
 }
 
-func (s *Server) ListSessions(w http.ResponseWriter, r *http.Request, params api.ListSessionsParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		q, err := parseSessionQuery(&params)
-		if err != nil {
-			return err
-		}
-		q.NotCancelled = q.State == state.Expired && VersionOf(r) >= 3
-		if q != (session.Query{}) {
-			return s.findSessions(w, r, c, q, &params)
-		}
-		n, err := parseLimit(params.Limit)
-		if err != nil {
-			return err
-		}
-		after, err := decodeCursor(params.Cursor)
-		if err != nil {
-			return err
-		}
-		rows, err := s.Sessions.List(r.Context(), c, after, n)
-		if err != nil {
-			return err
-		}
-		out, said := api.Sessions{Sessions: []api.Session{}}, s.responseOptionsFor(r)
-		for _, row := range rows {
-			out.Sessions = append(out.Sessions, sessionResponse(&session.Session{Session: row}, said))
-		}
-		if len(rows) == n {
-			out.Next = ptrOrNil(encodeCursor(rows[n-1].Id))
-		}
-		return writeJSON(w, http.StatusOK, out)
-	})
+func (s *Server) listSessions(r *request, params api.ListSessionsParams) (*api.Sessions, error) {
+	q, err := parseSessionQuery(&params)
+	if err != nil {
+		return nil, err
+	}
+	q.NotCancelled = q.State == state.Expired && VersionOf(r.Request) >= 3
+	if q != (session.Query{}) {
+		return s.findSessions(r, q, &params)
+	}
+	after, n, err := parsePage(params.Cursor, params.Limit)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := s.Sessions.List(r.ctx, r.who, after, n)
+	return s.sessionsPage(r, rows, nextPage(rows, n, (*command.Session).GetId)), err
 }
 
-func (s *Server) GetSession(w http.ResponseWriter, r *http.Request, id api.SessionID, params api.GetSessionParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		d, err := parseWait(params.Wait, 0)
-		if err != nil {
-			return err
-		}
-		until, err := parseUntil(params.Until)
-		if err != nil {
-			return err
-		}
-		found, err := s.Sessions.Get(r.Context(), c, id)
-		if err == nil && d > 0 && !until.IsSatisfied(found.State) {
-			found, err = s.awaitDecision(r, c, id, d, until)
-		}
-		if err != nil {
-			return err
-		}
-		if params.IfNoneMatch != nil && len(*params.IfNoneMatch) > maxTag {
-			return problem.New(problem.BadValue, "If-None-Match must have at most %d characters", maxTag).WithField("If-None-Match")
-		}
-		said := s.responseOptionsFor(r)
-		tag, err := sessionETag(found, said)
-		if err != nil {
-			return err
-		}
-		w.Header().Set("ETag", tag)
-		if params.IfNoneMatch != nil && *params.IfNoneMatch == tag {
-			w.WriteHeader(http.StatusNotModified)
-			return nil
-		}
-		return writeJSON(w, http.StatusOK, s.withAuditHead(c, sessionResponse(found, said)))
-	})
+func (s *Server) getSession(r *request, id string, params api.GetSessionParams) (*api.Session, error) {
+	d, until, err := parseWait(params.Wait, 0, params.Until)
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.Sessions.Get(r.ctx, r.who, id)
+	if err == nil && d > 0 && !until.IsSatisfied(found.State) {
+		found, err = s.awaitDecision(r, id, d, until)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if params.IfNoneMatch != nil && len(*params.IfNoneMatch) > maxTag {
+		return nil, problem.New(problem.BadValue, "If-None-Match must have at most %d characters", maxTag).WithField("If-None-Match")
+	}
+	said := s.responseOptionsFor(r)
+	tag, err := sessionETag(found, said)
+	if err != nil {
+		return nil, err
+	}
+	r.w.Header().Set("ETag", tag)
+	if params.IfNoneMatch != nil && *params.IfNoneMatch == tag {
+		r.status = http.StatusNotModified
+	}
+	return new(s.withAuditHead(r.who, sessionResponse(found, said))), nil
 }
 
 // parseUntil parses the "until" parameter.
@@ -226,55 +192,48 @@ func sessionETag(x *session.Session, said responseOptions) (string, error) {
 	return fmt.Sprintf(`W/"%x"`, sum[:8]), err
 }
 
-func (s *Server) PutEvidence(w http.ResponseWriter, r *http.Request, id api.SessionID, slot api.SlotName, params api.PutEvidenceParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if slot == state.SlotChip {
-			return problem.New(problem.BadValue, "chip data is not a picture").WithField("slot").WithAdvice("send it to PUT /v1/sessions/{session}/chip")
-		}
-		if !slot.Valid() {
-			return problem.New(problem.BadValue, "unknown slot %.40q", slot).WithField("slot")
-		}
-		kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
-		if kind == "application/octet-stream" {
-			kind = "" // detect the type from the content
-		} else if err != nil || !format.IsSupported(kind) {
-			return problem.New(problem.BadMediaType, "evidence must be %s", format.JoinAlternatives(format.MediaTypes())).WithField("Content-Type")
-		}
-		sum, err := parseDigest(params.Digest)
-		if err != nil {
-			return err
-		}
-		if most := state.LookupSlot(string(slot)).MaxBytes; r.ContentLength > most {
-			return problem.New(problem.TooLarge, "the picture is too large").WithField("Content-Length").WithLimit(strconv.FormatInt(most, 10) + " bytes")
-		}
-		e, err := s.Sessions.Put(r.Context(), c, session.Upload{Session: id, Slot: string(slot), Type: kind, Digest: sum, Body: r.Body})
-		if err != nil {
-			return err
-		}
-		out := evidenceResponse(e)
-		if again := session.RetakeOf(e); again != nil {
-			out.Retake = ptrOrNil(retakeResponse(*again, s.responseOptionsFor(r)))
-		}
-		return writeJSON(w, http.StatusOK, out)
-	})
+func (s *Server) putEvidence(r *request, id string, slot api.Slot, params api.PutEvidenceParams) (*api.Evidence, error) {
+	if slot == state.SlotChip {
+		return nil, problem.New(problem.BadValue, "chip data is not a picture").WithField("slot").WithAdvice("send it to PUT /v1/sessions/{session}/chip")
+	}
+	if !slot.Valid() {
+		return nil, problem.New(problem.BadValue, "unknown slot %.40q", slot).WithField("slot")
+	}
+	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	if kind == "application/octet-stream" {
+		kind = "" // detect the type from the content
+	} else if err != nil || !format.IsSupported(kind) {
+		return nil, problem.New(problem.BadMediaType, "evidence must be %s", format.JoinAlternatives(format.MediaTypes())).WithField("Content-Type")
+	}
+	sum, err := parseDigest(params.Digest)
+	if err != nil {
+		return nil, err
+	}
+	if most := state.LookupSlot(string(slot)).MaxBytes; r.ContentLength > most {
+		return nil, problem.New(problem.TooLarge, "the picture is too large").WithField("Content-Length").WithLimit(strconv.FormatInt(most, 10) + " bytes")
+	}
+	e, err := s.Sessions.Put(r.ctx, r.who, session.Upload{Session: id, Slot: string(slot), Type: kind, Digest: sum, Body: r.Body})
+	if err != nil {
+		return nil, err
+	}
+	out := evidenceResponse(e)
+	if again := session.RetakeOf(e); again != nil {
+		out.Retake = opt.Of(retakeResponse(*again, s.responseOptionsFor(r)))
+	}
+	return &out, nil
 }
 
-func (s *Server) GetEvidence(w http.ResponseWriter, r *http.Request, id api.SessionID, slot api.SlotName, params api.GetEvidenceParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := checkPurpose(params.Purpose); err != nil {
-			return err
-		}
-		which, err := selectEvidence(string(slot), params.Evidence)
-		if err != nil {
-			return err
-		}
-		e, data, err := s.Sessions.Evidence(r.Context(), c, id, which)
-		if err != nil {
-			return err
-		}
-		s.sendEvidence(w, c, e, data)
-		return nil
-	})
+func (s *Server) getEvidence(r *request, id string, slot api.Slot, params api.GetEvidenceParams) error {
+	which, err := selectEvidence(string(slot), params.Evidence)
+	if err != nil {
+		return err
+	}
+	e, data, err := s.Sessions.Evidence(r.ctx, r.who, id, which)
+	if err != nil {
+		return err
+	}
+	s.sendEvidence(r, e, data)
+	return nil
 }
 
 // selectEvidence returns the ID that the request names, or else the slot.
@@ -289,95 +248,72 @@ func selectEvidence(slot string, id *string) (string, error) {
 }
 
 // sendEvidence writes the response and closes data.
-func (s *Server) sendEvidence(w http.ResponseWriter, c access.Caller, e *command.Evidence, data *replica.Reader) {
+func (s *Server) sendEvidence(r *request, e *command.Evidence, data *replica.Reader) {
 	defer data.Close()
-	w.Header().Set("Content-Type", e.Class)
-	w.Header().Set("Content-Length", strconv.FormatInt(data.Size(), 10))
-	w.WriteHeader(http.StatusOK)
-	if _, err := io.Copy(w, data); err != nil {
-		s.Log.Error("the evidence could not be read completely", "request", c.Request, "error", err)
+	r.w.Header().Set("Content-Type", e.Class)
+	r.w.Header().Set("Content-Length", strconv.FormatInt(data.Size(), 10))
+	r.w.WriteHeader(http.StatusOK)
+	if _, err := io.Copy(r.w, data); err != nil {
+		s.Log.Error("the evidence could not be read completely", "request", r.who.Request, "error", err)
 		panic(http.ErrAbortHandler) // so that the client sees that the response is incomplete
 	}
 }
 
-func (s *Server) AttendSession(w http.ResponseWriter, r *http.Request, id api.SessionID) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := requireNoBody(r); err != nil {
-			return err
-		}
-		if err := s.Sessions.Attend(r.Context(), c, id); err != nil {
-			return err
-		}
-		found, err := s.Sessions.Get(r.Context(), c, id)
-		if err != nil {
-			return err
-		}
-		return writeJSON(w, http.StatusOK, sessionResponse(found, s.responseOptionsFor(r)))
-	})
-}
-
-func (s *Server) SubmitSession(w http.ResponseWriter, r *http.Request, id api.SessionID, params api.SubmitSessionParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		d, err := parseWait(params.Wait, 0)
-		if err != nil {
-			return err
-		}
-		until, err := parseUntil(params.Until)
-		if err != nil {
-			return err
-		}
-		if err := requireNoBody(r); err != nil {
-			return err
-		}
-		idem, err := s.idempotencyKey(c, params.IdempotencyKey, requestHash(r))
-		if err != nil {
-			return err
-		}
-		again, err := proposal.LookupReplay(s.Sources.State, c.Client, idem)
-		if err != nil {
-			return err
-		}
-		if again == nil {
-			err = s.submitOnce(r, c, id, idem)
-		} else {
-			err = s.Sessions.CheckNotErased(r.Context(), c, id)
-		}
-		if err != nil {
-			return err
-		}
-		return s.waitAndWriteSession(w, r, c, id, d, until)
-	})
-}
-
-// requireNoBody returns an error if the request has a body.
-func requireNoBody(r *http.Request) error {
-	if n, err := io.CopyN(io.Discard, r.Body, 1); n > 0 {
-		return problem.New(problem.Malformed, "the operation does not accept a body")
-	} else if err != nil && !errors.Is(err, io.EOF) {
-		return err
+func (s *Server) attendSession(r *request, id string) (*api.Session, error) {
+	if err := s.Sessions.Attend(r.ctx, r.who, id); err != nil {
+		return nil, err
 	}
-	return nil
-}
-
-// waitAndWriteSession waits for a decision and writes the session. The status is 200 if it has the awaited
-// decision or needs another picture, and 202 otherwise.
-func (s *Server) waitAndWriteSession(w http.ResponseWriter, r *http.Request, c access.Caller, id string, d time.Duration, until session.WaitMode) error {
-	found, err := s.awaitDecision(r, c, id, d, until)
+	found, err := s.Sessions.Get(r.ctx, r.who, id)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	code := http.StatusAccepted
-	if until.IsSatisfied(found.State) || session.AwaitsRetake(found.Session) {
-		code = http.StatusOK
+	return new(sessionResponse(found, s.responseOptionsFor(r))), nil
+}
+
+func (s *Server) submitSession(r *request, id string, params api.SubmitSessionParams) (*api.Session, error) {
+	d, until, err := parseWait(params.Wait, 0, params.Until)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.requireNoBody(); err != nil {
+		return nil, err
+	}
+	if err := r.checkKey(); err != nil {
+		return nil, err
+	}
+	again, err := proposal.LookupReplay(s.Sources.State, r.who.Client, r.idem)
+	if err != nil {
+		return nil, err
+	}
+	if again == nil {
+		err = s.submitOnce(r, id, r.idem)
+	} else {
+		err = s.Sessions.CheckNotErased(r.ctx, r.who, id)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.awaitSession(r, id, d, until)
+}
+
+// awaitSession waits for a decision and returns the session. The status is 200 if it has the awaited
+// decision or needs another picture, and 202 otherwise.
+func (s *Server) awaitSession(r *request, id string, d time.Duration, until session.WaitMode) (*api.Session, error) {
+	found, err := s.awaitDecision(r, id, d, until)
+	if err != nil {
+		return nil, err
+	}
+	if !until.IsSatisfied(found.State) && !session.AwaitsRetake(found.Session) {
+		r.status = http.StatusAccepted
 	}
 	said := s.responseOptionsFor(r)
 	tag, err := sessionETag(found, said)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	w.Header().Set("ETag", tag)
-	w.Header().Set("Location", "/v1/sessions/"+id)
-	return writeJSON(w, code, s.withAuditHead(c, sessionResponse(found, said)))
+	r.w.Header().Set("ETag", tag)
+	r.w.Header().Set("Location", "/v1/sessions/"+id)
+	return new(s.withAuditHead(r.who, sessionResponse(found, said))), nil
 }
 
 // isCredentialValid reports whether the caller's credential is still valid.
@@ -397,135 +333,162 @@ func (s *Server) isCredentialValid(c access.Caller) bool {
 }
 
 // awaitDecision waits for a session's decision for at most d, or until the node stops.
-func (s *Server) awaitDecision(r *http.Request, c access.Caller, id string, d time.Duration, until session.WaitMode) (*session.Session, error) {
+func (s *Server) awaitDecision(r *request, id string, d time.Duration, until session.WaitMode) (*session.Session, error) {
 	if s.Stopping.Err() != nil {
 		d = 0
 	}
-	ctx, cancel := context.WithCancel(r.Context())
+	ctx, cancel := context.WithCancel(r.ctx)
 	defer cancel()
 	defer context.AfterFunc(s.Stopping, cancel)()
-	found, err := s.Sessions.Wait(ctx, c, id, d, until)
-	if err == nil && !s.isCredentialValid(c) {
+	found, err := s.Sessions.Wait(ctx, r.who, id, d, until)
+	if err == nil && !s.isCredentialValid(r.who) {
 		return nil, problem.New(problem.Unauthorized, "the credential was revoked")
 	}
 	return found, err
 }
 
-func (s *Server) StreamSession(w http.ResponseWriter, r *http.Request, id api.SessionID, params api.StreamSessionParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		until, err := parseUntil(params.Until)
+func (s *Server) streamSession(r *request, id string, params api.StreamSessionParams) error {
+	until, err := parseUntil(params.Until)
+	if err != nil {
+		return err
+	}
+	changed, stop := s.Sessions.Watch(id)
+	defer stop()
+	found, err := s.Sessions.Get(r.ctx, r.who, id)
+	if err != nil {
+		return err
+	}
+	control := http.NewResponseController(r.w)
+	if err := control.SetWriteDeadline(time.Now().Add(streamTimeout + MaxWait)); err != nil {
+		return err
+	}
+	r.w.Header().Set("Content-Type", EventStream)
+	r.w.WriteHeader(http.StatusOK)
+	end, beat := time.NewTimer(streamTimeout), time.NewTicker(heartbeatInterval)
+	defer end.Stop()
+	defer beat.Stop()
+	sent, said := "", s.responseOptionsFor(r)
+	for {
+		tag, err := sessionETag(found, said)
 		if err != nil {
 			return err
 		}
-		changed, stop := s.Sessions.Watch(id)
-		defer stop()
-		found, err := s.Sessions.Get(r.Context(), c, id)
-		if err != nil {
-			return err
-		}
-		control := http.NewResponseController(w)
-		if err := control.SetWriteDeadline(time.Now().Add(streamTimeout + MaxWait)); err != nil {
-			return err
-		}
-		w.Header().Set("Content-Type", EventStream)
-		w.WriteHeader(http.StatusOK)
-		end, beat := time.NewTimer(streamTimeout), time.NewTicker(heartbeatInterval)
-		defer end.Stop()
-		defer beat.Stop()
-		sent, said := "", s.responseOptionsFor(r)
-		for {
-			tag, err := sessionETag(found, said)
+		if tag != sent {
+			b, err := json.Marshal(sessionResponse(found, said))
 			if err != nil {
 				return err
 			}
-			if tag != sent {
-				b, err := json.Marshal(sessionResponse(found, said))
-				if err != nil {
-					return err
-				}
-				fmt.Fprintf(w, "id: %s\nevent: session\ndata: %s\n\n", tag, b)
-				sent = tag
-			}
-			if control.Flush() != nil || until.IsSatisfied(found.State) {
-				return nil
-			}
-			select {
-			case <-r.Context().Done():
-				return nil
-			case <-s.Stopping.Done():
-				return nil
-			case <-end.C:
-				return nil
-			case <-beat.C: // also picks up changes that send no notification, such as expiry
-				fmt.Fprint(w, ": still there\n\n")
-			case <-changed:
-			}
-			if !s.isCredentialValid(c) {
-				return nil // revoked meanwhile
-			}
-			if found, err = s.Sessions.Get(r.Context(), c, id); err != nil {
-				return nil // erased or sealed meanwhile: the stream ends
-			}
+			fmt.Fprintf(r.w, "id: %s\nevent: session\ndata: %s\n\n", tag, b)
+			sent = tag
 		}
-	})
+		if control.Flush() != nil || until.IsSatisfied(found.State) {
+			return nil
+		}
+		select {
+		case <-r.ctx.Done():
+			return nil
+		case <-s.Stopping.Done():
+			return nil
+		case <-end.C:
+			return nil
+		case <-beat.C: // also picks up changes that send no notification, such as expiry
+			fmt.Fprint(r.w, ": still there\n\n")
+		case <-changed:
+		}
+		if !s.isCredentialValid(r.who) {
+			return nil // revoked meanwhile
+		}
+		if found, err = s.Sessions.Get(r.ctx, r.who, id); err != nil {
+			return nil // erased or sealed meanwhile: the stream ends
+		}
+	}
 }
 
-func (s *Server) GetResult(w http.ResponseWriter, r *http.Request, id api.SessionID, params api.GetResultParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := checkPurpose(params.Purpose); err != nil {
-			return err
+func (s *Server) getResult(r *request, id string) (*api.Result, error) {
+	b, err := s.Sessions.Result(r.ctx, r.who, id)
+	if err != nil {
+		return nil, err
+	}
+	kept := struct {
+		Document, Face map[string]any
+		Likeness       *measurement.SearchResult `json:"likeness"`
+		Screening      *screening.Result
+		Print          *[]api.PrintedField
+		Expected       *api.ExpectedIdentity
+		EarlierSession *string                `json:"earlier_session"`
+		Chip           *api.ChipReport        `json:"chip"`
+		Challenge      *[]api.ChallengeTry    `json:"challenge"`
+		Customer       *api.MonitoredCustomer `json:"monitored_customer"`
+	}{}
+	if err := json.Unmarshal(b, &kept); err != nil {
+		return nil, problem.New(problem.Damaged, "the result cannot be read").WithCause(err)
+	}
+	_, votes, err := s.Sessions.CaseVotes(r.who.Tenant, id)
+	if err != nil {
+		return nil, err
+	}
+	if !session.IsStaff(r.who) {
+		votes = session.RedactVotes(votes)
+	}
+	out := api.Result{Session: id, Document: kept.Document, Face: kept.Face, Review: reviewResponse(votes),
+		Challenge: kept.Challenge, Screening: screeningResponse(kept.Screening, false), Test: opt.Of(r.who.Test != "")}
+	x, err := s.Sessions.Get(r.ctx, r.who, id)
+	if err != nil {
+		return nil, err
+	}
+	if VersionOf(r.Request) > 1 {
+		out.Kind = &x.Kind
+	}
+	if state.IsReauthentication(x.Session) {
+		out.Document = map[string]any{}
+	}
+	if x.Decision != nil {
+		out.NotScreened = opt.Of(x.Decision.NotScreened())
+	}
+	out.Print, out.Chip, out.Expected, out.EarlierSession = kept.Print, kept.Chip, kept.Expected, kept.EarlierSession
+	if out.MonitoredCustomer = kept.Customer; kept.Customer != nil {
+		out.Document, out.Face = map[string]any{}, map[string]any{}
+	}
+	if l := kept.Likeness; l != nil {
+		out.Likeness = &api.FaceSearch{Model: opt.Of(l.Model), Subjects: matchesResponse(&l.Subjects, state.FaceListSubjects),
+			Blocklist: matchesResponse(&l.Blocklist, state.FaceListBlocklist)}
+		if l.Applicants != nil {
+			out.Likeness.Applicants = matchesResponse(l.Applicants, state.FaceListApplicants)
 		}
-		b, err := s.Sessions.Result(r.Context(), c, id)
-		if err != nil {
-			return err
-		}
-		kept := struct {
-			Document, Face map[string]any
-			Likeness       *measurement.SearchResult `json:"likeness"`
-			Screening      *screening.Result
-			Print          *[]api.PrintedField
-			Expected       *api.ExpectedIdentity
-			EarlierSession *string                `json:"earlier_session"`
-			Chip           *api.ChipReport        `json:"chip"`
-			Challenge      *[]api.ChallengeTry    `json:"challenge"`
-			Customer       *api.MonitoredCustomer `json:"monitored_customer"`
-		}{}
-		if err := json.Unmarshal(b, &kept); err != nil {
-			return problem.New(problem.Damaged, "the result cannot be read").WithCause(err)
-		}
-		_, votes, err := s.Sessions.CaseVotes(c.Tenant, id)
-		if err != nil {
-			return err
-		}
-		if !session.IsStaff(c) {
-			votes = session.RedactVotes(votes)
-		}
-		out := api.Result{Session: id, Document: kept.Document, Face: kept.Face, Review: reviewResponse(votes),
-			Challenge: kept.Challenge, Screening: screeningResponse(kept.Screening, false), Test: ptrOrNil(c.Test != "")}
-		x, err := s.Sessions.Get(r.Context(), c, id)
-		if err != nil {
-			return err
-		}
-		if VersionOf(r) > 1 {
-			out.Kind = &x.Kind
-		}
-		if state.IsReauthentication(x.Session) {
-			out.Document = map[string]any{}
-		}
-		if x.Decision != nil {
-			out.NotScreened = ptrOrNil(x.Decision.NotScreened())
-		}
-		out.Print, out.Chip, out.Expected, out.EarlierSession = kept.Print, kept.Chip, kept.Expected, kept.EarlierSession
-		if out.MonitoredCustomer = kept.Customer; kept.Customer != nil {
-			out.Document, out.Face = map[string]any{}, map[string]any{}
-		}
-		if l := kept.Likeness; l != nil {
-			out.Likeness = &api.FaceSearch{Model: ptrOrNil(l.Model), Subjects: matchesResponse(&l.Subjects, state.FaceListSubjects),
-				Blocklist: matchesResponse(&l.Blocklist, state.FaceListBlocklist)}
-			if l.Applicants != nil {
-				out.Likeness.Applicants = matchesResponse(l.Applicants, state.FaceListApplicants)
-			}
-		}
-		return writeJSON(w, http.StatusOK, out)
-	})
+	}
+	return &out, nil
+}
+
+// checkKind checks that a request has the fields that its kind needs, and none that it cannot use.
+func checkKind(in api.SessionRequest) error {
+	bad := func(field, text string) error { return problem.New(problem.BadValue, "%s", text).WithField(field) }
+	switch reauthenticates := in.Kind == api.SessionKindReauthentication; {
+	case !in.Kind.Valid():
+		return bad("kind", "kind must be identity, reauthentication or document")
+	case !reauthenticates && in.Subject != nil:
+		return bad("subject", "subject is only for the kind reauthentication; use subject_ref")
+	case !reauthenticates:
+	case (in.Subject == nil) == (in.SubjectRef == nil):
+		return bad("subject_ref", "a re-authentication must name the customer, by either subject_ref or subject")
+	case in.Subject != nil && id.Check(id.Subject, *in.Subject) != nil:
+		return bad("subject", "subject must be the id of a subject")
+	case in.Expected != nil:
+		return bad("expected", "a re-authentication has no document to compare with an expected identity")
+	}
+	return nil
+}
+
+func (s *Server) cancelSession(r *request, id string) (*api.Session, error) {
+	ended, err := s.Sessions.Cancel(r.ctx, r.who, id)
+	if err != nil {
+		return nil, err
+	}
+	return new(s.withAuditHead(r.who, sessionResponse(ended, s.responseOptionsFor(r)))), nil
+}
+
+func (s *Server) unlockSubject(r *request, id string) (*api.Unlocked, error) {
+	if err := s.Sessions.Unlock(r.ctx, r.who, id); err != nil {
+		return nil, err
+	}
+	return &api.Unlocked{Subject: id}, nil
 }

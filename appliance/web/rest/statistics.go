@@ -2,48 +2,40 @@ package rest
 
 import (
 	"bytes"
-	"net/http"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
-
 	"gatehouse/appliance/kyc/verification/statistics"
 )
 
-func (s *Server) GetStatistics(w http.ResponseWriter, r *http.Request, p api.GetStatisticsParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if p.Format != nil && !p.Format.Valid() {
-			return problem.New(problem.BadValue, "unknown format %.20q: use json or csv", *p.Format).WithField("format")
-		}
-		report, err := s.Statistics.Report(r.Context(), c, statistics.Query{From: valueOrZero(p.From), To: valueOrZero(p.To), Zone: valueOrZero(p.Zone),
-			Branch: valueOrZero(p.Branch), Bucket: statistics.Bucket(valueOrZero(p.Bucket))})
-		if err != nil {
-			return err
-		}
-		if valueOrZero(p.Format) != api.StatisticsFormatCsv {
-			return writeJSON(w, http.StatusOK, statisticsResponse(report))
-		}
-		var file bytes.Buffer
-		if err := statistics.WriteCSV(&file, report); err != nil {
-			return err
-		}
-		w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-		w.Header().Set("Content-Disposition", "attachment; filename=statistics-"+report.Query.From+"-"+report.Query.To+".csv")
-		w.Write(file.Bytes()) // an error means that the client has gone
-		return nil
-	})
+func (s *Server) getStatistics(r *request, params api.GetStatisticsParams) error {
+	if params.Format != nil && !params.Format.Valid() {
+		return problem.New(problem.BadValue, "unknown format %.20q: use json or csv", *params.Format).WithField("format")
+	}
+	report, err := s.Statistics.Report(r.ctx, r.who, statistics.Query{From: opt.Value(params.From), To: opt.Value(params.To), Zone: opt.Value(params.Zone),
+		Branch: opt.Value(params.Branch), Bucket: statistics.Bucket(opt.Value(params.Bucket))})
+	if err != nil {
+		return err
+	}
+	if opt.Value(params.Format) != api.StatisticsFormatCsv {
+		return respond(r, new(statisticsResponse(report)), nil)
+	}
+	var file bytes.Buffer
+	if err := statistics.WriteCSV(&file, report); err != nil {
+		return err
+	}
+	r.w.Header().Set("Content-Disposition", "attachment; filename=statistics-"+report.Query.From+"-"+report.Query.To+".csv")
+	return r.sendText("text/csv; charset=utf-8", file.Bytes())
 }
 
 func statisticsResponse(r *statistics.Report) api.Statistics {
 	q := r.Query
-	out := api.Statistics{From: q.From, To: q.To, Zone: q.Zone, Branch: ptrOrNil(q.Branch), Bucket: api.StatisticsBucket(q.Bucket),
-		Notice: ptrOrNil(r.Notice), Restricted: r.Restricted,
+	out := api.Statistics{From: q.From, To: q.To, Zone: q.Zone, Branch: opt.Of(q.Branch), Bucket: api.StatisticsBucket(q.Bucket),
+		Notice: opt.Of(r.Notice), Restricted: r.Restricted,
 		Current: periodResponse(r.Current, r.Restricted), Previous: periodResponse(r.Previous, r.Restricted),
 		Branches: []api.StatisticsBranch{}, BranchNames: append([]string{}, r.BranchNames...), StoredBytes: int64(r.StoredBytes)}
-	if !r.Since.IsZero() {
-		out.Since = &r.Since
-	}
+	out.Since = opt.If(r.Since, !r.Since.IsZero())
 	for _, in := range r.Series {
 		out.Series = append(out.Series, api.StatisticsInterval{Start: in.Start, End: in.End, Totals: totalsResponse(in.Totals, r.Restricted)})
 	}
@@ -83,7 +75,7 @@ func costResponse(e *statistics.CostEstimate, verifications uint64) *api.Statist
 	if e == nil {
 		return nil
 	}
-	out := &api.StatisticsCost{Currency: e.Currency, Total: e.Total, PerVerification: ptrIf(e.PerVerification, verifications > 0), PricePerCheck: e.Comparison}
+	out := &api.StatisticsCost{Currency: e.Currency, Total: e.Total, PerVerification: opt.If(e.PerVerification, verifications > 0), PricePerCheck: e.Comparison}
 	for _, p := range e.Parts {
 		out.Parts = append(out.Parts, api.StatisticsCostPart{Name: p.Name, Amount: p.Amount, Share: p.Share})
 	}
@@ -99,19 +91,30 @@ func totalsResponse(t statistics.Totals, restricted bool) api.StatisticsTotals {
 		DocumentChecks: int64(t.DocumentChecks), DocumentChecksApproved: int64(t.DocumentChecksApproved), Cancelled: int64(t.Cancelled),
 		ReviewApproved: int64(t.ReviewApproved), ReviewRejected: int64(t.ReviewRejected),
 		DeadlinesMet: int64(t.DeadlinesMet), OtherDecisions: int64(t.OtherDecisions),
-		Suspected: ptrIf(int64(t.Suspected), !restricted), Attacks: ptrIf(int64(t.Attacks), !restricted),
-		ApprovalRate: ptrIf(t.ApprovalRate().Value()), ReviewRate: ptrIf(t.ReviewRate().Value()), RejectionRate: ptrIf(t.RejectionRate().Value()),
-		RetakeRate: ptrIf(t.RetakeRate().Value()), DeadlineRate: ptrIf(t.DeadlineRate().Value()), ErrorRate: ptrIf(t.ErrorRate().Value()),
-		DecideMedianSeconds: ptrIf(t.TimeToDecide.Median.Seconds(), decided), DecideP90Seconds: ptrIf(t.TimeToDecide.P90.Seconds(), decided),
-		ResultMedianSeconds: ptrIf(t.TimeToResult.Median.Seconds(), verified), ResultP90Seconds: ptrIf(t.TimeToResult.P90.Seconds(), verified),
+		Suspected: opt.If(int64(t.Suspected), !restricted), Attacks: opt.If(int64(t.Attacks), !restricted),
+		ApprovalRate: opt.If(t.ApprovalRate().Value()), ReviewRate: opt.If(t.ReviewRate().Value()), RejectionRate: opt.If(t.RejectionRate().Value()),
+		RetakeRate: opt.If(t.RetakeRate().Value()), DeadlineRate: opt.If(t.DeadlineRate().Value()), ErrorRate: opt.If(t.ErrorRate().Value()),
+		DecideMedianSeconds: opt.If(t.TimeToDecide.Median.Seconds(), decided), DecideP90Seconds: opt.If(t.TimeToDecide.P90.Seconds(), decided),
+		ResultMedianSeconds: opt.If(t.TimeToResult.Median.Seconds(), verified), ResultP90Seconds: opt.If(t.TimeToResult.P90.Seconds(), verified),
 		ComputeSeconds: t.ComputeTime.Seconds(), ReviewMinutes: t.ReviewTime.Minutes(), AddedBytes: int64(t.AddedBytes),
 	}
 }
 
-// ptrIf returns a pointer to v, or nil if v is not defined. Unlike ptrOrNil, it keeps a zero.
-func ptrIf[T any](v T, defined bool) *T {
-	if !defined {
-		return nil
+func (s *Server) getTariff(r *request) (*api.TariffStatus, error) {
+	t, err := s.Costs.Tariff(r.ctx, r.who)
+	return tariffResponse(t), err
+}
+
+func (s *Server) setTariff(r *request, in api.Tariff) (*api.TariffStatus, error) {
+	t, err := s.Costs.SetTariff(r.ctx, r.who, statistics.Tariff{Currency: in.Currency, ComputeHour: in.ComputeHour, StorageGBMonth: in.StorageGbMonth,
+		StorageMonths: in.StorageMonths, ReviewHour: in.ReviewHour, PricePerCheck: in.PricePerCheck})
+	return tariffResponse(t), err
+}
+
+func tariffResponse(t *statistics.Tariff) *api.TariffStatus {
+	if t == nil {
+		return &api.TariffStatus{}
 	}
-	return &v
+	return &api.TariffStatus{Tariff: &api.Tariff{Currency: t.Currency, ComputeHour: t.ComputeHour, StorageGbMonth: t.StorageGBMonth,
+		StorageMonths: t.StorageMonths, ReviewHour: t.ReviewHour, PricePerCheck: t.PricePerCheck}}
 }

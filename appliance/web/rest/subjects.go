@@ -1,86 +1,73 @@
 package rest
 
 import (
-	"net/http"
 	"slices"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/audit"
 )
 
-func (s *Server) GetSubject(w http.ResponseWriter, r *http.Request, id string, params api.GetSubjectParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := checkPurpose(params.Purpose); err != nil {
-			return err
-		}
-		u, err := s.Subjects.Subject(r.Context(), c, id)
-		if err != nil {
-			return err
-		}
-		out := api.Subject{Id: u.Id, CreatedAt: timeFromNs(u.CreatedNs), ErasedAt: optionalTime(u.ErasedNs),
-			SubjectRef: ptrOrNil(u.Reference), Sessions: u.Sessions, OnHold: ptrOrNil(u.Held), Test: ptrOrNil(c.Test != "")}
-		if len(u.Linked) > 0 {
-			out.Linked = &u.Linked
-		}
-		if m := u.Monitoring; m != nil {
-			out.Monitoring = &api.Monitoring{Session: m.Id, State: m.State, Since: timeFromNs(m.CreatedNs), EndedAt: optionalTime(m.MonitoringEndedNs)}
-		}
-		if p := u.Person; p.Relationship != "" {
-			out.Relationship = &api.Relationship{State: api.RelationshipState(p.Relationship), Since: timeFromNs(p.RelationshipNs)}
-		}
-		if out.Sessions == nil {
-			out.Sessions = []string{}
-		}
-		return writeJSON(w, http.StatusOK, out)
-	})
+func (s *Server) getSubject(r *request, id string) (*api.Subject, error) {
+	u, err := s.Subjects.Subject(r.ctx, r.who, id)
+	if err != nil {
+		return nil, err
+	}
+	out := api.Subject{Id: u.Id, CreatedAt: timeFromNs(u.CreatedNs), ErasedAt: opt.Time(u.ErasedNs),
+		SubjectRef: opt.Of(u.Reference), Sessions: u.Sessions, OnHold: opt.Of(u.Held), Test: opt.Of(r.who.Test != "")}
+	out.Linked = opt.Slice(u.Linked)
+	if m := u.Monitoring; m != nil {
+		out.Monitoring = &api.Monitoring{Session: m.Id, State: m.State, Since: timeFromNs(m.CreatedNs), EndedAt: opt.Time(m.MonitoringEndedNs)}
+	}
+	if p := u.Person; p.Relationship != "" {
+		out.Relationship = &api.Relationship{State: api.RelationshipState(p.Relationship), Since: timeFromNs(p.RelationshipNs)}
+	}
+	if out.Sessions == nil {
+		out.Sessions = []string{}
+	}
+	return &out, nil
 }
 
-func (s *Server) EraseSubject(w http.ResponseWriter, r *http.Request, id string, params api.EraseSubjectParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := checkErasureReason(params.Reason); err != nil {
-			return err
-		}
-		u, removed, err := s.Subjects.Erase(r.Context(), c, id, string(params.Reason))
-		if err != nil {
-			return err
-		}
-		return writeJSON(w, http.StatusOK, api.Erasure{Subject: u.Id, ErasedAt: timeFromNs(u.ErasedNs), EvidenceRemoved: &removed,
-			Linked: ptrOrNil(len(u.Linked)), Pending: []string{pendingErasure}})
-	})
+func (s *Server) eraseSubject(r *request, id string, params api.EraseSubjectParams) (*api.Erasure, error) {
+	if err := checkErasureReason(params.Reason); err != nil {
+		return nil, err
+	}
+	u, removed, err := s.Subjects.Erase(r.ctx, r.who, id, string(params.Reason))
+	if err != nil {
+		return nil, err
+	}
+	return &api.Erasure{Subject: u.Id, ErasedAt: timeFromNs(u.ErasedNs), EvidenceRemoved: &removed,
+		Linked: opt.Of(len(u.Linked)), Pending: []string{pendingErasure}}, nil
 }
 
-func (s *Server) GetErasureCertificate(w http.ResponseWriter, r *http.Request, id string) {
-	s.handle(w, r, func(c access.Caller) error {
-		k, err := s.Subjects.Certificate(r.Context(), c, id)
-		if err != nil {
-			return err
-		}
-		return s.writeCertificate(w, k)
-	})
+func (s *Server) getErasureCertificate(r *request, id string) (*api.ErasureCertificate, error) {
+	return s.certificateResult(s.Subjects.Certificate(r.ctx, r.who, id))
 }
 
-func (s *Server) writeCertificate(w http.ResponseWriter, k *customers.Certificate) error {
-	out := api.ErasureCertificate{Subject: k.Subject, IssuedAt: k.Issued, ErasedAt: k.Erased, KeysDestroyedAt: ptrOrNil(k.Keys),
-		BackupUntil: ptrOrNil(k.Backup),
+func (s *Server) certificateResult(k *customers.Certificate, err error) (*api.ErasureCertificate, error) {
+	if err != nil {
+		return nil, err
+	}
+	out := api.ErasureCertificate{Subject: k.Subject, IssuedAt: k.Issued, ErasedAt: k.Erased, KeysDestroyedAt: opt.Of(k.Keys),
+		BackupUntil: opt.Of(k.Backup),
 		Complete:    k.Complete(), Nodes: erasureNodes(k, k.Nodes), Note: k.Note}
 	for i, n := range k.Nodes {
-		out.Nodes[i].Down = ptrOrNil(n.At.IsZero() && !slices.Contains(k.Standbys, n.Node) && !s.Members.IsUp(n.Node))
+		out.Nodes[i].Down = opt.Of(n.At.IsZero() && !slices.Contains(k.Standbys, n.Node) && !s.Members.IsUp(n.Node))
 	}
-	if out.TierPending = ptrOrNil(k.TierPending); len(k.FormerTiers) > 0 {
+	if out.TierPending = opt.Of(k.TierPending); len(k.FormerTiers) > 0 {
 		out.FormerTiers = &k.FormerTiers
 	}
 	if archiver.IsCopy(s.Backup.State) { // what a copy knows as former disks and backups is in use in production
-		out.Copy = ptrOrNil(true)
-		return writeJSON(w, http.StatusOK, out)
+		out.Copy = opt.Of(true)
+		return &out, nil
 	}
 	if len(k.Removed) > 0 {
 		removed := erasureNodes(k, k.Removed)
 		for i, d := range k.FormerDisks {
-			removed[i].Name, removed[i].Replaced = ptrOrNil(d.Name), ptrOrNil(d.Replaced)
+			removed[i].Name, removed[i].Replaced = opt.Of(d.Name), opt.Of(d.Replaced)
 		}
 		out.RemovedNodes = &removed
 	}
@@ -90,17 +77,17 @@ func (s *Server) writeCertificate(w http.ResponseWriter, k *customers.Certificat
 			former[i].Since = since
 		}
 		for i, target := range k.KeyTargets {
-			former[i].KeysTarget = ptrOrNil(target)
+			former[i].KeysTarget = opt.Of(target)
 		}
 		out.FormerBackups = &former
 	}
-	return writeJSON(w, http.StatusOK, out)
+	return &out, nil
 }
 
 func erasureNodes(k *customers.Certificate, all []audit.NodeErasure) []api.ErasureNode {
 	out := []api.ErasureNode{}
 	for _, n := range all {
-		out = append(out, api.ErasureNode{Node: n.Node, Name: ptrOrNil(k.Names[n.Node]), At: ptrOrNil(n.At)})
+		out = append(out, api.ErasureNode{Node: n.Node, Name: opt.Of(k.Names[n.Node]), At: opt.Of(n.At)})
 	}
 	return out
 }
@@ -110,4 +97,31 @@ func checkErasureReason(r api.ErasureReason) error {
 		return problem.New(problem.BadValue, "reason must be subject_request, retention, error or legal").WithField("reason")
 	}
 	return nil
+}
+
+func (s *Server) searchSubjects(r *request, in api.SubjectQuery) (*api.SubjectMatches, error) {
+	m, err := s.Subjects.Search(r.ctx, r.who, in.Text)
+	if err != nil {
+		return nil, err
+	}
+	out := api.SubjectMatches{Subjects: []api.SubjectMatch{}, Total: m.Total, Building: m.Building, Unreadable: m.Unreadable}
+	for _, one := range m.Customers {
+		out.Subjects = append(out.Subjects,
+			api.SubjectMatch{Id: one.Subject, Name: opt.Of(one.Name), SubjectRef: opt.Of(one.Reference), CreatedAt: timeFromNs(one.CreatedNs)})
+	}
+	return &out, nil
+}
+
+func (s *Server) getScreeningHistory(r *request, id string) (*api.ScreeningHistory, error) {
+	h, err := s.Reviews.History(r.ctx, r.who, id)
+	if err != nil {
+		return nil, err
+	}
+	out := api.ScreeningHistory{Subject: id, KnownPep: h.KnownPEP, Events: []api.ScreeningEvent{}, Test: opt.Of(r.who.Test != "")}
+	for _, e := range h.Events {
+		out.Events = append(out.Events, api.ScreeningEvent{Kind: e.Kind, At: timeFromNs(e.At.UnixNano()), By: opt.Of(e.By),
+			Session: opt.Of(e.Session), List: e.List, Version: opt.Of(e.Version), Entry: e.Entry, Name: opt.Of(e.Name),
+			Category: opt.Of(string(e.Category)), Score: opt.Of(e.Score), Rationale: opt.Of(e.Note)})
+	}
+	return &out, nil
 }

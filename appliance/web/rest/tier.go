@@ -1,38 +1,32 @@
 package rest
 
 import (
-	"cmp"
-	"net/http"
-
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/store/backup"
 )
 
-func (s *Server) GetTier(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		platform, err := s.isPlatformTenant(c)
-		if err != nil {
-			return err
-		}
-		return s.writeTier(w, r, platform, nil)
-	})
+func (s *Server) getTier(r *request) (*api.Tier, error) {
+	platform, err := s.isPlatformTenant(r.who)
+	if err != nil {
+		return nil, err
+	}
+	return s.tierStatus(r, platform, nil)
 }
 
-// writeTier responds with the tier's status. A tenant other than the platform tenant learns only whether there is a
+// tierStatus returns the tier's status. A tenant other than the platform tenant learns only whether there is a
 // tier, because the figures reveal other tenants' activity.
-func (s *Server) writeTier(w http.ResponseWriter, r *http.Request, platform bool, unasked []string) error {
+func (s *Server) tierStatus(r *request, platform bool, unasked []string) (*api.Tier, error) {
 	t, err := s.Tier.Status()
 	if platform {
-		t, err = s.Tier.Check(r.Context())
+		t, err = s.Tier.Check(r.ctx)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	out := api.Tier{Enabled: t.Enabled}
 	if !platform {
-		return writeJSON(w, http.StatusOK, out)
+		return &out, nil
 	}
 	targets := []api.TierTarget{}
 	for _, one := range t.Targets {
@@ -43,48 +37,36 @@ func (s *Server) writeTier(w http.ResponseWriter, r *http.Request, platform bool
 		}
 		targets = append(targets, target)
 	}
-	out.Targets, out.ScrubbedAt, out.Error = &targets, ptrOrNil(t.Scrubbed), ptrOrNil(t.Problem)
-	out.Repaired, out.Lost = ptrOrNil(t.Repaired), ptrOrNil(t.Lost)
+	out.Targets, out.ScrubbedAt, out.Error = &targets, opt.Of(t.Scrubbed), opt.Of(t.Problem)
+	out.Repaired, out.Lost = opt.Of(t.Repaired), opt.Of(t.Lost)
 	if t.Enabled {
 		out.AfterDays = &t.AfterDays
 	}
-	if len(unasked) > 0 {
-		out.UncheckedNodes = &unasked
+	out.UncheckedNodes = opt.Slice(unasked)
+	return &out, nil
+}
+
+func (s *Server) enableTier(r *request, in api.TierRequest) (*api.Tier, error) {
+	if in.Target == "" || in.AfterDays == nil {
+		return nil, problem.New(problem.BadValue, "target and after_days are required: a folder or store, and the age at which pictures move there")
 	}
-	return writeJSON(w, http.StatusOK, out)
+	l := storeLocation(in.Target, in.Access, in.StoreAuthority, in.StoreTls12)
+	unasked, err := s.Tier.Enable(r.ctx, r.who, l, *in.AfterDays)
+	if err != nil {
+		return nil, err
+	}
+	return s.tierStatus(r, true, unasked)
 }
 
-func (s *Server) EnableTier(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.TierRequest
-		if _, err := readJSON(r, &in); err != nil {
-			return err
-		}
-		if in.Target == "" || in.AfterDays == nil {
-			return problem.New(problem.BadValue, "target and after_days are required: a folder or store, and the age at which pictures move there")
-		}
-		l := backup.Location{Address: in.Target, Authority: *cmp.Or(in.StoreAuthority, new("")), AllowTLS12: in.StoreTls12 != nil && *in.StoreTls12}
-		if in.Access != nil {
-			l.Access = backup.Credentials{Key: in.Access.Key, Secret: in.Access.Secret}
-		}
-		unasked, err := s.Tier.Enable(r.Context(), c, l, *in.AfterDays)
-		if err != nil {
-			return err
-		}
-		return s.writeTier(w, r, true, unasked)
-	})
-}
-
-func (s *Server) DisableTier(w http.ResponseWriter, r *http.Request, p api.DisableTierParams) {
-	s.handle(w, r, func(c access.Caller) (err error) {
-		if p.Forget != nil {
-			err = s.Tier.Forget(r.Context(), c, *p.Forget)
-		} else {
-			err = s.Tier.Disable(r.Context(), c)
-		}
-		if err != nil {
-			return err
-		}
-		return s.writeTier(w, r, true, nil)
-	})
+func (s *Server) disableTier(r *request, params api.DisableTierParams) (*api.Tier, error) {
+	var err error
+	if params.Forget != nil {
+		err = s.Tier.Forget(r.ctx, r.who, *params.Forget)
+	} else {
+		err = s.Tier.Disable(r.ctx, r.who)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.tierStatus(r, true, nil)
 }

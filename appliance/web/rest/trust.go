@@ -9,44 +9,26 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/policy/trust"
 )
 
-func (s *Server) GetTrust(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		status, err := s.Trust.Status(r.Context(), c)
-		return writeTrust(w, status, err)
-	})
+func (s *Server) getTrust(r *request) (*api.TrustStore, error) {
+	return trustResult(s.Trust.Status(r.ctx, r.who))
 }
 
-func (s *Server) ChangeTrust(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		change, release, err := s.ReceiveTrust(w, r)
-		defer release()
-		if err != nil {
-			return err
-		}
-		status, err := s.Trust.Propose(r.Context(), c, change)
-		return writeTrust(w, status, err)
-	})
+func (s *Server) changeTrust(r *request) (*api.TrustStore, error) {
+	change, release, err := s.ReceiveTrust(r.w, r.Request)
+	defer release()
+	if err != nil {
+		return nil, err
+	}
+	return trustResult(s.Trust.Propose(r.ctx, r.who, change))
 }
 
-func (s *Server) ApproveTrust(w http.ResponseWriter, r *http.Request, params api.ApproveTrustParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		var in api.TrustApproval
-		hash, err := readJSON(r, &in)
-		if err != nil {
-			return err
-		}
-		idem, err := s.idempotencyKey(c, params.IdempotencyKey, hash)
-		if err != nil {
-			return err
-		}
-		status, err := s.Trust.Resolve(r.Context(), c, in.Version, in.Approve, idem)
-		return writeTrust(w, status, err)
-	})
+func (s *Server) approveTrust(r *request, in api.TrustApproval) (*api.TrustStore, error) {
+	return trustResult(s.Trust.Resolve(r.ctx, r.who, in.Version, in.Approve, r.idem))
 }
 
 // ReceiveTrust reads a change of the trust store from a multipart form, within the budget for buffered forms. The
@@ -93,16 +75,16 @@ func addTrustPart(change *trust.Change, name string, f trust.File) error {
 			return problem.New(problem.BadValue, "uidai must be true or false").WithField(name)
 		}
 	default:
-		return problem.New(problem.UnknownMember, "unknown part %.80q", name).WithField(strings.ToValidUTF8(name, "?"))
+		return unknownPart(name)
 	}
 	return nil
 }
 
-func writeTrust(w http.ResponseWriter, s *trust.Status, err error) error {
+func trustResult(s *trust.Status, err error) (*api.TrustStore, error) {
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := api.TrustStore{Items: trustItems(s.Items), Cscas: trustedCSCAs(s.CSCAs), Unreadable: ptrOrNil(s.Unreadable), Notes: append([]string{}, s.Notes...)}
+	out := api.TrustStore{Items: trustItems(s.Items), Cscas: trustedCSCAs(s.CSCAs), Unreadable: opt.Of(s.Unreadable), Notes: append([]string{}, s.Notes...)}
 	if v := s.Active; v != nil {
 		out.Version, out.ProposedBy, out.ApprovedBy, out.ApprovedAt = &v.Id, new(v.By.GetId()), new(v.ApprovedBy.GetId()), new(time.Unix(0, v.ApprovedNs).UTC())
 	}
@@ -114,14 +96,14 @@ func writeTrust(w http.ResponseWriter, s *trust.Status, err error) error {
 				api.TrustCountry{Country: c.Country, Added: trustedCSCAs(c.Added), Removed: trustedCSCAs(c.Removed), After: c.After})
 		}
 	}
-	return writeJSON(w, http.StatusOK, out)
+	return &out, nil
 }
 
 func trustItems(all []trust.ItemStatus) []api.TrustItem {
 	out := []api.TrustItem{}
 	for _, i := range all {
 		out = append(out, api.TrustItem{Id: i.ID, Kind: string(i.Kind), Name: i.Name, Country: i.Country, Sha256: i.SHA256, IssuedAt: i.Issued,
-			ExpiresAt: i.Expires, Stale: i.Stale, Count: i.Count, Root: ptrOrNil(i.RootName), RootSha256: ptrOrNil(i.RootSHA256),
+			ExpiresAt: i.Expires, Stale: i.Stale, Count: i.Count, Root: opt.Of(i.RootName), RootSha256: opt.Of(i.RootSHA256),
 			Defects: append([]string{}, i.Defects...)})
 	}
 	return out

@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/verification/session"
@@ -31,71 +32,65 @@ func maxVerificationBytes() int64 {
 	return size
 }
 
-// Verify runs a whole verification in one call. A repeated call resumes where the first one stopped, because
+// verify runs a whole verification in one call. A repeated call resumes where the first one stopped, because
 // each step is one idempotent command.
-func (s *Server) Verify(w http.ResponseWriter, r *http.Request, params api.VerifyParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		d, err := parseWait(params.Wait, defaultWait)
-		if err != nil {
-			return err
-		}
-		until, err := parseUntil(params.Until)
-		if err != nil {
-			return err
-		}
-		r.Body = http.MaxBytesReader(w, r.Body, maxVerificationBytes())
-		parts, err := newFormReader(r)
-		if err != nil {
-			return err
-		}
-		early := &bufferedPictures{budget: &s.forms}
-		defer early.release()
-		chips := &chipForm{budget: &s.forms}
-		defer chips.release()
-		b, err := parts.readSessionPart(early, chips)
-		if err != nil {
-			return err
-		}
-		id, repeated, err := s.createFormSession(r, c, params.IdempotencyKey, b)
-		if err != nil {
-			return err
-		}
-		if err := s.storeEvidence(r, c, id, repeated, early.pictures, chips, parts); err != nil {
-			return err
-		}
-		if repeated {
-			err = s.resumeSubmission(r, c, id)
-		} else {
-			err = s.Sessions.SubmitAdmitted(r.Context(), c, id)
-		}
-		// All pictures have arrived, so EvidenceMissing means that one was refused on upload. The response
-		// reports that.
-		if err != nil && !errors.Is(err, problem.New(problem.EvidenceMissing, "")) {
-			return err
-		}
-		return s.waitAndWriteSession(w, r, c, id, d, until)
-	})
+func (s *Server) verify(r *request, params api.VerifyParams) (*api.Session, error) {
+	d, until, err := parseWait(params.Wait, defaultWait, params.Until)
+	if err != nil {
+		return nil, err
+	}
+	r.Body = http.MaxBytesReader(r.w, r.Body, maxVerificationBytes())
+	parts, err := newFormReader(r.Request)
+	if err != nil {
+		return nil, err
+	}
+	early := &bufferedPictures{budget: &s.forms}
+	defer early.release()
+	chips := &chipForm{budget: &s.forms}
+	defer chips.release()
+	b, err := parts.readSessionPart(early, chips)
+	if err != nil {
+		return nil, err
+	}
+	id, repeated, err := s.createFormSession(r, b)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.storeEvidence(r, id, repeated, early.pictures, chips, parts); err != nil {
+		return nil, err
+	}
+	if repeated {
+		err = s.resumeSubmission(r, id)
+	} else {
+		err = s.Sessions.SubmitAdmitted(r.ctx, r.who, id)
+	}
+	// All pictures have arrived, so EvidenceMissing means that one was refused on upload. The response
+	// reports that.
+	if err != nil && !errors.Is(err, problem.New(problem.EvidenceMissing, "")) {
+		return nil, err
+	}
+	return s.awaitSession(r, id, d, until)
 }
 
 // resumeSubmission submits the session that an earlier call created, unless that call already submitted it. A
 // submitted session may since have been returned for a retake, and must not be submitted again.
-func (s *Server) resumeSubmission(r *http.Request, c access.Caller, id string) error {
-	found, err := s.Sessions.Get(r.Context(), c, id)
+func (s *Server) resumeSubmission(r *request, id string) error {
+	found, err := s.Sessions.Get(r.ctx, r.who, id)
 	if err != nil || found.Attempt > 0 {
 		return err
 	}
-	return s.submitOnce(r, c, id, nil)
+	return s.submitOnce(r, id, nil)
 }
 
 // submitOnce submits the session. It does nothing if the session is already submitted.
-func (s *Server) submitOnce(r *http.Request, c access.Caller, id string, idem *proposal.Idempotency) error {
-	found, err := s.Sessions.Get(r.Context(), c, id)
+func (s *Server) submitOnce(r *request, id string, idem *proposal.Idempotency) error {
+	found, err := s.Sessions.Get(r.ctx, r.who, id)
 	if err != nil || isSubmitted(found.State) {
 		return err
 	}
-	err = s.Sessions.Submit(r.Context(), c, id, idem)
+	err = s.Sessions.Submit(r.ctx, r.who, id, idem)
 	if errors.Is(err, problem.New(problem.SessionClosed, "")) {
-		if found, unread := s.Sessions.Get(r.Context(), c, id); unread == nil && isSubmitted(found.State) {
+		if found, unread := s.Sessions.Get(r.ctx, r.who, id); unread == nil && isSubmitted(found.State) {
 			return nil // a concurrent call has submitted it
 		}
 	}
@@ -108,7 +103,7 @@ func isSubmitted(at string) bool {
 
 // createFormSession creates the session for a form's "session" part, or finds the session that an earlier
 // call created.
-func (s *Server) createFormSession(r *http.Request, c access.Caller, key *api.IdempotencyKey, b []byte) (id string, repeated bool, err error) {
+func (s *Server) createFormSession(r *request, b []byte) (id string, repeated bool, err error) {
 	var in api.SessionRequest
 	if err := decodeStrict(b, &in); err != nil {
 		return "", false, err
@@ -121,39 +116,35 @@ func (s *Server) createFormSession(r *http.Request, c access.Caller, key *api.Id
 	if err != nil {
 		return "", false, err
 	}
-	idem, err := s.idempotencyKey(c, key, requestHash(r, b))
-	if err != nil {
+	if err := r.checkKeyOf(b); err != nil {
 		return "", false, err
 	}
-	again, err := proposal.LookupReplay(s.Sources.State, c.Client, idem)
+	again, err := proposal.LookupReplay(s.Sources.State, r.who.Client, r.idem)
 	if err != nil {
 		return "", false, err
 	}
 	if again != nil {
 		return again.Id, true, nil
 	}
-	req.Retakes = VersionOf(r) > 1
-	if err := s.Sessions.Admit(c, req.Batch); err != nil {
+	req.Retakes = VersionOf(r.Request) > 1
+	if err := s.Sessions.Admit(r.who, req.Batch); err != nil {
 		return "", false, err
 	}
 	// If the same request arrives twice concurrently, the second finds the first one's session.
-	made, err := s.Sessions.Create(r.Context(), c, req, idem)
+	made, err := s.Sessions.Create(r.ctx, r.who, req, r.idem)
 	if err != nil {
 		return "", false, err
 	}
-	return made.Id, idem != nil, nil
+	return made.Id, r.idem != nil, nil
 }
 
 // storeEvidence stores the buffered pictures, then streams the remaining ones from the form. It stores the chip data
 // last, because only the end of the form shows that they are complete.
-func (s *Server) storeEvidence(r *http.Request, c access.Caller, id string, repeated bool, early []formPicture, chips *chipForm, parts *formReader) error {
+func (s *Server) storeEvidence(r *request, id string, repeated bool, early []formPicture, chips *chipForm, parts *formReader) error {
 	put := func(p formPicture) error {
 		body := &partReader{Reader: p.body}
-		_, err := s.Sessions.Put(r.Context(), c, session.Upload{Session: id, Slot: p.slot, Type: p.kind, Body: body, Repeated: repeated})
-		if body.err != nil {
-			return wrapFormError(body.err)
-		}
-		return err
+		_, err := s.Sessions.Put(r.ctx, r.who, session.Upload{Session: id, Slot: p.slot, Type: p.kind, Body: body, Repeated: repeated})
+		return body.explain(err)
 	}
 	for _, p := range early {
 		if err := put(p); err != nil {
@@ -179,7 +170,7 @@ func (s *Server) storeEvidence(r *http.Request, c access.Caller, id string, repe
 	if err := parts.drain(); err != nil {
 		return wrapFormError(err)
 	}
-	created, err := s.Sessions.Get(r.Context(), c, id)
+	created, err := s.Sessions.Get(r.ctx, r.who, id)
 	if err != nil {
 		return err
 	}
@@ -190,14 +181,14 @@ func (s *Server) storeEvidence(r *http.Request, c access.Caller, id string, repe
 	}
 	if chips.files != nil {
 		parts.seen[state.SlotChip] = true
-		if _, err := s.Sessions.Put(r.Context(), c, session.Upload{Session: id, Slot: state.SlotChip, Chip: chips.files, Repeated: repeated}); err != nil {
+		if _, err := s.Sessions.Put(r.ctx, r.who, session.Upload{Session: id, Slot: state.SlotChip, Chip: chips.files, Repeated: repeated}); err != nil {
 			return err
 		}
 	}
 	if !repeated {
 		return nil
 	}
-	found, err := s.Sessions.Get(r.Context(), c, id)
+	found, err := s.Sessions.Get(r.ctx, r.who, id)
 	if err != nil {
 		return err
 	}
@@ -209,94 +200,88 @@ func (s *Server) storeEvidence(r *http.Request, c access.Caller, id string, repe
 	return nil
 }
 
-// partReader remembers a read error of a form part, to distinguish it from a storage error.
-type partReader struct {
-	io.Reader
-	err error
-}
-
-func (p *partReader) Read(b []byte) (int, error) {
-	n, err := p.Reader.Read(b)
-	if err != nil && !errors.Is(err, io.EOF) {
-		p.err = err
-	}
-	return n, err
-}
-
 // RunLimited runs a picture operation outside a session, within the limits on concurrent operations and on
 // memory for their pictures.
 func (s *Server) RunLimited(c access.Caller, r *http.Request, do func() error) error {
+	release, err := s.acquireSlot(c, r)
+	if err != nil {
+		return err
+	}
+	defer release()
+	return do()
+}
+
+// acquireSlot applies the limits of RunLimited to a request until release is called.
+func (s *Server) acquireSlot(c access.Caller, r *http.Request) (release func(), err error) {
 	overloaded := func(what string) error {
 		p := problem.New(problem.Overloaded, "too many %s are already running", what)
 		p.After = max(time.Second, s.Sources.Jobs.RetryAfter(false))
 		return p
 	}
 	if !s.standaloneOps.tryAcquire(c.Client) {
-		return overloaded("single operations")
+		return nil, overloaded("single operations")
 	}
-	defer s.standaloneOps.release(c.Client)
 	body := &budgetedReader{ReadCloser: r.Body, budget: &s.forms, full: func() error { return overloaded("uploads of large pictures") }}
-	defer func() { s.forms.release(body.n) }()
 	r.Body = body
-	return do()
+	return func() {
+		s.forms.release(body.n)
+		s.standaloneOps.release(c.Client)
+	}, nil
 }
 
-func (s *Server) CompareFaces(w http.ResponseWriter, r *http.Request, params api.CompareFacesParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		return s.RunLimited(c, r, func() error {
-			r.Body = http.MaxBytesReader(w, r.Body, 2*int64(picture.DefaultLimits().Bytes)+FormOverhead)
-			in, err := readPictures(r, "a", "b")
-			if err != nil {
-				return err
-			}
-			idem, err := s.idempotencyKey(c, params.IdempotencyKey, requestHash(r, in["a"], in["b"]))
-			if err != nil {
-				return err
-			}
-			if _, err := proposal.LookupReplay(s.Sources.State, c.Client, idem); err != nil {
-				return err
-			}
-			found, err := s.Analysis.Compare(r.Context(), c, in["a"], in["b"], idem)
-			if err != nil {
-				return err
-			}
-			return writeJSON(w, http.StatusOK, api.Comparison{Similarity: found.Similarity, Fmr: found.FMR, Threshold: found.Threshold,
-				ThresholdFmr: &found.ThresholdFMR, Match: found.Similarity >= found.Threshold, Model: found.Model, Test: ptrOrNil(c.Test != "")})
-		})
-	})
+func (s *Server) compareFaces(r *request) (*api.Comparison, error) {
+	release, err := s.acquireSlot(r.who, r.Request)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	r.Body = http.MaxBytesReader(r.w, r.Body, 2*int64(picture.DefaultLimits().Bytes)+FormOverhead)
+	in, err := readPictures(r.Request, "a", "b")
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkKeyOf(in["a"], in["b"]); err != nil {
+		return nil, err
+	}
+	if err := r.checkReplay(); err != nil {
+		return nil, err
+	}
+	found, err := s.Analysis.Compare(r.ctx, r.who, in["a"], in["b"], r.idem)
+	if err != nil {
+		return nil, err
+	}
+	return &api.Comparison{Similarity: found.Similarity, Fmr: found.FMR, Threshold: found.Threshold,
+		ThresholdFmr: &found.ThresholdFMR, Match: found.Similarity >= found.Threshold, Model: found.Model, Test: opt.Of(r.who.Test != "")}, nil
 }
 
-func (s *Server) ReadDocument(w http.ResponseWriter, r *http.Request, params api.ReadDocumentParams) {
-	s.handle(w, r, func(c access.Caller) error {
-		if err := checkPurpose(params.Purpose); err != nil {
-			return err
-		}
-		return s.RunLimited(c, r, func() error {
-			r.Body = http.MaxBytesReader(w, r.Body, int64(picture.DefaultLimits().Bytes)+FormOverhead)
-			in, err := readPictures(r, "document_front")
-			if err != nil {
-				return err
-			}
-			idem, err := s.idempotencyKey(c, params.IdempotencyKey, requestHash(r, in["document_front"]))
-			if err != nil {
-				return err
-			}
-			if _, err := proposal.LookupReplay(s.Sources.State, c.Client, idem); err != nil {
-				return err
-			}
-			found, err := s.Analysis.ReadDocument(r.Context(), c, in["document_front"], idem)
-			if err != nil {
-				return err
-			}
-			b, err := json.Marshal(found)
-			if err != nil {
-				return err
-			}
-			out := api.Document{Test: ptrOrNil(c.Test != "")}
-			if err := json.Unmarshal(b, &out.Document); err != nil {
-				return err
-			}
-			return writeJSON(w, http.StatusOK, out)
-		})
-	})
+func (s *Server) readDocument(r *request) (*api.Document, error) {
+	release, err := s.acquireSlot(r.who, r.Request)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	r.Body = http.MaxBytesReader(r.w, r.Body, int64(picture.DefaultLimits().Bytes)+FormOverhead)
+	in, err := readPictures(r.Request, "document_front")
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkKeyOf(in["document_front"]); err != nil {
+		return nil, err
+	}
+	if err := r.checkReplay(); err != nil {
+		return nil, err
+	}
+	found, err := s.Analysis.ReadDocument(r.ctx, r.who, in["document_front"], r.idem)
+	if err != nil {
+		return nil, err
+	}
+	b, err := json.Marshal(found)
+	if err != nil {
+		return nil, err
+	}
+	out := api.Document{Test: opt.Of(r.who.Test != "")}
+	if err := json.Unmarshal(b, &out.Document); err != nil {
+		return nil, err
+	}
+	return &out, nil
 }

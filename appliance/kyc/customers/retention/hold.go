@@ -5,7 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/verification/records"
@@ -49,7 +51,7 @@ func (s *Service) resolveSubject(tenant, object string) (kind, subject string, e
 
 // PlaceHold places a legal hold on a person or session. Nothing is deleted, even on request, until the given
 // time or, if that is zero, until the hold is lifted.
-func (s *Service) PlaceHold(ctx context.Context, c access.Caller, object, reason string, until time.Time) (*command.Hold, error) {
+func (s *Service) PlaceHold(ctx context.Context, c access.Caller, object, reason string, until time.Time) (*api.Hold, error) {
 	h := &command.Hold{Object: object}
 	if !until.IsZero() {
 		if !until.After(s.store.Now()) || until.Year() > 2261 { // the last year that fits into int64 nanoseconds
@@ -82,7 +84,10 @@ func (s *Service) PlaceHold(ctx context.Context, c access.Caller, object, reason
 	if _, err := s.store.Propose(ctx, c, command.Type_SET_HOLD, &command.SetHold{Hold: h}, nil, e); err != nil {
 		return nil, err
 	}
-	return s.loadHold(c.Tenant, object)
+	if h, err = s.loadHold(c.Tenant, object); err != nil {
+		return nil, err
+	}
+	return describeHold(h), nil
 }
 
 func (s *Service) loadHold(tenant, object string) (h *command.Hold, err error) {
@@ -94,7 +99,7 @@ func (s *Service) loadHold(tenant, object string) (h *command.Hold, err error) {
 }
 
 // LiftHold lifts a legal hold. Data that expired meanwhile is deleted within minutes.
-func (s *Service) LiftHold(ctx context.Context, c access.Caller, object string) (*command.Hold, error) {
+func (s *Service) LiftHold(ctx context.Context, c access.Caller, object string) (*api.Hold, error) {
 	h, err := s.loadHold(c.Tenant, object)
 	if err != nil {
 		return nil, err
@@ -106,16 +111,23 @@ func (s *Service) LiftHold(ctx context.Context, c access.Caller, object string) 
 	e := proposal.Event(c, audit.RetentionHoldClear, kind, object)
 	e.Subject = subject
 	_, err = s.store.Propose(ctx, c, command.Type_CLEAR_HOLD, &command.ClearHold{Object: object}, nil, e)
-	return h, err
+	return describeHold(h), err
 }
 
 // Holds returns up to limit legal holds of the caller's tenant, without their reasons, starting after the
 // given cursor.
-func (s *Service) Holds(ctx context.Context, c access.Caller, after string, limit int) (all []*command.Hold, err error) {
+func (s *Service) Holds(ctx context.Context, c access.Caller, after string, limit int) ([]api.Hold, error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	err = s.store.State.View(func(v *state.View) (err error) { all, err = v.Holds(c.Tenant, after, limit); return err })
+	all := []api.Hold{}
+	err := s.store.State.View(func(v *state.View) error {
+		rows, err := v.Holds(c.Tenant, after, limit)
+		for _, h := range rows {
+			all = append(all, *describeHold(h))
+		}
+		return err
+	})
 	if errors.Is(err, state.ErrNotFound) {
 		err = problem.New(problem.BadValue, "invalid cursor: use the one from the previous page").WithField("cursor")
 	}
@@ -124,22 +136,24 @@ func (s *Service) Holds(ctx context.Context, c access.Caller, after string, limi
 
 // GetHold returns the hold on a person or session, with its reason. It records the access in the audit log
 // before it returns.
-func (s *Service) GetHold(ctx context.Context, c access.Caller, object string) (*command.Hold, string, error) {
+func (s *Service) GetHold(ctx context.Context, c access.Caller, object string) (*api.Hold, error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	if _, _, err := s.resolveSubject(c.Tenant, object); err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	h, err := s.loadHold(c.Tenant, object)
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	reason, err := OpenReason(s.store, h)
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
-	return h, reason, s.store.AuditAccess(ctx, c, h.Subject, proposal.Event(c, audit.AccessSubject, "hold", object))
+	out := describeHold(h)
+	out.Reason = &reason
+	return out, s.store.AuditAccess(ctx, c, h.Subject, proposal.Event(c, audit.AccessSubject, "hold", object))
 }
 
 // OpenReason decrypts the reason of a hold. It does not record the access in the audit log.
@@ -153,4 +167,9 @@ func OpenReason(store *records.Store, h *command.Hold) (string, error) {
 		return "", problem.New(problem.Damaged, "the reason of the hold cannot be read").WithCause(err)
 	}
 	return string(b), nil
+}
+
+// describeHold returns a hold as the API and the console show it, without its reason.
+func describeHold(h *command.Hold) *api.Hold {
+	return &api.Hold{Held: h.Object, Subject: h.Subject, CreatedBy: h.By.GetId(), CreatedAt: time.Unix(0, h.CreatedNs).UTC(), Until: opt.Time(h.UntilNs)}
 }

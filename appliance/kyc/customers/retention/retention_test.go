@@ -57,10 +57,10 @@ func TestHoldPreventsErasureUntilItIsLifted(t *testing.T) {
 	if _, err := s.PlaceHold(ctx, officer, row.Id, "court order", time.Time{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, reason, err := s.GetHold(ctx, officer, row.Id); err != nil || reason != "court order" {
-		t.Errorf("got reason %q, %v", reason, err)
+	if h, err := s.GetHold(ctx, officer, row.Id); err != nil || *h.Reason != "court order" {
+		t.Errorf("got %+v, %v", h, err)
 	}
-	_, _, err = s.GetHold(ctx, kyctest.Caller(kyctest.OtherBank, "officer", access.Compliance), row.Id)
+	_, err = s.GetHold(ctx, kyctest.Caller(kyctest.OtherBank, "officer", access.Compliance), row.Id)
 	kyctest.WantProblem(t, err, problem.NotFound)
 	kyctest.WantProblem(t, erase(), problem.OnHold)
 

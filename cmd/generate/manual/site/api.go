@@ -16,7 +16,7 @@ var (
 )
 
 // parseAPI takes the body of the API reference, so that it gets the site's style, navigation and search. Patterns
-// suffice, because cmd/generate/page writes that file.
+// suffice, because cmd/generate/api writes that file.
 func parseAPI(document []byte) *page {
 	_, body, _ := bytes.Cut(document, []byte("<body>"))
 	body, _, _ = bytes.Cut(body, []byte("</body>"))

@@ -47,7 +47,7 @@ func TestThePageIsTheOneThatIsCheckedIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	if rendered(t, description(t)) != string(want) {
-		t.Error("appliance/api/api.html is stale; run go run ./cmd/generate")
+		t.Error("appliance/api/api.html is stale; run go run ./cmd/generate/api page")
 	}
 }
 

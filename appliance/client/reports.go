@@ -30,18 +30,32 @@ func (c *Client) SecurityReport(ctx context.Context, f api.ReportFileFormat, w i
 }
 
 func (c *Client) downloadReport(ctx context.Context, r request, f api.ReportFileFormat, w io.Writer) (*ReportFile, error) {
-	r.long = true // a customer may have many sessions
-	resp, err := c.send(ctx, r.withQuery("format", string(f)))
+	header, err := c.download(ctx, r.withQuery("format", string(f)).withoutTimeout(), w) // a customer may have many sessions
 	if err != nil {
 		return nil, err
 	}
-	defer resp.Body.Close()
-	body := &errTrackingReader{r: resp.Body}
-	if _, err = io.Copy(w, body); body.err != nil {
-		return nil, c.explainTransportError(ctx, body.err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return &ReportFile{MissingGlyphs: strings.Fields(strings.ReplaceAll(resp.Header.Get("Gatehouse-Missing-Glyphs"), ",", " "))}, nil
+	return &ReportFile{MissingGlyphs: strings.Fields(strings.ReplaceAll(header.Get("Gatehouse-Missing-Glyphs"), ",", " "))}, nil
+}
+
+// StatisticsQuery selects figures. Every field is optional.
+type StatisticsQuery struct {
+	From, To string // first and last day, as YYYY-MM-DD
+	Zone     string // IANA name of the time zone in which days begin
+	Branch   string
+	Bucket   api.StatisticsBucket
+}
+
+func (q StatisticsQuery) request() request {
+	return newGet("v1", "reports", "statistics").withQuery("from", q.From).withQuery("to", q.To).withQuery("zone", q.Zone).
+		withQuery("branch", q.Branch).withQuery("bucket", string(q.Bucket))
+}
+
+// Statistics returns the figures of the tenant's verifications.
+func (c *Client) Statistics(ctx context.Context, q StatisticsQuery) (*api.Statistics, error) {
+	return doJSON[api.Statistics](ctx, c, q.request())
+}
+
+// StatisticsCSV returns the figures of the tenant's verifications as a CSV file.
+func (c *Client) StatisticsCSV(ctx context.Context, q StatisticsQuery) ([]byte, error) {
+	return c.fetchBody(ctx, q.request().withQuery("format", string(api.StatisticsFormatCsv)), maxResponse)
 }
