@@ -7,7 +7,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/task"
-	"gatehouse/appliance/ops/upkeep"
+	"gatehouse/appliance/ops/health"
 	"gatehouse/store/audit"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
@@ -195,7 +195,7 @@ func (n *Node) runMaintenance(ctx context.Context) {
 	tick, sweep := time.NewTicker(tickEvery), time.NewTicker(sweepEvery)
 	defer tick.Stop()
 	defer sweep.Stop()
-	sweeper := upkeep.NewSweeper(n.state, n.blobs)
+	sweeper := health.NewSweeper(n.state, n.blobs)
 	for {
 		if err := n.advanceClock(ctx); err != nil && ctx.Err() == nil && n.raft.IsLeader() {
 			n.Log.Warn("the state's clock could not be advanced", "error", err)

@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/web/https"
-	"gatehouse/appliance/web/manualserver"
 )
 
 // RunStandby follows a backup in the standby's directory c.Data, and serves only probes and metrics on
@@ -43,7 +43,7 @@ func RunStandby(ctx context.Context, c Config, listening func(address string)) (
 		return nil, err
 	}
 	defer server.Close()
-	pages, err := manualserver.New(c.Manual)
+	pages, err := manual.NewServer(c.Manual)
 	if err != nil {
 		return nil, err
 	}

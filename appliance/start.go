@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/base/egress"
+	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/faces"
@@ -41,7 +42,6 @@ import (
 	"gatehouse/appliance/web/capture"
 	"gatehouse/appliance/web/gate"
 	"gatehouse/appliance/web/https"
-	"gatehouse/appliance/web/manualserver"
 	"gatehouse/appliance/web/rest"
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
@@ -217,7 +217,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 
 // prepareListeners gives the listeners their handlers, which serve only probes and the manual until openAPI.
 func (n *Node) prepareListeners() error {
-	pages, err := manualserver.New(n.Manual)
+	pages, err := manual.NewServer(n.Manual)
 	if err != nil {
 		return err
 	}
@@ -282,7 +282,7 @@ func (n *Node) openKYC() error {
 	if err != nil {
 		return err
 	}
-	n.webhooks = webhook.New(webhook.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, Log: n.Log,
+	n.webhooks = webhook.New(webhook.Config{Backend: n.backend,
 		IsLeader: n.isEventSender, LeaderAttempts: n.fetchLeaderAttempts, Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Dialer: n.EgressDialer})
 	if n.policies, err = policy.New(policy.Config{Backend: n.backend, Models: n.models, Webhooks: n.webhooks}); err != nil {
 		return err
@@ -387,7 +387,7 @@ func (n *Node) openAPI() error {
 	}
 	exports := tenantmove.NewExporter(tenantmove.ExporterConfig{Backend: n.backend, AuditLog: n.auditLog, Blobs: n.replica, Dir: n.Data,
 		HasSpace: n.hasSpace, Version: n.Version})
-	administration := admin.New(admin.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, HSM: n.hsm, Name: n.Name,
+	administration := admin.New(admin.Config{Backend: n.backend, HSM: n.hsm, Name: n.Name,
 		Distributor: n.distributor, Opened: n.onUnsealed, Closing: n.jobs.Pause, Closed: n.onSealed})
 	n.hsmSlots = hsmseal.New(hsmseal.Config{Counter: hsmseal.Counter{Backend: n.backend, Peers: n.rpc}, Keys: n.seal, Settings: n.HSM, Client: n.hsm,
 		Unseal: administration.AutoUnseal, Alarm: func(problem string) { n.setAlarm(watch.HSMFailing, problem) }, Fatal: n.fail, Log: n.Log})

@@ -9,7 +9,6 @@ import (
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/health"
-	"gatehouse/appliance/ops/upkeep"
 )
 
 // This file lists all background work of a node, in three groups that Run starts and stops at different
@@ -18,7 +17,7 @@ import (
 
 // coreTasks returns the work that starts at once, before the node has found its cluster, and stops last.
 func (n *Node) coreTasks() []task.Task {
-	inspector := upkeep.Inspector{State: n.state, Started: n.startupDone, Replaced: n.wakeups.inspect, Log: n.Log}
+	inspector := health.Inspector{State: n.state, Started: n.startupDone, Replaced: n.wakeups.inspect, Log: n.Log}
 	tasks := []task.Task{
 		task.Critical("raft", n.raft.Run),
 		task.Loop("disk space", func(ctx context.Context) {

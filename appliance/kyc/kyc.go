@@ -19,7 +19,6 @@ import (
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/kyc/verification/measurement"
 
-	"gatehouse/appliance/kyc/customers/retention"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/verification/records"
 
@@ -72,7 +71,7 @@ type Services struct {
 	Approvals  *approval.Service
 	Batch      *batch.Service
 	Reviews    *review.Service
-	Retention  *retention.Service
+	Retention  *customers.Retention
 	Statistics *statistics.Service
 	Costs      *statistics.Costs
 	Trust      *trust.Service
@@ -105,7 +104,7 @@ func New(c Config) (Services, *verification.Pipeline) {
 		Approvals:  approval.New(c.Store),
 		Batch:      batch.New(c.Store, c.Screening),
 		Reviews:    reviews,
-		Retention:  retention.New(c.Store),
+		Retention:  customers.NewRetention(c.Store),
 		Statistics: statistics.New(c.Store),
 		Costs:      statistics.NewCosts(c.Store),
 		Trust:      anchors,

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/datadir"
-	"gatehouse/appliance/base/oneline"
+	"gatehouse/appliance/base/usertext"
 	"gatehouse/store/backup"
 	"gatehouse/store/disk"
 	"gatehouse/store/id"
@@ -37,7 +37,7 @@ type StandbyInitResult struct {
 // stores what a Standby needs to follow it. Of r it uses the source, the directory and the seal slot. If the
 // directory is a stopped standby of the same cluster, only its source and name are replaced.
 func InitStandby(ctx context.Context, r RestoreOptions, name string, now time.Time) (out *StandbyInitResult, err error) {
-	if len(name) > state.MaxStandbyName || !oneline.Valid(name) {
+	if len(name) > state.MaxStandbyName || !usertext.IsOneLine(name) {
 		return nil, fmt.Errorf("the standby's name must be one line of at most %d bytes", state.MaxStandbyName)
 	}
 	if _, interrupted := os.Stat(filepath.Join(r.Data, datadir.RestoreMarker)); interrupted != nil && datadir.IsStandby(r.Data) {

@@ -188,6 +188,14 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.done(state.Malformed, v.tenant, commands.Type_MONITOR_CUSTOMERS, &commands.MonitorCustomers{})
 	v.done(state.NoSession, v.tenant, commands.Type_END_MONITORING, &commands.EndMonitoring{})
 	v.done(state.WrongStage, "", commands.Type_CHANGE_MODELS, &commands.ChangeModels{Step: state.StepShadow})
+	newest, _ := came(6, commands.Version)
+	for _, t := range newest { // whatever their empty payloads lead to, the states must stay equal
+		if commands.IsClusterWide(t) {
+			v.propose("", t, nil, audit.NodeStart)
+		} else {
+			v.propose(v.tenant, t, nil, audit.NodeStart)
+		}
+	}
 	v.leave()
 	c.logged(third, all.Index, released+1, commands.Version)
 	third.start(t)

@@ -9,7 +9,7 @@ import (
 
 	"gatehouse/engine/barcode"
 	"gatehouse/engine/barcode/aadhaar"
-	"gatehouse/engine/barcode/aamva"
+
 	"gatehouse/engine/document/mrz"
 )
 
@@ -90,7 +90,7 @@ func parseBarcode(s barcode.Symbol, uidai []*x509.Certificate) *barcodeData {
 		err = b.parseAadhaar(s.Text, uidai)
 	}
 	switch {
-	case errors.Is(err, aamva.ErrOther), errors.Is(err, aadhaar.ErrOther):
+	case errors.Is(err, barcode.ErrNotAAMVA), errors.Is(err, aadhaar.ErrOther):
 		return nil
 	case err != nil:
 		b.Problem = err.Error()
@@ -100,7 +100,7 @@ func parseBarcode(s barcode.Symbol, uidai []*x509.Certificate) *barcodeData {
 
 func (b *barcodeData) parseAAMVA(text string) error {
 	b.Standard = standardAAMVA
-	c, err := aamva.Parse(text)
+	c, err := barcode.ParseAAMVA(text)
 	if err != nil {
 		return err
 	}

@@ -22,10 +22,10 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/usertext"
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -38,17 +38,11 @@ import (
 // maxName is the API's limit for a client's name, in bytes.
 const maxName = 128
 
-// Cluster provides the read barrier that precedes reading the state for a caller.
-type Cluster interface{ Read(context.Context) error }
-
 // Config holds the dependencies of a Service.
 type Config struct {
-	*proposal.Proposer
-	Cluster Cluster
-	State   *state.State
-	Keys    *keys.Store
-	HSM     *hsm.Client // nil if the node has none
-	Name    string      // the node's display name; may be empty
+	proposal.Backend
+	HSM  *hsm.Client // nil if the node has none
+	Name string      // the node's display name; may be empty
 	// Distributor creates a tenant's keys on all nodes.
 	Distributor interface {
 		NewTenant(ctx context.Context, tenant string) (wrapped []byte, err error)
@@ -178,7 +172,7 @@ func (s *Service) newClient(tenant, name string, roles []access.Role, certificat
 	if strings.TrimSpace(name) == "" {
 		return nil, "", problem.New(problem.BadValue, "a client needs a name").WithField("name")
 	}
-	if len(name) > maxName || !oneline.Valid(name) {
+	if len(name) > maxName || !usertext.IsOneLine(name) {
 		return nil, "", problem.New(problem.BadValue, "the name must be one line of at most %d bytes", maxName).WithField("name")
 	}
 	if len(roles) == 0 || slices.ContainsFunc(roles, func(r access.Role) bool { return !slices.Contains(access.Roles(), r) }) {
@@ -369,8 +363,7 @@ func (s *Service) Revoke(ctx context.Context, c access.Caller, client string) (*
 	if err := id.Check(id.Client, client); err != nil {
 		return nil, problem.New(problem.NotFound, "the client does not exist")
 	}
-	var row *command.Client
-	err := s.State.View(func(v *state.View) (err error) { row, err = v.Client(c.Tenant, client); return err })
+	row, err := state.Read(s.State, func(v *state.View) (*command.Client, error) { return v.Client(c.Tenant, client) })
 	switch {
 	case errors.Is(err, state.ErrNotFound):
 		return nil, proposal.Refusal(state.NoClient)

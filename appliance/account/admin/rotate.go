@@ -31,7 +31,7 @@ func (s *Service) Client(ctx context.Context, c access.Caller, client string) (r
 	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	err = s.State.View(func(v *state.View) (err error) { row, err = v.Client(c.Tenant, client); return err })
+	row, err = state.Read(s.State, func(v *state.View) (*command.Client, error) { return v.Client(c.Tenant, client) })
 	if errors.Is(err, state.ErrNotFound) {
 		err = proposal.Refusal(state.NoClient)
 	}
@@ -116,7 +116,6 @@ func (s *Service) rotatableClient(ctx context.Context, c access.Caller, client s
 		if v.SupportsKeyRotation() {
 			return nil
 		}
-		return problem.New(problem.ClusterState, "keys cannot be rotated before the cluster's upgrade is finalised").
-			WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
+		return problem.NotFinalised("keys cannot be rotated", "")
 	})
 }

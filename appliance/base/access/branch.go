@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/usertext"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -35,7 +35,7 @@ func (b Branch) Check(v *state.View, roles []string) (Branch, error) {
 		return bad("branch", "a credential that is limited to its branch needs a branch")
 	case b.Label == "":
 		return b, nil
-	case !oneline.Valid(b.Label) || utf8.RuneCountInString(b.Label) > maxBranch:
+	case !usertext.IsOneLine(b.Label) || utf8.RuneCountInString(b.Label) > maxBranch:
 		return bad("branch", "a branch has up to %d characters, and no control characters", maxBranch)
 	case b.Label[0] == '(':
 		return bad("branch", "a branch cannot begin with a parenthesis, which marks the built-in ones")

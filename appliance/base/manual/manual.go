@@ -1,5 +1,5 @@
-// Package manual names the pages of the manual. Code refers to a section by its path in the repository, as in
-// "docs/runbook.md#no-majority", because a test checks every such reference and 'gatehouse manual' accepts it.
+// Package manual names and serves the pages of the manual. Code refers to a section by its path in the repository, as
+// in "docs/runbook.md#no-majority", because a test checks every such reference and 'gatehouse manual' accepts it.
 package manual
 
 import (

@@ -10,7 +10,7 @@ import (
 
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
+
 	"gatehouse/store/state"
 )
 
@@ -28,7 +28,7 @@ type Branding struct {
 	EmbedOrigins                    []string
 	RequireCamera, RequireChallenge bool
 
-	texts customer.Language
+	texts ruleset.CustomerLanguage
 }
 
 // Consent is the text that the customer is asked to agree to.

@@ -4,11 +4,11 @@ import (
 	"testing"
 
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
+	"gatehouse/appliance/kyc/policy/ruleset"
 )
 
 func TestConsentLanguage(t *testing.T) {
-	texts, err := customer.Read()
+	texts, err := ruleset.ReadCustomerTexts()
 	if err != nil {
 		t.Fatal(err)
 	}

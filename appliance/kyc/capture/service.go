@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
 )
@@ -31,12 +31,12 @@ type Service struct {
 	sessions *session.Service
 	policies *policy.Manager
 	baseURL  string
-	texts    func() (*customer.Texts, error)
+	texts    func() (*ruleset.CustomerTexts, error)
 }
 
 // New returns a service.
 func New(c Config) *Service {
-	return &Service{store: c.Store, sessions: c.Sessions, policies: c.Policies, baseURL: c.BaseURL, texts: sync.OnceValues(customer.Read)}
+	return &Service{store: c.Store, sessions: c.Sessions, policies: c.Policies, baseURL: c.BaseURL, texts: sync.OnceValues(ruleset.ReadCustomerTexts)}
 }
 
 // Caller is a customer who holds the ticket of one session. It has no role. The state refuses its commands once

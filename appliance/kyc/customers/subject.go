@@ -1,5 +1,5 @@
 // Package customers has the use cases that concern one person, the subject of verifications: showing and
-// exporting their data, erasing it, and certifying the erasure.
+// exporting their data, erasing it, and certifying the erasure. Retention decides how long the data is kept.
 package customers
 
 import (

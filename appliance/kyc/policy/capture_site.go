@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/ui/capture/language"
 )
 
@@ -78,7 +78,7 @@ func pageTexts() (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	reasons, err := customer.Read()
+	reasons, err := ruleset.ReadCustomerTexts()
 	if err != nil {
 		return nil, err
 	}

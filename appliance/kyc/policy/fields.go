@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
+
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/verification/connector"
@@ -43,7 +43,7 @@ const (
 
 // NewForm returns a field for every member of Settings. A new setting needs one row here, and one in allowedValues.
 func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*command.List) (Form, error) {
-	texts, err := customer.Read()
+	texts, err := ruleset.ReadCustomerTexts()
 	if err != nil {
 		return nil, err
 	}

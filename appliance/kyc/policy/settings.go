@@ -15,7 +15,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
+
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/verification/connector"
@@ -377,7 +377,7 @@ func (b *Branding) check(d *strictyaml.Document) {
 				b.Colour, ratio, minContrast, c.darken())
 		}
 	}
-	known, err := customer.Read()
+	known, err := ruleset.ReadCustomerTexts()
 	if err != nil {
 		d.AddMistake("branding/texts", "%v", err)
 		return

@@ -15,9 +15,9 @@ import (
 	"unicode/utf8"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/usertext"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/cluster/replica"
 	"gatehouse/store/audit"
@@ -80,7 +80,7 @@ func (u *Upload) Add(ctx context.Context, name string, body io.Reader) error {
 	if !utf8.ValidString(name) || utf8.RuneCountInString(name) > maxFileName {
 		return problem.New(problem.BadValue, "a file's name must have at most %d characters", maxFileName).WithField("file")
 	}
-	name = oneline.Clean(name) // it goes into the audit log
+	name = usertext.OneLine(name) // it goes into the audit log
 	n := len(u.version.Files)
 	if n == MaxFiles {
 		return problem.New(problem.BadValue, "a list has at most %d files", MaxFiles).WithField("file")

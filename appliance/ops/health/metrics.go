@@ -1,4 +1,5 @@
-// Package health reports the node's condition: Prometheus metrics and readiness checks.
+// Package health reports the node's condition: Prometheus metrics and readiness checks. It also scans the state file
+// for corruption, and removes orphaned blobs.
 //
 // It must never reveal a person or a key. Labels are routes, stages and states of the node, except that the
 // count of verifications and the anomaly alarms have a tenant label. HandlerFor hides other tenants' activity

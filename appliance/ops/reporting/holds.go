@@ -9,7 +9,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/customers/retention"
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -59,7 +59,7 @@ func (s *Service) Holds(ctx context.Context, c access.Caller, subject string) ([
 		h := Hold{Session: heldSession(row.Object), PlacedAt: timeFromNs(row.CreatedNs), Until: timeFromNs(row.UntilNs)}
 		if c.HasRole(access.Compliance) {
 			h.PlacedBy = s.actor(c, row.By.GetId())
-			if h.Reason, err = retention.OpenReason(s.Store, row); err != nil && !errors.Is(err, problem.New(problem.Damaged, "")) {
+			if h.Reason, err = customers.OpenReason(s.Store, row); err != nil && !errors.Is(err, problem.New(problem.Damaged, "")) {
 				return nil, err
 			}
 		}

@@ -15,7 +15,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/customers/retention"
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
@@ -157,7 +157,7 @@ func check(t *testing.T, text string, has, lacks []string) {
 
 func TestGolden(t *testing.T) {
 	b, ctx := newBank(t), t.Context()
-	session, holds := b.refer(), retention.New(b.Cluster.Store)
+	session, holds := b.refer(), customers.NewRetention(b.Cluster.Store)
 	b.must(b.Reviews.Claim(ctx, anna, state.CaseID(session), nil))
 	b.must(b.Reviews.EnterIdentity(ctx, anna, state.CaseID(session), records.Identity{Name: "Anna Eriksson", Birth: "1974-08-12", Number: "L898902C3"}, nil))
 	b.vote(anna, session, "<script>alert(1)</script>")

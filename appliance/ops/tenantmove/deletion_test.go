@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
@@ -31,7 +32,7 @@ func (w *world) tenantWithPerson() string {
 func TestRefusedDeletionSaysWhatToDo(t *testing.T) {
 	w, ctx := newWorld(t), t.Context()
 	tenant := w.tenantWithPerson()
-	tenants := admin.New(admin.Config{Proposer: w.Store.Proposer, Cluster: w.Store.Cluster, State: w.Store.State})
+	tenants := admin.New(admin.Config{Backend: proposal.Backend{Proposer: w.Store.Proposer, Cluster: w.Store.Cluster, State: w.Store.State}})
 	refused := func(detail, advice string) {
 		t.Helper()
 		_, err := tenants.RequestTenantAction(ctx, w.anna, tenant, state.ActionDelete, nil, nil)

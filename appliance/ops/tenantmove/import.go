@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/usertext"
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -106,7 +106,7 @@ func (i *Importer) checkManifest(ctx context.Context, m *tenantfile.Manifest, te
 		return problem.New(problem.BadValue, "the export holds the tenant %s", m.Tenant).WithField("tenant")
 	case id.Check(id.Tenant, tenant) != nil: // no other route would accept it
 		return problem.New(problem.NotAnExport, "the id of the export's tenant is malformed")
-	case strings.TrimSpace(name) == "" || len(name) > maxName || !oneline.Valid(name):
+	case strings.TrimSpace(name) == "" || len(name) > maxName || !usertext.IsOneLine(name):
 		return problem.New(problem.BadValue, "the tenant's name must be one line of at most %d bytes", maxName).WithField("name")
 	case m.CommandVersion > command.Version:
 		return explain(tenantfile.ErrVersion)

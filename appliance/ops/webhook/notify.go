@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"context"
-	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -11,8 +10,8 @@ import (
 
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/task"
 	"gatehouse/store/command"
-	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -31,16 +30,9 @@ const (
 	maxBody = 4 << 10
 )
 
-// Cluster provides the read barrier that is called before the state is read for a caller, and before a new
-// leader sends.
-type Cluster interface{ Read(context.Context) error }
-
 // Config configures a Notifier. Zero fields take the defaults given in parentheses.
 type Config struct {
-	*proposal.Proposer
-	Cluster  Cluster
-	State    *state.State
-	Keys     *keys.Store
+	proposal.Backend
 	IsLeader func() bool // reports whether this node sends for its cluster
 	// LeaderAttempts fetches a webhook's recent attempts from the leader, if that is another node.
 	LeaderAttempts func(ctx context.Context, webhook string) ([]Attempt, error)
@@ -48,7 +40,6 @@ type Config struct {
 	Allow     egress.Networks // networks that events may be sent to (Private)
 	Authority string          // file of CA certificates to trust in addition to the host's
 	Dialer    egress.Dialer
-	Log       *slog.Logger
 
 	// RetryDelays are the delays after the first failed attempts (1 s, 5 s, 30 s, 5 min, 30 min). Later
 	// attempts are RetryInterval apart (1 h), until the event is older than GiveUp (a day plus the sum of
@@ -96,12 +87,7 @@ func New(c Config) *Notifier {
 // Wake signals that a session or a webhook may have changed.
 func (n *Notifier) Wake() { trySignal(n.woken) }
 
-func trySignal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func trySignal(c chan struct{}) { task.Signal(c) }
 
 // Run delivers events whenever this node is the leader, until ctx ends.
 func (n *Notifier) Run(ctx context.Context) {
@@ -144,8 +130,8 @@ func (n *Notifier) runAsLeader(ctx context.Context, tick <-chan time.Time) {
 
 // syncQueues starts and stops queues to match the webhooks in the state, and wakes each queue.
 func (n *Notifier) syncQueues(ctx context.Context, lines map[string]*endpointQueue, running *sync.WaitGroup) error {
-	var rows []*command.Webhook
-	if err := n.State.View(func(v *state.View) (err error) { rows, err = v.Webhooks(""); return err }); err != nil {
+	rows, err := state.Read(n.State, func(v *state.View) ([]*command.Webhook, error) { return v.Webhooks("") })
+	if err != nil {
 		return err
 	}
 	for _, w := range rows {

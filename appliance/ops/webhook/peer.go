@@ -3,12 +3,11 @@ package webhook
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"io"
 	"net/http"
 	"time"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/cluster/peer"
 )
 
 const (
@@ -20,14 +19,9 @@ const (
 	maxAttemptsResponse  = 1 << 20
 )
 
-// Peers sends a request to another node.
-type Peers interface {
-	Do(node string, r *http.Request) (*http.Response, error)
-}
-
 // FetchAttempts fetches the recent delivery attempts from the leader, which is the node that sends webhook
 // events.
-func FetchAttempts(ctx context.Context, peers Peers, leader, webhook string) (all []Attempt, err error) {
+func FetchAttempts(ctx context.Context, peers peer.Sender, leader, webhook string) (all []Attempt, err error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchAttemptsTimeout)
 	defer cancel()
 	defer func() {
@@ -35,19 +29,7 @@ func FetchAttempts(ctx context.Context, peers Peers, leader, webhook string) (al
 			err = problem.New(problem.Unavailable, "cannot fetch the delivery attempts from the leader").WithCause(err)
 		}
 	}()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, AttemptsPath+webhook, nil)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := peers.Do(leader, r)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("status %d", answer.StatusCode)
-	}
-	return all, json.NewDecoder(io.LimitReader(answer.Body, maxAttemptsResponse)).Decode(&all)
+	return peer.CallJSON[[]Attempt](ctx, peers, leader, peer.Request{Method: http.MethodGet, Path: AttemptsPath + webhook, Limit: maxAttemptsResponse})
 }
 
 // ServeAttempts handles another node's FetchAttempts request.

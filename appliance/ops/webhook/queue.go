@@ -103,10 +103,8 @@ func (l *endpointQueue) run(ctx context.Context) {
 // loadOutbox queues the events that are new in the outbox.
 func (l *endpointQueue) loadOutbox() error {
 	for {
-		var rows []state.QueuedWebhookEvent
-		err := l.State.View(func(v *state.View) (err error) {
-			rows, err = v.Outbox(l.tenant, l.webhook, l.next, outboxPageSize)
-			return err
+		rows, err := state.Read(l.State, func(v *state.View) ([]state.QueuedWebhookEvent, error) {
+			return v.Outbox(l.tenant, l.webhook, l.next, outboxPageSize)
 		})
 		if err != nil {
 			return err

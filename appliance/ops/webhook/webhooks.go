@@ -301,8 +301,8 @@ func (n *Notifier) newSecret(c access.Caller, webhook string) (secret string, se
 	if secret, err = egress.NewSecret(n.Rand); err != nil {
 		return "", nil, err
 	}
-	var owner *command.Tenant
-	if err := n.State.View(func(v *state.View) (err error) { owner, err = v.Tenant(c.Tenant); return err }); err != nil {
+	owner, err := state.Read(n.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(c.Tenant) })
+	if err != nil {
 		return "", nil, err
 	}
 	t, err := n.Keys.Tenant(owner.Id, owner.Key)

@@ -10,7 +10,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/customers/retention"
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
@@ -58,7 +58,7 @@ func (v *requestContext) retentionPage() (*ui.Retention, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Retention{Form: newForm(), Periods: periodViews(retention.DefaultPeriods()), Until: in.Get("until"), Holder: v.who.HasRole(access.Compliance)}
+	p := &ui.Retention{Form: newForm(), Periods: periodViews(customers.DefaultPeriods()), Until: in.Get("until"), Holder: v.who.HasRole(access.Compliance)}
 	if r.Periods != nil {
 		p.Kept, p.Periods = periodsText(r.Periods), periodViews(r.Periods)
 	}
@@ -69,7 +69,7 @@ func (v *requestContext) retentionPage() (*ui.Retention, error) {
 			p.Proposal.Approved = v.actorLabel(r.ApprovedBy.Id)
 		}
 	}
-	goes, err := v.Retention.Preview(v.ctx(), v.who, retention.Query{Periods: r.Next, Until: until, After: in.Get("after")})
+	goes, err := v.Retention.Preview(v.ctx(), v.who, customers.RetentionQuery{Periods: r.Next, Until: until, After: in.Get("after")})
 	if err != nil {
 		return nil, err
 	}

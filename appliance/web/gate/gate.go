@@ -315,7 +315,7 @@ func (g *gate) authenticate(r *http.Request, c *access.Caller) error {
 			return problem.New(problem.Unauthorized, "%v", access.ErrKey)
 		}
 		c.Authn, c.KeyHash = access.ByKey, hash
-		err = g.Sources.State.View(func(v *state.View) (err error) { row, err = v.ClientByKey(hash); return err })
+		row, err = state.Read(g.Sources.State, func(v *state.View) (*command.Client, error) { return v.ClientByKey(hash) })
 		if err == nil && !state.KeyWorks(row, hash, g.Now().UnixNano()) {
 			return problem.New(problem.Unauthorized, "the API key was replaced, and its overlap is over").WithAdvice("use the client's new key")
 		}
@@ -326,7 +326,7 @@ func (g *gate) authenticate(r *http.Request, c *access.Caller) error {
 		}
 		c.Authn = access.ByCertificate
 		hash := sha256.Sum256(cert.RawSubjectPublicKeyInfo)
-		err = g.Sources.State.View(func(v *state.View) (err error) { row, err = v.ClientByCertificate(hash); return err })
+		row, err = state.Read(g.Sources.State, func(v *state.View) (*command.Client, error) { return v.ClientByCertificate(hash) })
 	default:
 		return nil
 	}

@@ -8,16 +8,16 @@ import (
 	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/base/usertext"
 	"gatehouse/store/command"
 )
 
 // checkName checks that a name is 1 to 128 bytes of printable text.
 func checkName(field, value string) error {
-	if strings.TrimSpace(value) == "" || len(value) > 128 || !oneline.Valid(value) || strings.ContainsRune(value, 0xfffd) {
+	if strings.TrimSpace(value) == "" || len(value) > 128 || !usertext.IsOneLine(value) || strings.ContainsRune(value, 0xfffd) {
 		return problem.New(problem.BadValue, "%s must have 1 to 128 characters, and no control characters", field).WithField(field)
 	}
 	return nil

@@ -14,9 +14,9 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/usertext"
 	"gatehouse/appliance/kyc/screening/batch"
 	"gatehouse/appliance/kyc/verification/records"
 )
@@ -108,7 +108,7 @@ func uploadName(sent string) string {
 	if name == "." || len(name) > 255 {
 		return "the file"
 	}
-	return oneline.Clean(name)
+	return usertext.OneLine(name)
 }
 
 // steadyWriter sends each write at once. Only a write has a deadline, so a response may take any time while

@@ -12,7 +12,6 @@ import (
 	"gatehouse/appliance/ops/health"
 	"gatehouse/cluster/watch"
 	"gatehouse/store/audit"
-	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -122,8 +121,8 @@ func (s *Server) getStatus(r *request) (*api.Status, error) {
 	}
 	out.Jobs.Waiting, out.Jobs.Running, out.Jobs.Workers = pool.Waiting+pool.Batch, pool.Running, pool.Workers
 	out.Jobs.ServiceMs = float64(pool.Service.Milliseconds())
-	var reserved uint64
-	if err := s.Sources.State.View(func(v *state.View) (err error) { reserved, err = v.ReservedPercent(); return err }); err != nil {
+	reserved, err := state.Read(s.Sources.State, (*state.View).ReservedPercent)
+	if err != nil {
 		return nil, err
 	}
 	out.Jobs.ReservedPercent = opt.Of(int64(reserved))
@@ -236,8 +235,8 @@ func (s *Server) webhookBacklog(c access.Caller) (*api.WebhookBacklog, error) {
 // tenantStatus completes the status for a tenant other than the platform tenant: its own verifications, and
 // whether the disk is full. Other figures would reveal other tenants' activity.
 func (s *Server) tenantStatus(r *request, out *api.Status) (*api.Status, error) {
-	var jobs []*command.Session
-	if err := s.Sources.State.View(func(v *state.View) (err error) { jobs, err = v.Jobs(); return err }); err != nil {
+	jobs, err := state.Read(s.Sources.State, (*state.View).Jobs)
+	if err != nil {
 		return nil, err
 	}
 	for _, j := range jobs {

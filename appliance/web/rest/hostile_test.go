@@ -21,7 +21,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/oneline"
+	"gatehouse/appliance/base/usertext"
 )
 
 // withFileName renames the files of a form that appliancetest.Form has built.
@@ -74,7 +74,7 @@ func TestTextCannotForgeALogLine(t *testing.T) {
 		t.Errorf("the import's events: %+v", got)
 	}
 	for line := range strings.Lines(n.Log()[logged:]) {
-		if !json.Valid([]byte(line)) || !oneline.Valid(strings.TrimSuffix(line, "\n")) || strings.Contains(line, "forged") {
+		if !json.Valid([]byte(line)) || !usertext.IsOneLine(strings.TrimSuffix(line, "\n")) || strings.Contains(line, "forged") {
 			t.Errorf("the process log has %.300q", line)
 		}
 	}

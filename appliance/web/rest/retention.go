@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/customers/retention"
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/store/command"
 )
 
@@ -64,7 +64,7 @@ func (s *Server) previewRetention(r *request, params api.PreviewRetentionParams)
 	if err != nil {
 		return nil, err
 	}
-	q := retention.Query{After: after, Until: opt.Value(params.Until)}
+	q := customers.RetentionQuery{After: after, Until: opt.Value(params.Until)}
 	switch given := []*int{params.Pictures, params.Templates, params.Results}; {
 	case given[0] != nil && given[1] != nil && given[2] != nil:
 		q.Periods = &command.Periods{Pictures: clampMonths(*given[0]), Templates: clampMonths(*given[1]), Results: clampMonths(*given[2])}

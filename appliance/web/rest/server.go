@@ -18,7 +18,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/health"
@@ -106,12 +106,12 @@ type Server struct {
 	standaloneOps *fairSemaphore // standalone operations, per client
 	forms         memoryBudget   // for buffered forms
 	exports       *fairSemaphore // running exports, per tenant
-	texts         *customer.Texts
+	texts         *ruleset.CustomerTexts
 }
 
 // New returns the API's handlers. They call denied when a use case refuses a caller for lack of a role.
 func New(c Config, denied func(access.Caller)) (*Server, error) {
-	texts, err := customer.Read()
+	texts, err := ruleset.ReadCustomerTexts()
 	if err != nil {
 		return nil, err
 	}

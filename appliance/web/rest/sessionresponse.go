@@ -7,7 +7,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
+
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
@@ -17,7 +17,7 @@ import (
 // responseOptions holds what shapes a response for its recipient: the language for customer texts, whether
 // the client uses API version 2 or later, whether it uses version 3, and whether it belongs to a test tenant.
 type responseOptions struct {
-	customer.Language
+	ruleset.CustomerLanguage
 	currentVersion, version3, test bool
 }
 

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/diagnostics/capacity"
+	"gatehouse/appliance/diagnostics"
 	"gatehouse/appliance/diagnostics/loadtest"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/rig"
@@ -137,7 +137,7 @@ func (b *benchmark) capacity(ctx context.Context, n *rig.Node) error {
 	if _, err := tenant.test(ctx, loadtest.Steady, b.seconds(20, 90), lightLoad); err != nil {
 		return err
 	}
-	var foretold capacity.Estimate
+	var foretold diagnostics.Capacity
 	if err := b.runJSON(ctx, &foretold, "capacity", "--profile", tenant.monitor); err != nil {
 		return err
 	}

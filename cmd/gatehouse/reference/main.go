@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"gatehouse/store/audit"
 )
 
 func main() {
@@ -20,6 +22,29 @@ func main() {
 			os.Exit(1)
 		}
 	}
+	if err := updateActions(filepath.Join("docs", "reference", "audit-events.md")); err != nil {
+		fmt.Fprintln(os.Stderr, "generate the audit actions:", err)
+		os.Exit(1)
+	}
+}
+
+// updateActions rewrites the table of actions on a page whose other parts are written by hand.
+func updateActions(path string) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	p := &page{}
+	p.table("action", "meaning")
+	before, rest, found := strings.Cut(string(text), p.out.String())
+	if !found {
+		return fmt.Errorf("%s has no table of actions", path)
+	}
+	for _, a := range audit.Actions() {
+		p.row(code(string(a)), a.Description())
+	}
+	_, after, _ := strings.Cut(rest, "\n\n")
+	return os.WriteFile(path, []byte(before+p.out.String()+"\n"+after), 0o644)
 }
 
 func pages() map[string]func(*page) error {

@@ -9,7 +9,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/policy/ruleset"
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
+
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/store/state"
 )
@@ -19,7 +19,7 @@ func writeReasons(p *page) error {
 	if err != nil {
 		return err
 	}
-	texts, err := customer.Read()
+	texts, err := ruleset.ReadCustomerTexts()
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ An alert gets the reason of its most serious category, in place of ‹` + rulese
 }
 
 // writeRules lists each reason once, with the conditions of all rules that give it.
-func writeRules(p *page, rules *ruleset.Rules, english customer.Language, all []ruleset.Description) {
+func writeRules(p *page, rules *ruleset.Rules, english ruleset.CustomerLanguage, all []ruleset.Description) {
 	p.table("reason", "class", "case", "condition (rule)", "own text for the customer")
 	slices.SortStableFunc(all, func(a, b ruleset.Description) int { return cmp.Compare(a.Code, b.Code) })
 	var conditions []string

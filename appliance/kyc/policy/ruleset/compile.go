@@ -15,7 +15,6 @@ import (
 	"github.com/google/cel-go/cel"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
 )
 
 //go:embed default.json
@@ -38,7 +37,7 @@ type Rules struct {
 	otherwise  []scoreBand
 	examples   []Example
 	without    []string // disabled rules of the default set
-	english    customer.Language
+	english    CustomerLanguage
 	triage     *triageTable
 }
 
@@ -137,7 +136,7 @@ func newRules() (*Rules, *cel.Env, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	texts, err := customer.Read()
+	texts, err := ReadCustomerTexts()
 	if err != nil {
 		return nil, nil, err
 	}

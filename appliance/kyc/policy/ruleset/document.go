@@ -7,7 +7,6 @@ import (
 	"unicode/utf8"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
 )
 
 // These limits are checked before a rule set is compiled. The default set has about 65 rules in 21 KiB. They
@@ -55,7 +54,7 @@ type explanation struct {
 }
 
 // fillDefaults fills in the omitted fields.
-func (e *explanation) fillDefaults(o Outcome, english customer.Language) {
+func (e *explanation) fillDefaults(o Outcome, english CustomerLanguage) {
 	if e.Class == "" {
 		e.Class = map[Outcome]Class{Review: NeedsReview, Rejected: Reject}[o]
 	}

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gatehouse/appliance/base/sheet"
+	"gatehouse/appliance/base/usertext"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
@@ -64,7 +64,7 @@ func (r *report) write(page []row) error {
 		cells := append(page[i].cells(), r.fileNote, strconv.Itoa(r.remaining))
 		r.fileNote = ""
 		for i := range cells {
-			cells[i] = sheet.Text(cells[i])
+			cells[i] = usertext.Cell(cells[i])
 		}
 		lines = append(lines, cells)
 	}

@@ -12,7 +12,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/base/sheet"
+	"gatehouse/appliance/base/usertext"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -40,7 +40,7 @@ func (s *Service) writeCSV(ctx context.Context, c access.Caller, q Query, w io.W
 	if _, err := io.WriteString(w, "\uFEFF"); err != nil { // without a byte order mark, Excel misreads accents
 		return err
 	}
-	out := sheet.NewWriter(w)
+	out := usertext.NewCSVWriter(w)
 	out.Comma = separator
 	if err := out.Write([]string{"session", "customer", "reference", "name", "state", "outcome_of_rules", "reasons", "created_at", "submitted_at",
 		"finished_at", "consent_given_at", "consent_channel", "consent_text_version", "note", "kind"}); err != nil {

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"gatehouse/appliance/base/sheet"
+	"gatehouse/appliance/base/usertext"
 )
 
 // figure is a value as the CSV shows it.
@@ -50,7 +50,7 @@ func WriteCSV(w io.Writer, r *Report) error {
 	if _, err := io.WriteString(w, "\ufeff"); err != nil { // without it, Excel does not read UTF-8
 		return err
 	}
-	return sheet.NewWriter(w).WriteAll(rows)
+	return usertext.NewCSVWriter(w).WriteAll(rows)
 }
 
 func (p Period) eachBreakdown(do func(section, name, value string)) {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"gatehouse/appliance"
-	"gatehouse/appliance/base/oneline"
+	"gatehouse/appliance/base/usertext"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"
 )
@@ -71,7 +71,7 @@ func ErrorProblem(err error) Problem {
 
 // OneLine replaces control characters with spaces, so that untrusted text such as a file name cannot break
 // the line or control the terminal.
-func OneLine(s string) string { return oneline.Clean(s) }
+func OneLine(s string) string { return usertext.OneLine(s) }
 
 // Print writes a value as JSON: indented, or with --jsonl on one line.
 func (c *Call) Print(v any) {

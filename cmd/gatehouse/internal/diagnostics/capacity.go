@@ -6,7 +6,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"gatehouse/appliance/diagnostics/capacity"
+	"gatehouse/appliance/diagnostics"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
@@ -41,7 +41,7 @@ func runCapacity(ctx context.Context, c *cli.Call, _ []string) error {
 	if err != nil {
 		return err
 	}
-	var nodes []capacity.Node
+	var nodes []diagnostics.Node
 	members := 0
 	for _, s := range servers {
 		m, err := fetchMetrics(ctx, s.Client)
@@ -52,13 +52,13 @@ func runCapacity(ctx context.Context, c *cli.Call, _ []string) error {
 			return fmt.Errorf("%w: this client may not read all metrics; use a client of the platform tenant with the role monitor", cli.ErrSignedOut)
 		}
 		members = max(members, int(m["gatehouse_cluster_members"]))
-		nodes = append(nodes, capacity.Node{Name: s.Host(), Samples: m})
+		nodes = append(nodes, diagnostics.Node{Name: s.Host(), Samples: m})
 	}
-	e, err := capacity.Compute(nodes)
+	e, err := diagnostics.ComputeCapacity(nodes)
 	if err != nil {
 		return fmt.Errorf("%w; run a verification, or run 'gatehouse loadtest'", err)
 	}
-	e.Tier = capacity.ForecastTier(nodes, time.Now())
+	e.Tier = diagnostics.ForecastTier(nodes, time.Now())
 	cli.Show(c, e, describeCapacity)
 	if len(nodes) < members && !c.JSON {
 		fmt.Fprintf(c.Err, "gatehouse: the cluster has %d nodes; name all of them with --server, separated by commas\n", members)
@@ -66,7 +66,7 @@ func runCapacity(ctx context.Context, c *cli.Call, _ []string) error {
 	return nil
 }
 
-func describeCapacity(e *capacity.Estimate) string {
+func describeCapacity(e *diagnostics.Capacity) string {
 	var w cli.Text
 	w.Printf("%s: %.0f verifications a minute", cli.Plural(e.Nodes, "node"), e.PerMinute)
 	if e.Nodes > 1 {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/diagnostics/support"
+	"gatehouse/appliance/diagnostics"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
@@ -79,7 +79,7 @@ func (o *supportOptions) run(ctx context.Context, c *cli.Call, _ []string) error
 		}
 		defer file.Discard()
 	}
-	var all support.Bundle
+	var all diagnostics.SupportBundle
 	all.AddHost(c.Build.Version)
 	servers, err := c.Node.NamedServers()
 	if err != nil {
@@ -119,7 +119,7 @@ func (o *supportOptions) run(ctx context.Context, c *cli.Call, _ []string) error
 	return nil
 }
 
-func (o *supportOptions) addLog(all *support.Bundle) error {
+func (o *supportOptions) addLog(all *diagnostics.SupportBundle) error {
 	if o.log == "-" {
 		all.AddLog(os.Stdin)
 		return nil
@@ -133,7 +133,7 @@ func (o *supportOptions) addLog(all *support.Bundle) error {
 	return nil
 }
 
-func printBundleContents(c *cli.Call, o *supportOptions, all *support.Bundle) {
+func printBundleContents(c *cli.Call, o *supportOptions, all *diagnostics.SupportBundle) {
 	if !c.JSON {
 		fmt.Fprintf(c.Out, "Contents of the bundle:\n%s", all.Contents())
 		if o.data == "" && strings.Contains(strings.Join(all.Missing, " "), "cannot be reached") {

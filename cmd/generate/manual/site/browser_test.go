@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"gatehouse/appliance/web/manualserver"
+	"gatehouse/appliance/base/manual"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/testtier"
 	"gatehouse/ui/browser/tabtest"
@@ -21,7 +21,7 @@ func TestInBrowser(t *testing.T) {
 	for name, content := range buildReal(t).Files {
 		built[name] = &fstest.MapFile{Data: content}
 	}
-	pages, err := manualserver.New(built)
+	pages, err := manual.NewServer(built)
 	if err != nil {
 		t.Fatal(err)
 	}

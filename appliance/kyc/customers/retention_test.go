@@ -1,4 +1,4 @@
-package retention_test
+package customers_test
 
 import (
 	"testing"
@@ -9,7 +9,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/customers/retention"
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -19,7 +19,7 @@ import (
 var officer = kyctest.Caller(kyctest.Bank, "officer", access.Compliance)
 
 func TestPeriodsOutOfRangeAreRefused(t *testing.T) {
-	s := retention.New(kyctest.New(t).Store)
+	s := customers.NewRetention(kyctest.New(t).Store)
 	for _, p := range []*command.Periods{
 		{Results: state.MinResultMonths - 1, Pictures: 1, Templates: 1},
 		{Results: state.MaxMonths + 1, Pictures: 1, Templates: 1},
@@ -32,12 +32,12 @@ func TestPeriodsOutOfRangeAreRefused(t *testing.T) {
 }
 
 func TestFirstPeriodsNeedASecondApprover(t *testing.T) {
-	s, ctx := retention.New(kyctest.New(t).Store), t.Context()
-	r, err := s.Propose(ctx, officer, retention.DefaultPeriods())
-	if err != nil || r.Periods != nil || !proto.Equal(r.Next, retention.DefaultPeriods()) {
+	s, ctx := customers.NewRetention(kyctest.New(t).Store), t.Context()
+	r, err := s.Propose(ctx, officer, customers.DefaultPeriods())
+	if err != nil || r.Periods != nil || !proto.Equal(r.Next, customers.DefaultPeriods()) {
 		t.Fatalf("after the proposal: %v, %v", r, err)
 	}
-	_, err = s.Approve(ctx, officer, retention.DefaultPeriods(), nil)
+	_, err = s.Approve(ctx, officer, customers.DefaultPeriods(), nil)
 	kyctest.WantProblem(t, err, problem.SecondPerson)
 	if r, err = s.Withdraw(ctx, officer, nil); err != nil || r.Next != nil || r.Periods != nil {
 		t.Errorf("after the withdrawal: %v, %v", r, err)
@@ -46,7 +46,7 @@ func TestFirstPeriodsNeedASecondApprover(t *testing.T) {
 
 func TestHoldPreventsErasureUntilItIsLifted(t *testing.T) {
 	c, ctx := kyctest.New(t), t.Context()
-	s, row := retention.New(c.Store), c.NewDecidedSession(state.Approved, nil)
+	s, row := customers.NewRetention(c.Store), c.NewDecidedSession(state.Approved, nil)
 	erase := func() error {
 		e := proposal.Event(officer, audit.SubjectEraseRestrict, "subject", row.Subject)
 		_, err := c.Store.Propose(ctx, officer, command.Type_ERASE_SUBJECT, &command.EraseSubject{Subject: row.Subject, Reason: "legal"}, nil, e)
@@ -74,7 +74,7 @@ func TestHoldPreventsErasureUntilItIsLifted(t *testing.T) {
 
 func TestPreviewCountsFromTheEndOfTheRelationship(t *testing.T) {
 	c, ctx := kyctest.New(t), t.Context()
-	s, row := retention.New(c.Store), c.NewDecidedSession(state.Approved, nil)
+	s, row := customers.NewRetention(c.Store), c.NewDecidedSession(state.Approved, nil)
 	for _, step := range []struct {
 		relationship string
 		years, want  int
@@ -82,7 +82,7 @@ func TestPreviewCountsFromTheEndOfTheRelationship(t *testing.T) {
 		if _, err := s.SetRelationship(ctx, officer, row.Subject, step.relationship, time.Time{}); err != nil {
 			t.Fatal(err)
 		}
-		p, err := s.Preview(ctx, officer, retention.Query{Until: c.Now().AddDate(step.years, 0, 0)})
+		p, err := s.Preview(ctx, officer, customers.RetentionQuery{Until: c.Now().AddDate(step.years, 0, 0)})
 		if err != nil || len(p.Subjects) != step.want {
 			t.Errorf("%s in %d years: got %+v, %v; want %d subjects", step.relationship, step.years, p, err, step.want)
 		}

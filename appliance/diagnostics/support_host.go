@@ -1,4 +1,4 @@
-package support
+package diagnostics
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ import (
 )
 
 // AddHost adds information about this server, from the files an operator would be asked to check.
-func (b *Bundle) AddHost(version string) {
+func (b *SupportBundle) AddHost(version string) {
 	var w bytes.Buffer
 	fmt.Fprintf(&w, "gatehouse %s, %s, %d CPUs\n", version, runtime.Version(), runtime.NumCPU())
 	for _, f := range []struct {
@@ -64,7 +64,7 @@ func hasAnyPrefix(line string, with []string) bool {
 // AddDataDir adds a listing of a node's data directory, even if the node is running or cannot start. It
 // includes names and sizes, and the contents of only node.json and quarantine.txt, which are meant for
 // operators.
-func (b *Bundle) AddDataDir(ctx context.Context, dir string) {
+func (b *SupportBundle) AddDataDir(ctx context.Context, dir string) {
 	var w bytes.Buffer
 	free, total, err := disk.FreeSpace(dir)
 	if err != nil {
@@ -152,7 +152,7 @@ func describeMount(dir string) string {
 const logBytes = 1 << 20
 
 // AddLog adds the end of a node's log.
-func (b *Bundle) AddLog(r io.Reader) {
+func (b *SupportBundle) AddLog(r io.Reader) {
 	var kept []byte
 	for part := make([]byte, 64<<10); ; {
 		n, err := r.Read(part)

@@ -1,8 +1,4 @@
-// Package support collects diagnostics for the vendor in one file, which the bank can read before sending it.
-//
-// A bundle must never contain personal data, keys or pictures. It has only monitoring data, and the names and
-// sizes of the files in a data directory.
-package support
+package diagnostics
 
 import (
 	"archive/zip"
@@ -18,24 +14,27 @@ import (
 	"gatehouse/appliance/client"
 )
 
-// File is a file in a bundle.
-type File struct {
+// SupportFile is a file in a bundle.
+type SupportFile struct {
 	Name string
 	What string // description for the table of contents
 	Data []byte
 }
 
-// Bundle holds the collected files and lists those that were unavailable.
-type Bundle struct {
-	Files   []File
+// SupportBundle holds the collected files and lists those that were unavailable.
+//
+// A bundle must never contain personal data, keys or pictures. It has only monitoring data, and the names and
+// sizes of the files in a data directory, and the bank can read it before sending it to the vendor.
+type SupportBundle struct {
+	Files   []SupportFile
 	Missing []string
 }
 
-func (b *Bundle) add(name, what string, data []byte) {
-	b.Files = append(b.Files, File{name, what, data})
+func (b *SupportBundle) add(name, what string, data []byte) {
+	b.Files = append(b.Files, SupportFile{name, what, data})
 }
 
-func (b *Bundle) addMissing(name string, err error) {
+func (b *SupportBundle) addMissing(name string, err error) {
 	b.Missing = append(b.Missing, name+": "+err.Error())
 }
 
@@ -43,7 +42,7 @@ func (b *Bundle) addMissing(name string, err error) {
 const requestTimeout = 20 * time.Second
 
 // AddNode adds the diagnostics of a running node.
-func (b *Bundle) AddNode(ctx context.Context, c *client.Client) {
+func (b *SupportBundle) AddNode(ctx context.Context, c *client.Client) {
 	folder := strings.NewReplacer(":", "_", "[", "", "]", "").Replace(c.Host()) + "/" // a valid file name on every system
 	for _, part := range []struct {
 		name, what string
@@ -80,7 +79,7 @@ func (b *Bundle) AddNode(ctx context.Context, c *client.Client) {
 	}
 }
 
-func (b *Bundle) addJSON(name, what string, v any) {
+func (b *SupportBundle) addJSON(name, what string, v any) {
 	data, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		b.addMissing(name, err)
@@ -90,9 +89,9 @@ func (b *Bundle) addJSON(name, what string, v any) {
 }
 
 // Write writes the bundle as a zip file, with the table of contents first.
-func (b *Bundle) Write(w io.Writer, now time.Time) error {
+func (b *SupportBundle) Write(w io.Writer, now time.Time) error {
 	z := zip.NewWriter(w)
-	for _, f := range append([]File{{Name: "contents.txt", Data: []byte(b.Contents())}}, b.Files...) {
+	for _, f := range append([]SupportFile{{Name: "contents.txt", Data: []byte(b.Contents())}}, b.Files...) {
 		to, err := z.CreateHeader(&zip.FileHeader{Name: f.Name, Method: zip.Deflate, Modified: now.UTC()})
 		if err != nil {
 			return err
@@ -105,7 +104,7 @@ func (b *Bundle) Write(w io.Writer, now time.Time) error {
 }
 
 // Contents returns the table of contents, one line per file.
-func (b *Bundle) Contents() string {
+func (b *SupportBundle) Contents() string {
 	var w strings.Builder
 	for _, f := range b.Files {
 		fmt.Fprintf(&w, "  %-40s %8.1f kB  %s\n", f.Name, float64(len(f.Data))/1000, f.What)

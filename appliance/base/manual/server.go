@@ -1,6 +1,4 @@
-// Package manualserver serves the manual's site. It stands in front of the gate and uses no state, key or other node,
-// because the runbook is needed most when those are unavailable. It must never serve anything but the built files.
-package manualserver
+package manual
 
 import (
 	"bytes"
@@ -15,8 +13,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"gatehouse/appliance/base/manual"
 )
 
 const (
@@ -26,6 +22,9 @@ const (
 )
 
 // Server serves the site's files. It is safe for concurrent use.
+//
+// It stands in front of the gate and uses no state, key or other node, because the runbook is needed most when those are
+// unavailable. It must never serve anything but the built files.
 type Server struct {
 	// files compress themselves on first use, so that anonymous requests cost that work and its memory only once.
 	files map[string]func() (*file, error)
@@ -37,15 +36,15 @@ type file struct {
 	hash           string
 }
 
-// New returns a server for the site in the built manual. If built is nil or has no site, every page is missing.
-func New(built fs.FS) (*Server, error) {
+// NewServer returns a server for the site in the built manual. If built is nil or has no site, every page is missing.
+func NewServer(built fs.FS) (*Server, error) {
 	s := &Server{files: map[string]func() (*file, error){}}
 	if built == nil {
 		return s, nil
 	}
-	err := fs.WalkDir(built, manual.SiteDir, func(name string, d fs.DirEntry, err error) error {
+	err := fs.WalkDir(built, SiteDir, func(name string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
-			s.files[strings.TrimPrefix(name, manual.SiteDir+"/")] = sync.OnceValues(func() (*file, error) { return compress(built, name) })
+			s.files[strings.TrimPrefix(name, SiteDir+"/")] = sync.OnceValues(func() (*file, error) { return compress(built, name) })
 		}
 		return err
 	})
@@ -73,7 +72,7 @@ func compress(built fs.FS, name string) (*file, error) {
 // Beside returns a handler that serves the manual's paths, and passes all others to next.
 func (s *Server) Beside(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasPrefix(r.URL.Path+"/", manual.Path) {
+		if strings.HasPrefix(r.URL.Path+"/", Path) {
 			s.serve(w, r)
 		} else {
 			next.ServeHTTP(w, r)
@@ -85,7 +84,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	if setDeadlines(w, r) != nil {
 		return // the connection is closed
 	}
-	name, inside := strings.CutPrefix(r.URL.Path, manual.Path)
+	name, inside := strings.CutPrefix(r.URL.Path, Path)
 	if name == "" || strings.HasSuffix(name, "/") {
 		name += "index.html"
 	}
@@ -95,7 +94,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Allow", "GET, HEAD")
 		http.Error(w, "The manual can only be read.", http.StatusMethodNotAllowed)
 	case !inside: // relative links need the slash
-		http.Redirect(w, r, manual.Path, http.StatusMovedPermanently)
+		http.Redirect(w, r, Path, http.StatusMovedPermanently)
 	case len(s.files) == 0:
 		http.Error(w, "This program was built without its manual. Build it with 'make'.", http.StatusNotFound)
 	case load == nil:
@@ -126,17 +125,17 @@ func setDeadlines(w http.ResponseWriter, r *http.Request) error {
 
 const missingPage = `<!doctype html>
 <html lang="en"><meta name="viewport" content="width=device-width, initial-scale=1"><title>No such page</title>
-<link rel="stylesheet" href="` + manual.Path + `manual.css">
+<link rel="stylesheet" href="` + Path + `manual.css">
 <div class="sheet"><main><h1>The manual has no such page</h1>
-<p>Go to the <a href="` + manual.Path + `">index</a>, or <a href="` + manual.Path + `search.html">search</a> the manual.</p></main></div>
+<p>Go to the <a href="` + Path + `">index</a>, or <a href="` + Path + `search.html">search</a> the manual.</p></main></div>
 `
 
 // serveMissing redirects the other names of a page: its path as messages print it, and its name without the extension.
 // A folder without an index of its own leads to the manual's.
 func (s *Server) serveMissing(w http.ResponseWriter, r *http.Request) {
-	asked := strings.TrimSuffix(strings.TrimPrefix(r.URL.Path, manual.Path), "/")
+	asked := strings.TrimSuffix(strings.TrimPrefix(r.URL.Path, Path), "/")
 	name := strings.TrimPrefix(asked, "docs/")
-	candidates := []string{name, manual.SiteFile(asked), name + ".html", name + "/index.html"}
+	candidates := []string{name, SiteFile(asked), name + ".html", name + "/index.html"}
 	for file := range s.files {
 		if asked == "docs" || strings.HasPrefix(file, name+"/") {
 			candidates = append(candidates, "index.html")
@@ -145,7 +144,7 @@ func (s *Server) serveMissing(w http.ResponseWriter, r *http.Request) {
 	}
 	for _, to := range candidates {
 		if s.files[to] != nil {
-			http.Redirect(w, r, manual.Path+to, http.StatusFound)
+			http.Redirect(w, r, Path+to, http.StatusFound)
 			return
 		}
 	}
@@ -213,7 +212,7 @@ func contentType(name string) string {
 func setSecurityHeaders(h http.Header, name string) {
 	allowed := "script-src 'self'; style-src 'self'; img-src 'self'; form-action 'self'; require-trusted-types-for 'script'; trusted-types 'none'"
 	switch {
-	case name == manual.VerifierFile: // one file, so everything is inline; it shows bundles from other people
+	case name == VerifierFile: // one file, so everything is inline; it shows bundles from other people
 		allowed = "script-src 'unsafe-inline' 'wasm-unsafe-eval' blob:; worker-src blob:; style-src 'unsafe-inline'; img-src data:; form-action 'none'"
 	case path.Ext(name) == ".svg":
 		allowed = "style-src 'unsafe-inline'; form-action 'none'"

@@ -1,8 +1,6 @@
-// Package capacity estimates a cluster's verification throughput from the measured cost of past
-// verifications: CPU time, synced writes and network traffic.
-//
-// It only reads the nodes' metrics and must never put load on them.
-package capacity
+// Package diagnostics estimates a cluster's capacity, and collects support bundles. It only reads from the nodes and must
+// never put load on them; package loadtest does that.
+package diagnostics
 
 import (
 	"errors"
@@ -38,8 +36,8 @@ type Limit struct {
 	Why       string   `json:"why"`
 }
 
-// Estimate describes a cluster's capacity.
-type Estimate struct {
+// Capacity describes a cluster's capacity.
+type Capacity struct {
 	PerMinute  float64    `json:"verifications_per_minute"`
 	WithoutOne float64    `json:"with_one_node_away"`
 	Limit      Resource   `json:"limited_by"`
@@ -65,10 +63,12 @@ const (
 	spareMemory = 1 << 30
 )
 
-// Compute estimates capacity from the nodes' metrics. CPUs add up. Every node writes every entry and receives
+// ComputeCapacity estimates capacity from the nodes' metrics. CPUs add up. Every node writes every entry and receives
 // every picture, so the slowest disk and network limit the whole cluster.
-func Compute(nodes []Node) (*Estimate, error) {
-	e := &Estimate{Nodes: len(nodes)}
+//
+// It uses the measured cost of past verifications: CPU time, synced writes and network traffic.
+func ComputeCapacity(nodes []Node) (*Capacity, error) {
+	e := &Capacity{Nodes: len(nodes)}
 	var cpu, bytes float64
 	for _, n := range nodes {
 		e.Measured += n.Samples["gatehouse_jobs_measured"]
@@ -125,7 +125,7 @@ func Compute(nodes []Node) (*Estimate, error) {
 }
 
 // addStorageLimits updates the disk and memory forecasts. The node that fills up first sets them.
-func (e *Estimate) addStorageLimits(s map[string]float64) {
+func (e *Capacity) addStorageLimits(s map[string]float64) {
 	if at := s["gatehouse_disk_full_expected_seconds"]; at > 0 {
 		if t := time.Unix(int64(at), 0).UTC(); e.DiskFull == nil || t.Before(*e.DiskFull) {
 			e.DiskFull = &t

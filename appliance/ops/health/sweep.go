@@ -1,6 +1,4 @@
-// Package upkeep maintains a running node's local files: it removes orphaned blobs, and scans the state file
-// for corruption.
-package upkeep
+package health
 
 import (
 	"context"

@@ -1,9 +1,4 @@
-// Package customer holds the texts that customers see about their pictures. They give instructions in the
-// customer's language and never reveal a suspicion.
-//
-// Each language is a file of texts by reason code. "retake", "review" and "no" are the fallbacks for codes
-// without their own text.
-package customer
+package ruleset
 
 import (
 	"embed"
@@ -15,33 +10,37 @@ import (
 	"golang.org/x/text/language"
 )
 
-//go:embed *.json
-var files embed.FS
+//go:embed customer/*.json
+var customerFiles embed.FS
 
 // languages returns the supported languages. English, the first, is the default.
 func languages() []language.Tag {
 	return []language.Tag{language.English, language.German, language.French, language.Spanish, language.Arabic}
 }
 
-// Texts holds the texts of all languages. It is safe for concurrent use.
-type Texts struct {
+// CustomerTexts holds the texts that customers see about their pictures, in all languages. They give instructions and
+// never reveal a suspicion. It is safe for concurrent use.
+//
+// Each language is a file of texts by reason code. "retake", "review" and "no" are the fallbacks for codes without their
+// own text.
+type CustomerTexts struct {
 	matcher language.Matcher
-	in      []Language
+	in      []CustomerLanguage
 }
 
-// Language holds the texts of one language.
-type Language struct {
+// CustomerLanguage holds the texts of one language.
+type CustomerLanguage struct {
 	Tag       string
 	texts     map[string]string // built-in texts, keyed by reason code
 	overrides map[string]string // the tenant's replacements
 }
 
-// Read loads the built-in texts.
-func Read() (*Texts, error) {
-	t := &Texts{matcher: language.NewMatcher(languages())}
+// ReadCustomerTexts loads the built-in texts.
+func ReadCustomerTexts() (*CustomerTexts, error) {
+	t := &CustomerTexts{matcher: language.NewMatcher(languages())}
 	for _, tag := range languages() {
-		l := Language{Tag: tag.String()}
-		b, err := files.ReadFile(l.Tag + ".json")
+		l := CustomerLanguage{Tag: tag.String()}
+		b, err := customerFiles.ReadFile("customer/" + l.Tag + ".json")
 		if err == nil {
 			err = json.Unmarshal(b, &l.texts)
 		}
@@ -54,16 +53,16 @@ func Read() (*Texts, error) {
 }
 
 // English returns the default language.
-func (t *Texts) English() Language { return t.in[0] }
+func (t *CustomerTexts) English() CustomerLanguage { return t.in[0] }
 
 // Negotiate returns the best language for an Accept-Language header (RFC 9110, 12.5.4).
-func (t *Texts) Negotiate(accept string) Language {
+func (t *CustomerTexts) Negotiate(accept string) CustomerLanguage {
 	_, at := language.MatchStrings(t.matcher, accept)
 	return t.in[at]
 }
 
 // Text returns the customer's text for a reason code, falling back to its class.
-func (l Language) Text(code, class string) string {
+func (l CustomerLanguage) Text(code, class string) string {
 	if text := l.overrides[code]; text != "" {
 		return text
 	}
@@ -77,29 +76,29 @@ func (l Language) Text(code, class string) string {
 }
 
 // WithOverrides returns a copy of l with some texts replaced.
-func (l Language) WithOverrides(texts map[string]string) Language {
+func (l CustomerLanguage) WithOverrides(texts map[string]string) CustomerLanguage {
 	l.overrides = texts
 	return l
 }
 
 // IsOverridden reports whether an override may apply to code.
-func (l Language) IsOverridden(code string) bool {
+func (l CustomerLanguage) IsOverridden(code string) bool {
 	return l.overrides[code] != "" || l.texts[code] == "" && len(l.overrides) > 0
 }
 
 // Codes returns the codes that have a text, including the fallback classes.
-func (l Language) Codes() []string { return slices.Sorted(maps.Keys(l.texts)) }
+func (l CustomerLanguage) Codes() []string { return slices.Sorted(maps.Keys(l.texts)) }
 
 // Lookup returns the language with that tag, or nil.
-func (t *Texts) Lookup(tag string) *Language {
-	if i := slices.IndexFunc(t.in, func(l Language) bool { return l.Tag == tag }); i >= 0 {
+func (t *CustomerTexts) Lookup(tag string) *CustomerLanguage {
+	if i := slices.IndexFunc(t.in, func(l CustomerLanguage) bool { return l.Tag == tag }); i >= 0 {
 		return &t.in[i]
 	}
 	return nil
 }
 
 // Tags returns the tags of all languages.
-func (t *Texts) Tags() (all []string) {
+func (t *CustomerTexts) Tags() (all []string) {
 	for _, l := range t.in {
 		all = append(all, l.Tag)
 	}

@@ -1,6 +1,4 @@
-// Package aamva parses the PDF417 data of US and Canadian driving licences and identity cards, in every version of the AAMVA
-// DL/ID Card Design Standard. The data is not signed, so it proves no more than the print does.
-package aamva
+package barcode
 
 import (
 	"cmp"
@@ -15,15 +13,15 @@ import (
 
 // Errors of Parse. They never quote the data.
 var (
-	ErrOther     = errors.New("the barcode does not hold AAMVA data")
-	ErrMalformed = errors.New("the barcode's AAMVA data is malformed")
+	ErrNotAAMVA       = errors.New("the barcode does not hold AAMVA data")
+	ErrMalformedAAMVA = errors.New("the barcode's AAMVA data is malformed")
 )
 
 // maxLength exceeds what a PDF417 symbol holds.
 const maxLength = 8 << 10
 
-// Card is the data of a licence or an identity card. A value that the card lacks is empty.
-type Card struct {
+// AAMVA is the data of a licence or an identity card. A value that the card lacks is empty.
+type AAMVA struct {
 	Licence bool   // false for an identity card
 	Country string // USA or CAN
 	Number  string // letters and digits only
@@ -45,10 +43,13 @@ var (
 	subfileType  = regexp.MustCompile(`DL|ID|EN`)
 )
 
-// Parse parses the text of a barcode.
-func Parse(text string) (*Card, error) {
+// ParseAAMVA parses the text of a barcode.
+//
+// It reads every version of the AAMVA DL/ID Card Design Standard, which US and Canadian driving licences and identity
+// cards follow. The data is not signed, so it proves no more than the print does.
+func ParseAAMVA(text string) (*AAMVA, error) {
 	if len(text) > maxLength {
-		return nil, ErrOther
+		return nil, ErrNotAAMVA
 	}
 	start := header.FindStringIndex(text)
 	if start == nil {
@@ -57,10 +58,10 @@ func Parse(text string) (*Card, error) {
 	body := text[start[1]:]
 	at := firstElement.FindStringSubmatchIndex(body)
 	if at == nil {
-		return nil, fmt.Errorf("%w: it has no DL or ID subfile", ErrMalformed)
+		return nil, fmt.Errorf("%w: it has no DL or ID subfile", ErrMalformedAAMVA)
 	}
 	e := splitElements(body[at[2]:])
-	c := &Card{
+	c := &AAMVA{
 		Licence: subfileType.FindString(body[:at[2]]) != "ID", Country: countryOf(e["DCG"], e["DAJ"]), Number: alphanumeric(e["DAQ"]),
 		SurnameTruncated: e["DDE"] == "T", GivenNamesTruncated: e["DDF"] == "T" || e["DDG"] == "T",
 		Birth: parseDate(e["DBB"]), Issued: parseDate(e["DBD"]), Expiry: parseDate(e["DBA"]),
@@ -72,9 +73,9 @@ func Parse(text string) (*Card, error) {
 	return c.checked()
 }
 
-func (c *Card) checked() (*Card, error) {
+func (c *AAMVA) checked() (*AAMVA, error) {
 	if c.Surname == "" || c.Birth == "" {
-		return nil, fmt.Errorf("%w: it has no name or no valid date of birth", ErrMalformed)
+		return nil, fmt.Errorf("%w: it has no name or no valid date of birth", ErrMalformedAAMVA)
 	}
 	return c, nil
 }
@@ -173,13 +174,13 @@ func alphanumeric(s string) string {
 // and address, then the issuer's number, the card's number, year and month of expiry, and the date of birth.
 var tracks = regexp.MustCompile(`^%([A-Z]{2})([^^]{0,12}\^|[^^]{13}\^?)([^^]*)\^([^?]*)\?\s*;\d{6}(\d+)=(\d\d)(\d\d)(\d{8})(\d*)`)
 
-func parseTracks(text string) (*Card, error) {
+func parseTracks(text string) (*AAMVA, error) {
 	m := tracks.FindStringSubmatch(strings.ToUpper(text))
 	if m == nil {
-		return nil, ErrOther
+		return nil, ErrNotAAMVA
 	}
 	region, name, address, number, year, month, birth, overflow := m[1], m[3], m[4], m[5], m[6], m[7], m[8], m[9]
-	c := &Card{Licence: true, Country: countryOf("", region), Number: number + overflow, Birth: parseDate(birth), Lifelong: month == "77",
+	c := &AAMVA{Licence: true, Country: countryOf("", region), Number: number + overflow, Birth: parseDate(birth), Lifelong: month == "77",
 		Address: joinAddress(strings.Split(strings.TrimSuffix(address, "^"), "$")...)}
 	c.Surname, c.GivenNames = splitName(name)
 	if month == "99" { // The card expires on the birthday. Otherwise the stripe does not give the day.

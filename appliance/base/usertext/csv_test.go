@@ -1,4 +1,4 @@
-package sheet_test
+package usertext_test
 
 import (
 	"encoding/csv"
@@ -6,17 +6,17 @@ import (
 	"strings"
 	"testing"
 
-	"gatehouse/appliance/base/sheet"
+	"gatehouse/appliance/base/usertext"
 )
 
 func TestNoCellStartsAFormula(t *testing.T) {
 	for _, first := range "=+-@\t\r\n\x00" {
-		if cell := string(first) + "1"; sheet.Text(cell) != "'"+cell {
-			t.Errorf("%q becomes %q", cell, sheet.Text(cell))
+		if cell := string(first) + "1"; usertext.Cell(cell) != "'"+cell {
+			t.Errorf("%q becomes %q", cell, usertext.Cell(cell))
 		}
 	}
 	var file strings.Builder
-	if err := sheet.NewWriter(&file).WriteAll([][]string{{"", "a=b", "=A1", `a",=A1`, "a\n=A1"}}); err != nil {
+	if err := usertext.NewCSVWriter(&file).WriteAll([][]string{{"", "a=b", "=A1", `a",=A1`, "a\n=A1"}}); err != nil {
 		t.Fatal(err)
 	}
 	rows, err := csv.NewReader(strings.NewReader(file.String())).ReadAll()

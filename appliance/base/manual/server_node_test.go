@@ -1,4 +1,4 @@
-package manualserver_test
+package manual_test
 
 import (
 	"net/http"

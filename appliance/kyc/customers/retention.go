@@ -1,9 +1,4 @@
-// Package retention manages how long a bank keeps personal data: a tenant's retention periods, a preview of
-// what they would delete, and legal holds.
-//
-// The state machine does the deleting, by the time in its commands. This package must never delete anything,
-// nor show personal data before the access is in the audit log.
-package retention
+package customers
 
 import (
 	"context"
@@ -18,11 +13,15 @@ import (
 	"gatehouse/store/state"
 )
 
-// Service manages retention periods and legal holds. It is safe for concurrent use.
-type Service struct{ store *records.Store }
+// Retention manages how long a bank keeps personal data: a tenant's retention periods, a preview of what they would
+// delete, and legal holds. It is safe for concurrent use.
+//
+// The state machine does the deleting, by the time in its commands. Retention must never delete anything, nor show
+// personal data before the access is in the audit log.
+type Retention struct{ store *records.Store }
 
-// New returns a service.
-func New(store *records.Store) *Service { return &Service{store} }
+// NewRetention returns a service.
+func NewRetention(store *records.Store) *Retention { return &Retention{store} }
 
 // DefaultPeriods returns the periods that the console suggests.
 func DefaultPeriods() *command.Periods {
@@ -31,7 +30,7 @@ func DefaultPeriods() *command.Periods {
 
 // Retention returns the retention settings of the caller's tenant. They have no periods if nothing is deleted
 // automatically.
-func (s *Service) Retention(ctx context.Context, c access.Caller) (r *command.Retention, err error) {
+func (s *Retention) Retention(ctx context.Context, c access.Caller) (r *command.Retention, err error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
@@ -39,9 +38,8 @@ func (s *Service) Retention(ctx context.Context, c access.Caller) (r *command.Re
 }
 
 // LocalRetention is like Retention, but reads this node's state and so works without a quorum.
-func (s *Service) LocalRetention(c access.Caller) (r *command.Retention, err error) {
-	err = s.store.State.View(func(v *state.View) (err error) { r, err = v.Retention(c.Tenant); return err })
-	return r, err
+func (s *Retention) LocalRetention(c access.Caller) (*command.Retention, error) {
+	return state.Read(s.store.State, func(v *state.View) (*command.Retention, error) { return v.Retention(c.Tenant) })
 }
 
 // validatePeriods returns a problem if the periods are invalid.
@@ -62,21 +60,21 @@ func validatePeriods(p *command.Periods) error {
 
 // Propose proposes new periods. They apply at once if nothing would be deleted sooner. Otherwise they need
 // four-eyes approval and a day's wait.
-func (s *Service) Propose(ctx context.Context, c access.Caller, p *command.Periods) (*command.Retention, error) {
+func (s *Retention) Propose(ctx context.Context, c access.Caller, p *command.Periods) (*command.Retention, error) {
 	return s.proposeChange(ctx, c, audit.ConfigPropose, &command.SetRetention{Periods: p}, nil)
 }
 
 // Approve approves another person's proposal, which must have exactly these periods.
-func (s *Service) Approve(ctx context.Context, c access.Caller, p *command.Periods, idem *proposal.Idempotency) (*command.Retention, error) {
+func (s *Retention) Approve(ctx context.Context, c access.Caller, p *command.Periods, idem *proposal.Idempotency) (*command.Retention, error) {
 	return s.proposeChange(ctx, c, audit.ConfigApprove, &command.SetRetention{Periods: p, Approve: true}, idem)
 }
 
 // Withdraw withdraws a proposal, even an approved one, that has not taken effect yet.
-func (s *Service) Withdraw(ctx context.Context, c access.Caller, idem *proposal.Idempotency) (*command.Retention, error) {
+func (s *Retention) Withdraw(ctx context.Context, c access.Caller, idem *proposal.Idempotency) (*command.Retention, error) {
 	return s.proposeChange(ctx, c, audit.ConfigReject, &command.SetRetention{Withdraw: true}, idem)
 }
 
-func (s *Service) proposeChange(ctx context.Context, c access.Caller, what audit.Action, p *command.SetRetention,
+func (s *Retention) proposeChange(ctx context.Context, c access.Caller, what audit.Action, p *command.SetRetention,
 	idem *proposal.Idempotency) (*command.Retention, error) {
 	e := proposal.Event(c, what, "retention", c.Tenant)
 	if p.Periods != nil {
@@ -99,15 +97,15 @@ func (s *Service) proposeChange(ctx context.Context, c access.Caller, what audit
 	return s.Retention(ctx, c)
 }
 
-// Query holds the parameters of a deletion preview.
-type Query struct {
+// RetentionQuery holds the parameters of a deletion preview.
+type RetentionQuery struct {
 	Periods *command.Periods // nil means the active periods, or else the defaults
 	Until   time.Time        // zero means now
 	After   string           // Next of the previous page
 }
 
-// Preview is one page of the data that would be deleted.
-type Preview struct {
+// RetentionPreview is one page of the data that would be deleted.
+type RetentionPreview struct {
 	Periods  *command.Periods
 	Until    time.Time
 	Subjects []state.ExpiringSubject
@@ -116,7 +114,7 @@ type Preview struct {
 
 // Preview returns what would be deleted by q.Until, and deletes nothing. A page may be short or empty,
 // because each scans a bounded number of subjects.
-func (s *Service) Preview(ctx context.Context, c access.Caller, q Query) (*Preview, error) {
+func (s *Retention) Preview(ctx context.Context, c access.Caller, q RetentionQuery) (*RetentionPreview, error) {
 	if q.Periods != nil {
 		if err := validatePeriods(q.Periods); err != nil {
 			return nil, err
@@ -126,7 +124,7 @@ func (s *Service) Preview(ctx context.Context, c access.Caller, q Query) (*Previ
 	if err != nil {
 		return nil, err
 	}
-	p := &Preview{Periods: q.Periods, Until: q.Until}
+	p := &RetentionPreview{Periods: q.Periods, Until: q.Until}
 	if p.Periods == nil {
 		p.Periods = r.Periods
 	}
@@ -145,7 +143,7 @@ func (s *Service) Preview(ctx context.Context, c access.Caller, q Query) (*Previ
 
 // SetRelationship records whether a person is a current or former customer, and returns the effective time.
 // Only compliance may set since, because backdating can make data due for deletion at once.
-func (s *Service) SetRelationship(ctx context.Context, c access.Caller, subject, is string, since time.Time) (time.Time, error) {
+func (s *Retention) SetRelationship(ctx context.Context, c access.Caller, subject, is string, since time.Time) (time.Time, error) {
 	now := s.store.Now()
 	switch {
 	case is != state.RelationshipActive && is != state.RelationshipEnded:

@@ -1,4 +1,4 @@
-package capacity
+package diagnostics
 
 import (
 	"errors"
@@ -38,22 +38,22 @@ func TestCapacity(t *testing.T) {
 		"a network without a speed":    {[]Node{server(map[string]float64{"gatehouse_host_network_bytes": 0})}, 120, 0, CPUs},
 		"no memory for another person": {[]Node{server(map[string]float64{"gatehouse_host_memory_available_bytes": 500e6})}, 120, 0, Memory},
 	} {
-		e, err := Compute(c.nodes)
+		e, err := ComputeCapacity(c.nodes)
 		if err != nil || math.Abs(e.PerMinute-c.perMinute) > 0.01 || math.Abs(e.WithoutOne-c.oneOff) > 0.01 || e.Limit != c.limit {
 			t.Errorf("%s: %+v, %v", name, e, err)
 		}
 	}
-	e, err := Compute([]Node{server(map[string]float64{"gatehouse_disk_full_expected_seconds": float64(full.AddDate(1, 0, 0).Unix())}),
+	e, err := ComputeCapacity([]Node{server(map[string]float64{"gatehouse_disk_full_expected_seconds": float64(full.AddDate(1, 0, 0).Unix())}),
 		server(map[string]float64{"gatehouse_disk_full_expected_seconds": float64(full.Unix())}), server(nil)})
 	if err != nil || e.DiskFull == nil || !e.DiskFull.Equal(full) || e.People == nil || *e.People != 1e6 || e.Peak != 90 || e.Headroom != 0.75 {
 		t.Errorf("%+v, %v", e, err)
 	}
 	silent := server(nil)
 	delete(silent.Samples, "gatehouse_host_memory_available_bytes") // a unit may hide it (ProcSubset=pid)
-	if e, err := Compute([]Node{silent}); err != nil || e.People != nil || e.Limit != CPUs {
+	if e, err := ComputeCapacity([]Node{silent}); err != nil || e.People != nil || e.Limit != CPUs {
 		t.Errorf("a node that does not know its memory: %+v, %v", e, err)
 	}
-	if _, err := Compute([]Node{server(map[string]float64{"gatehouse_jobs_measured": 0})}); !errors.Is(err, ErrUnmeasured) {
+	if _, err := ComputeCapacity([]Node{server(map[string]float64{"gatehouse_jobs_measured": 0})}); !errors.Is(err, ErrUnmeasured) {
 		t.Errorf("a node that has done nothing: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package retention
+package customers
 
 import (
 	"context"
@@ -28,7 +28,7 @@ func reasonPlace(object, subject string) keys.FieldLocation {
 }
 
 // resolveSubject returns the kind of a subject or session ID, and its subject.
-func (s *Service) resolveSubject(tenant, object string) (kind, subject string, err error) {
+func (s *Retention) resolveSubject(tenant, object string) (kind, subject string, err error) {
 	nobody := problem.New(problem.NotFound, "there is no such person or session")
 	if id.Check(id.Subject, object) == nil {
 		return "subject", object, nil
@@ -51,7 +51,7 @@ func (s *Service) resolveSubject(tenant, object string) (kind, subject string, e
 
 // PlaceHold places a legal hold on a person or session. Nothing is deleted, even on request, until the given
 // time or, if that is zero, until the hold is lifted.
-func (s *Service) PlaceHold(ctx context.Context, c access.Caller, object, reason string, until time.Time) (*api.Hold, error) {
+func (s *Retention) PlaceHold(ctx context.Context, c access.Caller, object, reason string, until time.Time) (*api.Hold, error) {
 	h := &command.Hold{Object: object}
 	if !until.IsZero() {
 		if !until.After(s.store.Now()) || until.Year() > 2261 { // the last year that fits into int64 nanoseconds
@@ -90,8 +90,8 @@ func (s *Service) PlaceHold(ctx context.Context, c access.Caller, object, reason
 	return describeHold(h), nil
 }
 
-func (s *Service) loadHold(tenant, object string) (h *command.Hold, err error) {
-	err = s.store.State.View(func(v *state.View) (err error) { h, err = v.Hold(tenant, object); return err })
+func (s *Retention) loadHold(tenant, object string) (h *command.Hold, err error) {
+	h, err = state.Read(s.store.State, func(v *state.View) (*command.Hold, error) { return v.Hold(tenant, object) })
 	if errors.Is(err, state.ErrNotFound) {
 		err = proposal.Refusal(state.NoHold)
 	}
@@ -99,7 +99,7 @@ func (s *Service) loadHold(tenant, object string) (h *command.Hold, err error) {
 }
 
 // LiftHold lifts a legal hold. Data that expired meanwhile is deleted within minutes.
-func (s *Service) LiftHold(ctx context.Context, c access.Caller, object string) (*api.Hold, error) {
+func (s *Retention) LiftHold(ctx context.Context, c access.Caller, object string) (*api.Hold, error) {
 	h, err := s.loadHold(c.Tenant, object)
 	if err != nil {
 		return nil, err
@@ -116,7 +116,7 @@ func (s *Service) LiftHold(ctx context.Context, c access.Caller, object string) 
 
 // Holds returns up to limit legal holds of the caller's tenant, without their reasons, starting after the
 // given cursor.
-func (s *Service) Holds(ctx context.Context, c access.Caller, after string, limit int) ([]api.Hold, error) {
+func (s *Retention) Holds(ctx context.Context, c access.Caller, after string, limit int) ([]api.Hold, error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
@@ -136,7 +136,7 @@ func (s *Service) Holds(ctx context.Context, c access.Caller, after string, limi
 
 // GetHold returns the hold on a person or session, with its reason. It records the access in the audit log
 // before it returns.
-func (s *Service) GetHold(ctx context.Context, c access.Caller, object string) (*api.Hold, error) {
+func (s *Retention) GetHold(ctx context.Context, c access.Caller, object string) (*api.Hold, error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}

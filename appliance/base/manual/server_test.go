@@ -1,4 +1,4 @@
-package manualserver_test
+package manual_test
 
 import (
 	"compress/gzip"
@@ -11,13 +11,13 @@ import (
 	"testing/fstest"
 	"time"
 
-	"gatehouse/appliance/web/manualserver"
+	"gatehouse/appliance/base/manual"
 )
 
 // serve starts a server, and returns a function that sends a request with alternating header names and values.
 func serve(t *testing.T, built fs.FS) func(method, path string, headers ...string) (*http.Response, string) {
 	t.Helper()
-	pages, err := manualserver.New(built)
+	pages, err := manual.NewServer(built)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +131,7 @@ func (*deadlineRecorder) SetWriteDeadline(time.Time) error     { return nil }
 
 // A read deadline that passes during a download would cancel the later requests on its connection.
 func TestOnlyAClosingConnectionGetsAReadDeadline(t *testing.T) {
-	pages, err := manualserver.New(sample())
+	pages, err := manual.NewServer(sample())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package customer_test
+package ruleset_test
 
 import (
 	"encoding/json"
@@ -6,11 +6,11 @@ import (
 	"regexp"
 	"testing"
 
-	"gatehouse/appliance/kyc/policy/ruleset/customer"
+	"gatehouse/appliance/kyc/policy/ruleset"
 )
 
 func texts(t *testing.T, language string) map[string]string {
-	b, err := os.ReadFile(language + ".json")
+	b, err := os.ReadFile("customer/" + language + ".json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func texts(t *testing.T, language string) map[string]string {
 
 // Every code, including those that request a picture, has a text in every language.
 func TestNoCodeLacksALanguage(t *testing.T) {
-	b, err := os.ReadFile("../default.json")
+	b, err := os.ReadFile("default.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func TestNoCodeLacksALanguage(t *testing.T) {
 }
 
 func TestAsked(t *testing.T) {
-	all, err := customer.Read()
+	all, err := ruleset.ReadCustomerTexts()
 	if err != nil {
 		t.Fatal(err)
 	}
