@@ -186,9 +186,6 @@ func appendIssuer(all []*command.Issuer, by *command.Issuer) []*command.Issuer {
 	return all[max(0, len(all)-maxIssuers):]
 }
 
-// SupportsFourEyes reports whether the cluster records issuers and enforces the four_eyes settings.
-func (v *View) SupportsFourEyes() bool { return v.Version() >= sinceFourEyes }
-
 // DescribeSameCreatorApprovals lists the four-eyes approvals of the day before time ns in which both
 // credentials were recently created by the same issuer. It returns "" if there are none. It names only
 // tenants and times, and ignores test tenants.

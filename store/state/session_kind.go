@@ -1,8 +1,6 @@
 package state
 
 import (
-	"cmp"
-
 	"gatehouse/store/command"
 )
 
@@ -18,9 +16,6 @@ const sinceKinds = 5
 
 // SupportsKinds reports whether every node knows all kinds of sessions, and can cancel one.
 func (v *View) SupportsKinds() bool { return v.Version() >= sinceKinds }
-
-// KindOf returns the kind of a session.
-func KindOf(s *command.Session) string { return cmp.Or(s.GetKind(), KindIdentity) }
 
 // NeedsDocument reports whether sessions of a kind check a document.
 func NeedsDocument(kind string) bool { return kind != KindReauthentication }

@@ -144,8 +144,9 @@ func (w *world) session(id string) {
 
 // notifier returns a leading notifier for local receivers that gives up quickly.
 func (w *world) notifier(options ...func(*webhook.Config)) *webhook.Notifier {
-	c := webhook.Config{Backend: proposal.Backend{Proposer: w.proposer(), Cluster: w, State: w.s, Keys: w.keys, Log: slog.New(slog.DiscardHandler)}, IsLeader: func() bool { return true },
-		Allow: egress.Networks{netip.MustParsePrefix("127.0.0.1/32")}, RetryDelays: []time.Duration{time.Millisecond, 2 * time.Millisecond},
+	c := webhook.Config{Backend: proposal.Backend{Proposer: w.proposer(), Cluster: w, State: w.s, Keys: w.keys, Log: slog.New(slog.DiscardHandler)},
+		IsLeader: func() bool { return true },
+		Allow:    egress.Networks{netip.MustParsePrefix("127.0.0.1/32")}, RetryDelays: []time.Duration{time.Millisecond, 2 * time.Millisecond},
 		RetryInterval: time.Millisecond, GiveUp: time.Nanosecond, Timeout: time.Hour}
 	for _, o := range options {
 		o(&c)

@@ -146,7 +146,9 @@ func Tick(ctx context.Context, acts *proposal.Proposer) error {
 
 // OpenAuditLog opens the service of the audit logs in a data directory, as that of a leader.
 func OpenAuditLog(data string, d *Direct, acts *proposal.Proposer, k *keys.Store, warnings io.Writer) (*auditlog.Service, error) {
-	return auditlog.Open(auditlog.Config{Backend: proposal.Backend{Proposer: acts, Cluster: d, State: d.State, Keys: k, Log: slog.New(slog.NewTextHandler(warnings, &slog.HandlerOptions{Level: slog.LevelWarn}))}, Dir: filepath.Join(data, "audit"),
+	log := slog.New(slog.NewTextHandler(warnings, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	return auditlog.Open(auditlog.Config{Backend: proposal.Backend{Proposer: acts, Cluster: d, State: d.State, Keys: k, Log: log},
+		Dir:      filepath.Join(data, "audit"),
 		IsLeader: func() bool { return true }, Tick: func(ctx context.Context) error { return Tick(ctx, acts) },
 		Version: "eval"})
 }
