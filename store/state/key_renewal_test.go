@@ -229,6 +229,24 @@ func TestRenewal(t *testing.T) {
 	w.clean()
 }
 
+// A person who is erased during a rotation, before their key is rewrapped, needs a further rotation. That one must go
+// beyond the shard's epoch and not only beyond the person's, or it is refused for ever, and blocks all later ones.
+func TestErasureOvertakesRewrapping(t *testing.T) {
+	w := foundedAt(t, 4)
+	w.ok(w.person("sub_1", 1))
+	renewal := w.ok(w.renew(2, "sub_1")).Index
+	w.ok(w.erase("sub_1"))
+	w.ok(w.endRenewal(renewal))
+	w.refusedWith(w.renew(2, "sub_1"), state.Malformed)
+	if all, _ := w.owed(); all != fmt.Sprintf("ten_a %d:2 ", keys.Shard("sub_1")) {
+		t.Errorf("the epochs to retire are %s", all)
+	}
+	w.ok(w.endRenewal(w.ok(w.renew(3, "sub_1")).Index))
+	if all, _ := w.owed(); all != "" || w.endedWith("sub_1").GetEndedNs() == 0 {
+		t.Errorf("%q is still owed: %v", all, w.endedWith("sub_1"))
+	}
+}
+
 // A key rotation without an erasure leaves nothing to wipe.
 func TestRenewalOfNobody(t *testing.T) {
 	w := foundedAt(t, 4)

@@ -54,7 +54,8 @@ func (v *View) ShardsToRotate() (all []*command.Shards, since int64, err error) 
 		if !known {
 			i = len(s.Shards)
 			at[e.tenant+string([]byte{0, shard})] = i
-			s.Shards, s.Epochs = append(s.Shards, shard), append(s.Epochs, 0)
+			// The shard is ahead of a subject that was erased while it was rotated, and a rotation must raise its epoch.
+			s.Shards, s.Epochs = append(s.Shards, shard), append(s.Epochs, shardEpoch(v, e.tenant, shard))
 		}
 		s.Epochs[i] = max(s.Epochs[i], e.epoch)
 		return n < maxErasuresScanned && len(at)+len(deleted) < MaxShards
