@@ -147,9 +147,6 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body, headers = JSON(`{"text":"customer"}`), []string{"Purpose: support"}
 	case "screenName":
 		body = JSON(`{"name":"Utopia Trading"}`)
-	case "getEvidence", "getChip", "getResult", "getSubject", "getScreeningHistory", "getBlocked", "getCase", "getHold", "exportSubject",
-		"getSessionReport", "getSubjectReport":
-		headers = []string{"Purpose: review"}
 	case "eraseSubject", "removeBlocked":
 		path += "?reason=subject_request"
 	case "getConsistencyProof":
@@ -159,29 +156,31 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 	case "retireAuditKey":
 		path += "?early=true"
 	default:
-		body = describedBody(t, r)
+		body, headers = described(t, r)
 	}
 	return path, body, headers
 }
 
-// parsedDescription parses the API's description once, for describedBody.
+// parsedDescription parses the API's description once, for described.
 var parsedDescription = sync.OnceValues(func() (*openapi3.T, error) { return openapi3.NewLoader().LoadFromData([]byte(api.Description)) })
 
-// describedBody returns the description's example of a route's required JSON body, or nil.
-func describedBody(t testing.TB, r access.Route) *Body {
+// described returns what the description requires of a request: the example of its JSON body, and a purpose.
+func described(t testing.TB, r access.Route) (body *Body, headers []string) {
 	t.Helper()
 	doc, err := parsedDescription()
 	if err != nil {
 		t.Fatal(err)
 	}
-	request := doc.Paths.Value(r.Path).GetOperation(r.Method).RequestBody
-	if request == nil || !request.Value.Required {
-		return nil
+	op := doc.Paths.Value(r.Path).GetOperation(r.Method)
+	if p := op.Parameters.GetByInAndName("header", "Purpose"); p != nil && p.Required {
+		headers = []string{"Purpose: review"}
 	}
-	if media := request.Value.Content["application/json"]; media != nil && media.Example != nil {
-		return JSON(media.Example)
+	if request := op.RequestBody; request != nil && request.Value.Required {
+		if media := request.Value.Content["application/json"]; media != nil && media.Example != nil {
+			body = JSON(media.Example)
+		}
 	}
-	return nil
+	return body, headers
 }
 
 // Prepare brings a case or an import into the state that a route needs.
