@@ -43,7 +43,7 @@ func (c *threeNodes) staff(t *testing.T) {
 	if err != nil || who.Client != user || len(who.Roles) > 0 {
 		t.Fatalf("%+v, %v", who, err)
 	}
-	made, err := at(0).NewAuthenticator(who)
+	made, err := at(0).NewAuthenticator(who, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -95,21 +95,24 @@ type pendingAuthenticator struct {
 }
 
 // NewAuthenticator generates a TOTP key for the caller's app. It becomes active once a valid code proves that
-// the app has it.
-func (s *Service) NewAuthenticator(c access.Caller) (*Authenticator, error) {
+// the app has it. If the ticket of a refused form is still valid, its key is kept, because the app may have it already.
+func (s *Service) NewAuthenticator(c access.Caller, ticket string) (*Authenticator, error) {
 	p, err := s.currentUser(c)
 	if err != nil {
 		return nil, err
 	}
-	key := make([]byte, 20) // RFC 4226, 4: as long as SHA-1
-	if _, err := io.ReadFull(s.Rand, key); err != nil {
-		return nil, err
+	var pending pendingAuthenticator
+	if !s.openTicket(ticketAuthenticator, ticket, &pending) || pending.User != p.Id {
+		pending, ticket = pendingAuthenticator{p.Id, make([]byte, 20)}, "" // RFC 4226, 4: as long as SHA-1
+		if _, err := io.ReadFull(s.Rand, pending.Key); err != nil {
+			return nil, err
+		}
 	}
 	called := p.names.displayName()
 	if called == "" {
 		called = p.Id
 	}
-	k, err := totp.Generate(totp.GenerateOpts{Issuer: "Gatehouse", AccountName: called, Secret: key, Period: totpOptions.Period,
+	k, err := totp.Generate(totp.GenerateOpts{Issuer: "Gatehouse", AccountName: called, Secret: pending.Key, Period: totpOptions.Period,
 		Digits: totpOptions.Digits, Algorithm: totpOptions.Algorithm})
 	if err != nil {
 		return nil, err
@@ -118,8 +121,10 @@ func (s *Service) NewAuthenticator(c access.Caller) (*Authenticator, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Authenticator{Key: k.Secret(), URL: k.URL()}
-	a.Ticket, err = s.sealTicket(t, ticketAuthenticator, formTTL, pendingAuthenticator{p.Id, key})
+	a := &Authenticator{Key: k.Secret(), URL: k.URL(), Ticket: ticket}
+	if ticket == "" {
+		a.Ticket, err = s.sealTicket(t, ticketAuthenticator, formTTL, pending)
+	}
 	return a, err
 }
 

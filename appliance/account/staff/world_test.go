@@ -172,7 +172,7 @@ func (c *colleague) from() (staff.Visitor, *staff.Login) {
 func (c *colleague) set(login string) {
 	c.w.t.Helper()
 	v, l := c.from()
-	a, err := c.w.NewAuthenticator(v.Caller)
+	a, err := c.w.NewAuthenticator(v.Caller, "")
 	must(c.w.t, err)
 	c.key, err = base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(a.Key)
 	must(c.w.t, err)

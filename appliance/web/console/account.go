@@ -27,15 +27,15 @@ func (v *requestContext) showAccount() error {
 	if err != nil {
 		return err
 	}
-	p, err := v.accountPage(v.who, l)
+	p, err := v.accountPage(v.who, l, "")
 	if err != nil {
 		return err
 	}
 	return v.render("Your account", p)
 }
 
-// accountPage builds the account page for a user and login.
-func (v *requestContext) accountPage(who access.Caller, l *staff.Login) (*ui.Account, error) {
+// accountPage builds the account page for a user and login. ticket is that of a refused form, or empty.
+func (v *requestContext) accountPage(who access.Caller, l *staff.Login, ticket string) (*ui.Account, error) {
 	a, err := v.Staff.Account(who)
 	if err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func (v *requestContext) accountPage(who access.Caller, l *staff.Login) (*ui.Acc
 		}
 		p.Make = passkeyView(asked)
 	}
-	made, err := v.Staff.NewAuthenticator(who)
+	made, err := v.Staff.NewAuthenticator(who, ticket)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (v *requestContext) changeAccount(do func(l *staff.Login) (in *staff.SignIn
 	}
 	in, codes, err := do(l)
 	if err != nil {
-		p, failed := v.accountPage(v.who, l)
+		p, failed := v.accountPage(v.who, l, v.r.PostForm.Get("ticket"))
 		if failed != nil {
 			return err
 		}
@@ -137,7 +137,7 @@ func (v *requestContext) changeAccount(do func(l *staff.Login) (in *staff.SignIn
 	}
 	// The codes are shown only once, so render them instead of redirecting.
 	v.who = who
-	p, err := v.accountPage(who, l)
+	p, err := v.accountPage(who, l, "")
 	if err != nil {
 		return err
 	}

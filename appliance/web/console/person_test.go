@@ -72,6 +72,25 @@ func (p *person) choose(t testing.TB, login string) {
 	}
 }
 
+// Somebody who has scanned the key and then chosen too short a password must not need to scan again.
+func TestRefusedPasswordKeepsTheAuthenticator(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	p := employ(t, n, n.Home, "Reviewer", access.Reviewer)
+	const form, shownKey = "/console/account/password", `<p><code>([A-Z2-7]{32})</code></p>`
+	send := func(page, password string, status int) string {
+		return p.post(t, form, url.Values{"password": {password}, "ticket": {field(t, page, form, "ticket")}, "code": {p.code(t)}}).want(t, status).page
+	}
+	page := p.get(t, "/console/account").want(t, 200).page
+	p.key = find(t, page, shownKey)
+	if page = send(page, "short", 400); find(t, page, shownKey) != p.key {
+		t.Error("the refused form shows another key")
+	}
+	if strings.Contains(send(page, password, 200), p.key) {
+		t.Error("the key is still shown when it is active")
+	}
+}
+
 func (p *person) code(t testing.TB) string {
 	t.Helper()
 	code, err := totp.GenerateCode(p.key, p.node.Clock.Now())
