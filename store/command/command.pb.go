@@ -111,7 +111,7 @@ const (
 	Type_CONTROL_RESCREENING     Type = 123 // a person starts, pauses or paces the full rescreening
 	Type_ADVANCE_RESCREENING     Type = 124 // the leader records a step of the full rescreening
 	Type_CHANGE_POLICY           Type = 90  // a tenant's rules or settings are others
-	Type_SETTLE_POLICY           Type = 91  // somebody else has approved such a change, or it is dropped
+	Type_SETTLE_POLICY           Type = 91  // a second person has approved such a change, or it is dropped
 	Type_CANCEL_SESSION          Type = 190 // ends a session that is not submitted
 	Type_UNLOCK_SUBJECT          Type = 191 // a person may try to re-authenticate again
 	Type_SET_BRANCH              Type = 153 // the label under which a client's sessions are counted
@@ -123,14 +123,14 @@ const (
 	Type_SET_TARIFF              Type = 157 // the prices from which a tenant's costs are estimated
 	Type_SUSPEND_TENANT          Type = 215 // or resume it
 	Type_REQUEST_TENANT_ACTION   Type = 216 // its export or deletion awaits approval
-	Type_SETTLE_TENANT_REQUEST   Type = 217 // somebody else has approved it, or it is withdrawn
+	Type_SETTLE_TENANT_REQUEST   Type = 217 // a second person has approved it, or it is withdrawn
 	Type_RECORD_EXPORT           Type = 220 // a step in the download of a tenant's export
 	Type_ISSUE_LINK              Type = 182 // a new capture link replaces the one before
 	Type_REDEEM_LINK             Type = 183 // a browser takes the ticket
 	Type_CHANGE_TICKET           Type = 184 // the customer's consent and choices. Applies the first field that changes something
 	Type_EXTEND_TICKET           Type = 185 // the customer is still there
 	Type_PROPOSE_TRUST           Type = 170 // a new version of a tenant's trust store awaits approval
-	Type_SETTLE_TRUST            Type = 171 // somebody else has approved it, or it is dropped
+	Type_SETTLE_TRUST            Type = 171 // a second person has approved it, or it is dropped
 	Type_IMPORT_PACK             Type = 100 // starts a model migration
 	Type_CHANGE_MODELS           Type = 101 // one step of it
 	Type_RECOMPUTE_TEMPLATES     Type = 104 // some stored faces get the template that they lack

@@ -90,7 +90,7 @@ func (a *applier) isVersionActive(version uint32) bool {
 	return uint64(version) <= max(1, metaUint64(a, metaVersion))
 }
 
-// recordOnly is the rule of RECORD, whose events run writes like those of any command.
+// recordOnly is the rule of RECORD, which changes nothing but the record of availability. Its purpose is its events.
 func (a *applier) recordOnly(p *command.Tick) error {
 	if err := a.recordProbe(p.Probe); err != nil || a.Tenant == "" {
 		return err

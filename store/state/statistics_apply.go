@@ -84,7 +84,7 @@ func (a *applier) count(s *command.Session, tallies ...Tally) {
 }
 
 // SeedStatistics counts tallies at the time ns as a command would, but outside the log. It is only for a
-// benchmark's own state: the commands of a million sessions would take an hour.
+// test's own state, which needs more sessions than it could create through commands.
 func (s *State) SeedStatistics(tenant, branch string, ns int64, tallies ...Tally) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -35,7 +35,7 @@ type Tokens struct {
 	keys map[string]*keyCache // by tenant
 }
 
-// NewTokens returns a Service.
+// NewTokens returns a Tokens.
 func NewTokens(c TokenConfig) *Tokens {
 	if c.Allow == nil {
 		c.Allow = egress.PrivateNetworks()

@@ -20,7 +20,7 @@ import (
 // personal data before the access is in the audit log.
 type Retention struct{ store *records.Store }
 
-// NewRetention returns a service.
+// NewRetention returns a Retention.
 func NewRetention(store *records.Store) *Retention { return &Retention{store} }
 
 // DefaultPeriods returns the periods that the console suggests.

@@ -41,7 +41,7 @@ type Exporter struct {
 	running sync.Mutex // held during a download, which takes disk space and most of a core
 }
 
-// NewExporter returns a service.
+// NewExporter returns an Exporter.
 func NewExporter(c ExporterConfig) *Exporter { return &Exporter{ExporterConfig: c} }
 
 // ExportStatus describes the exports of a tenant.

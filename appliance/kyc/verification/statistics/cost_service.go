@@ -18,7 +18,7 @@ import (
 // assume a price: without a tariff there is no estimate. It is safe for concurrent use.
 type Costs struct{ store *records.Store }
 
-// NewCosts returns a service.
+// NewCosts returns a Costs.
 func NewCosts(store *records.Store) *Costs { return &Costs{store} }
 
 // Tariff returns the tariff of the caller's tenant, or nil if it has none.
