@@ -28,6 +28,9 @@ func (s *Standby) notePicture(name string, fault error) error {
 		return err
 	}
 	p.locked(func() {
+		if _, has, _ := s.blobs.Exists(name); has { // a promotion has fetched it meanwhile
+			return
+		}
 		p.absent[name] = absence{damaged: !errors.Is(fault, backup.ErrMissing), sinceNs: cmp.Or(added, p.absent[name].sinceNs, now)}
 	})
 	return nil
