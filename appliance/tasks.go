@@ -61,9 +61,10 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("tenant keys", n.tenantKeys.Run),
 		task.Loop("galleries", n.faces.Run),
 		task.Loop("customer index", n.kyc.Subjects.Directory.Run),
+		task.Loop("due reviews", n.kyc.Subjects.Announcer(n.raft.IsLeader).Run),                                      // acts on the leader
 		task.Loop("template recomputation", func(ctx context.Context) { n.kyc.Recompute.Run(ctx, n.raft.IsLeader) }), // acts on the leader
-		task.Loop("screening", n.screening.Run),             // rescreening acts on the leader
-		task.Loop("clock and blob sweep", n.runMaintenance), // the clock acts on the leader
+		task.Loop("screening", n.screening.Run),                                                                      // rescreening acts on the leader
+		task.Loop("clock and blob sweep", n.runMaintenance),                                                          // the clock acts on the leader
 		task.Periodic("simulated reviews", task.Schedule{On: task.Leader, Every: reviewEvery}, n.runTestReviews),
 		task.Periodic("availability probe", task.Schedule{On: task.EveryNode, Every: health.ProbeEvery}, n.uptime.Sample),
 		task.Periodic("anomalies", task.Schedule{On: task.EveryNode, Every: anomaly.CheckEvery}, n.checkAnomalies),

@@ -97,7 +97,7 @@ func New(c Config) (Services, *verification.Pipeline) {
 	return Services{
 		Sessions:   sessions,
 		Capture:    capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, BaseURL: c.CaptureURL}),
-		Subjects:   customers.New(c.Store, c.Galleries, c.Jobs, c.Nodes),
+		Subjects:   customers.New(c.Store, c.Policies, c.Screening, c.Galleries, c.Jobs, c.Nodes),
 		Faces:      galleries,
 		Analysis:   pictures,
 		Challenges: liveness.New(c.Store, c.Models, c.Policies),

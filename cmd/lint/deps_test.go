@@ -27,7 +27,7 @@ var mayImport = map[string][]string{
 	"appliance/api":     {},
 	"appliance/client":  {"appliance/api", "engine/picture/format"},
 	"appliance/base":    {"engine/picture/format", "store"},
-	"appliance/kyc":     {"appliance/base", "appliance/api", "cluster", "engine", "store", "ui/capture/language"},
+	"appliance/kyc":     {"appliance/base", "appliance/api", "cluster", "engine", "store", "ui/capture/language", "ui/document"},
 	"appliance/account": {"appliance/base", "appliance/api", "cluster", "store"},
 	"appliance/ops": {"appliance/account", "appliance/kyc", "appliance/base", "appliance/api",
 		"cluster", "engine", "store", "ui/printable", "ui/document"},

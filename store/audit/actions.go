@@ -191,6 +191,8 @@ const (
 	SessionEvidenceAdd   Action = "session.evidence.add"
 	SessionExpire        Action = "session.expire"
 	SessionExport        Action = "session.export"
+	SessionAttach        Action = "session.attach"
+	SessionDetach        Action = "session.detach"
 	SessionFail          Action = "session.fail"
 	SessionLinkIssue     Action = "session.link.issue"
 	SessionLinkRedeem    Action = "session.link.redeem"
@@ -211,6 +213,11 @@ const (
 	SubjectExport        Action = "subject.export"
 	SubjectUnlock        Action = "subject.unlock"
 	SubjectRelationship  Action = "subject.relationship"
+	SubjectListExport    Action = "subject.list.export"
+	SubjectDue           Action = "subject.due"
+	SubjectRate          Action = "subject.rate"
+	SubjectReview        Action = "subject.review"
+	SubjectUnlink        Action = "subject.unlink"
 
 	TemplateDelete    Action = "template.delete"
 	TemplateEnrol     Action = "template.enrol"
@@ -251,6 +258,7 @@ const (
 
 	UserChange  Action = "user.change"
 	UserCreate  Action = "user.create"
+	UserDelete  Action = "user.delete"
 	UserDisable Action = "user.disable"
 	UserReset   Action = "user.reset"
 
@@ -413,9 +421,11 @@ var actionDescriptions = []actionDescription{
 	{action: SealSlotRemove, text: "a way to unseal was removed"},
 	{action: SealUnseal, text: "a node was unsealed"},
 	{action: SealUnsealFailed, text: "a node could not be unsealed"},
+	{action: SessionAttach, text: "a file of due diligence was added to a session, or removed", since: 6},
 	{action: SessionBackSkip, text: "a customer said that the document has no back", since: 5},
 	{action: SessionCancel, text: "a verification was cancelled"},
 	{action: SessionCreate, text: "a verification was started"},
+	{action: SessionDetach, text: "the detachment of a session from a customer was proposed, carried out or withdrawn", since: 6, category: CategoryDeletion},
 	{action: SessionEvidenceAdd, text: "evidence was added to a verification"},
 	{action: SessionExpire, text: "a verification was not submitted in time"},
 	{action: SessionExport, text: "a list of sessions with names was exported", since: 5, category: CategoryAccess},
@@ -431,12 +441,17 @@ var actionDescriptions = []actionDescription{
 	{action: SetupComplete, text: "the first administrator was created"},
 	{action: SetupDeny, text: "a setup code was not accepted", category: CategorySignIn},
 	{action: SubjectCreate, text: "a person's record was created", category: CategoryVerification},
+	{action: SubjectDue, text: "webhooks were told of reviews that are due or documents that expire", since: 6},
 	{action: SubjectEraseFinalise, text: "the keys of an erased person were destroyed on every node"},
 	{action: SubjectEraseRequest, text: "the erasure of a person was requested"},
 	{action: SubjectEraseRestrict, text: "a person's data was made unreadable"},
 	{action: SubjectExport, text: "a person's data was exported", category: CategoryAccess},
+	{action: SubjectListExport, text: "a list of customers with names was exported", since: 6, category: CategoryAccess},
 	// the relationship determines the retention period
 	{action: SubjectRelationship, text: "the bank said whether a person is its customer", since: 4, category: CategoryDeletion},
+	{action: SubjectReview, text: "a customer's periodic review was recorded", since: 6},
+	{action: SubjectRate, text: "a customer's risk rating was overridden, or left to the rules again", since: 6},
+	{action: SubjectUnlink, text: "two subjects that counted as one person were separated", since: 6, category: CategoryDeletion},
 	{action: SubjectUnlock, text: "a customer was allowed to try re-authentication again", since: 5, category: CategoryReview},
 	{action: TemplateDelete, text: "a face template was deleted", category: CategoryDeletion},
 	{action: TemplateEnrol, text: "a face template was enrolled"},
@@ -470,6 +485,7 @@ var actionDescriptions = []actionDescription{
 	{action: UpgradeRollback, text: "an earlier version of the program was installed again"},
 	{action: UserChange, text: "a user's roles or ways to sign in were changed"},
 	{action: UserCreate, text: "a user was created"},
+	{action: UserDelete, text: "the deletion of a former user's personal data was proposed, carried out or withdrawn", since: 6},
 	{action: UserDisable, text: "a user was disabled"},
 	{action: UserReset, text: "a user's credential was reset"},
 	{action: WebhookChange, text: "a webhook was created, changed or removed"},

@@ -145,6 +145,12 @@ const (
 	Type_ENROL_TOKEN_CLIENT      Type = 231 // a token's subject is new, or has a new role. The id is derived from tenant and subject, so it needs no row in `credentials`
 	Type_ASSIGN_CASE             Type = 140 // refused if the assignee has voted, or a third person has the claim
 	Type_PERMIT_BACKUP           Type = 240 // a new target or recovery secret is proposed, approved or dropped
+	Type_NOTE_SUBJECT            Type = 241 // a rating, a periodic review, or the withdrawal of consent
+	Type_UNLINK_SUBJECT          Type = 242 // it is a person of its own again
+	Type_DETACH_SESSION          Type = 243 // it was made under the wrong reference
+	Type_ATTACH                  Type = 244 // a file of due diligence is added or removed
+	Type_DELETE_USER             Type = 245 // the row stays, without personal data
+	Type_ANNOUNCE_DUE            Type = 246 // webhooks learn of reviews and documents that are due
 	Type_NOTE_CASE               Type = 141 // a note without a decision
 )
 
@@ -266,6 +272,12 @@ var (
 		231: "ENROL_TOKEN_CLIENT",
 		140: "ASSIGN_CASE",
 		240: "PERMIT_BACKUP",
+		241: "NOTE_SUBJECT",
+		242: "UNLINK_SUBJECT",
+		243: "DETACH_SESSION",
+		244: "ATTACH",
+		245: "DELETE_USER",
+		246: "ANNOUNCE_DUE",
 		141: "NOTE_CASE",
 	}
 	Type_value = map[string]int32{
@@ -384,6 +396,12 @@ var (
 		"ENROL_TOKEN_CLIENT":      231,
 		"ASSIGN_CASE":             140,
 		"PERMIT_BACKUP":           240,
+		"NOTE_SUBJECT":            241,
+		"UNLINK_SUBJECT":          242,
+		"DETACH_SESSION":          243,
+		"ATTACH":                  244,
+		"DELETE_USER":             245,
+		"ANNOUNCE_DUE":            246,
 		"NOTE_CASE":               141,
 	}
 )
@@ -2317,6 +2335,396 @@ func (x *CancelSession) GetSession() string {
 	return ""
 }
 
+type NoteSubject struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Subject          string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
+	Note             []byte                 `protobuf:"bytes,2,opt,name=note,proto3" json:"note,omitempty"` // sealed
+	WithdrawsConsent bool                   `protobuf:"varint,3,opt,name=withdraws_consent,json=withdrawsConsent,proto3" json:"withdraws_consent,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *NoteSubject) Reset() {
+	*x = NoteSubject{}
+	mi := &file_command_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NoteSubject) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NoteSubject) ProtoMessage() {}
+
+func (x *NoteSubject) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NoteSubject.ProtoReflect.Descriptor instead.
+func (*NoteSubject) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *NoteSubject) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *NoteSubject) GetNote() []byte {
+	if x != nil {
+		return x.Note
+	}
+	return nil
+}
+
+func (x *NoteSubject) GetWithdrawsConsent() bool {
+	if x != nil {
+		return x.WithdrawsConsent
+	}
+	return false
+}
+
+type UnlinkSubject struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Subject       string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnlinkSubject) Reset() {
+	*x = UnlinkSubject{}
+	mi := &file_command_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnlinkSubject) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnlinkSubject) ProtoMessage() {}
+
+func (x *UnlinkSubject) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnlinkSubject.ProtoReflect.Descriptor instead.
+func (*UnlinkSubject) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *UnlinkSubject) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+type DetachSession struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Session string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Step    string                 `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"` // propose, approve, withdraw
+	// Of an approval, if the session has alerts: the new subject and monitoring record that take them over.
+	Heir          *MonitoredCustomer `protobuf:"bytes,3,opt,name=heir,proto3" json:"heir,omitempty"`
+	Records       []*ScreeningRecord `protobuf:"bytes,4,rep,name=records,proto3" json:"records,omitempty"` // hit and note of each record of the session, sealed for the heir
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DetachSession) Reset() {
+	*x = DetachSession{}
+	mi := &file_command_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DetachSession) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DetachSession) ProtoMessage() {}
+
+func (x *DetachSession) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DetachSession.ProtoReflect.Descriptor instead.
+func (*DetachSession) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *DetachSession) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *DetachSession) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *DetachSession) GetHeir() *MonitoredCustomer {
+	if x != nil {
+		return x.Heir
+	}
+	return nil
+}
+
+func (x *DetachSession) GetRecords() []*ScreeningRecord {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+type Attach struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Evidence      *Evidence              `protobuf:"bytes,2,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	Remove        string                 `protobuf:"bytes,3,opt,name=remove,proto3" json:"remove,omitempty"` // instead: the id of an attachment
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Attach) Reset() {
+	*x = Attach{}
+	mi := &file_command_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Attach) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Attach) ProtoMessage() {}
+
+func (x *Attach) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Attach.ProtoReflect.Descriptor instead.
+func (*Attach) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *Attach) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *Attach) GetEvidence() *Evidence {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
+func (x *Attach) GetRemove() string {
+	if x != nil {
+		return x.Remove
+	}
+	return ""
+}
+
+type DeleteUser struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Step          string                 `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`          // propose, approve, withdraw
+	Revision      uint64                 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"` // of the row, when the proposer found no decision of the user
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteUser) Reset() {
+	*x = DeleteUser{}
+	mi := &file_command_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteUser) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteUser) ProtoMessage() {}
+
+func (x *DeleteUser) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteUser.ProtoReflect.Descriptor instead.
+func (*DeleteUser) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *DeleteUser) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *DeleteUser) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *DeleteUser) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+// Deletion is the detachment of a session or the deletion of a user, while it awaits a second person.
+type Deletion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
+	Proposal      *Proposal              `protobuf:"bytes,2,opt,name=proposal,proto3" json:"proposal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Deletion) Reset() {
+	*x = Deletion{}
+	mi := &file_command_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Deletion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Deletion) ProtoMessage() {}
+
+func (x *Deletion) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
+func (*Deletion) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *Deletion) GetObject() string {
+	if x != nil {
+		return x.Object
+	}
+	return ""
+}
+
+func (x *Deletion) GetProposal() *Proposal {
+	if x != nil {
+		return x.Proposal
+	}
+	return nil
+}
+
+type AnnounceDue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Subjects      []*Subject             `protobuf:"bytes,1,rep,name=subjects,proto3" json:"subjects,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnnounceDue) Reset() {
+	*x = AnnounceDue{}
+	mi := &file_command_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnnounceDue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnnounceDue) ProtoMessage() {}
+
+func (x *AnnounceDue) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnnounceDue.ProtoReflect.Descriptor instead.
+func (*AnnounceDue) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *AnnounceDue) GetSubjects() []*Subject {
+	if x != nil {
+		return x.Subjects
+	}
+	return nil
+}
+
 type UnlockSubject struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Subject       string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
@@ -2326,7 +2734,7 @@ type UnlockSubject struct {
 
 func (x *UnlockSubject) Reset() {
 	*x = UnlockSubject{}
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2338,7 +2746,7 @@ func (x *UnlockSubject) String() string {
 func (*UnlockSubject) ProtoMessage() {}
 
 func (x *UnlockSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2759,7 @@ func (x *UnlockSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlockSubject.ProtoReflect.Descriptor instead.
 func (*UnlockSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{27}
+	return file_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *UnlockSubject) GetSubject() string {
@@ -2373,7 +2781,7 @@ type Retry struct {
 
 func (x *Retry) Reset() {
 	*x = Retry{}
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2385,7 +2793,7 @@ func (x *Retry) String() string {
 func (*Retry) ProtoMessage() {}
 
 func (x *Retry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2398,7 +2806,7 @@ func (x *Retry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retry.ProtoReflect.Descriptor instead.
 func (*Retry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{28}
+	return file_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Retry) GetSession() string {
@@ -2442,7 +2850,7 @@ type Observation struct {
 
 func (x *Observation) Reset() {
 	*x = Observation{}
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2862,7 @@ func (x *Observation) String() string {
 func (*Observation) ProtoMessage() {}
 
 func (x *Observation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2875,7 @@ func (x *Observation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observation.ProtoReflect.Descriptor instead.
 func (*Observation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{29}
+	return file_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Observation) GetComputeMs() uint64 {
@@ -2530,7 +2938,7 @@ type Complete struct {
 
 func (x *Complete) Reset() {
 	*x = Complete{}
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2542,7 +2950,7 @@ func (x *Complete) String() string {
 func (*Complete) ProtoMessage() {}
 
 func (x *Complete) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2555,7 +2963,7 @@ func (x *Complete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Complete.ProtoReflect.Descriptor instead.
 func (*Complete) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{30}
+	return file_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Complete) GetSession() string {
@@ -2736,7 +3144,7 @@ type Screened struct {
 
 func (x *Screened) Reset() {
 	*x = Screened{}
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2748,7 +3156,7 @@ func (x *Screened) String() string {
 func (*Screened) ProtoMessage() {}
 
 func (x *Screened) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2761,7 +3169,7 @@ func (x *Screened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Screened.ProtoReflect.Descriptor instead.
 func (*Screened) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{31}
+	return file_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Screened) GetVersions() []string {
@@ -2786,7 +3194,7 @@ type Return struct {
 
 func (x *Return) Reset() {
 	*x = Return{}
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2798,7 +3206,7 @@ func (x *Return) String() string {
 func (*Return) ProtoMessage() {}
 
 func (x *Return) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2811,7 +3219,7 @@ func (x *Return) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Return.ProtoReflect.Descriptor instead.
 func (*Return) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{32}
+	return file_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Return) GetSession() string {
@@ -2874,7 +3282,7 @@ type Fail struct {
 
 func (x *Fail) Reset() {
 	*x = Fail{}
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2886,7 +3294,7 @@ func (x *Fail) String() string {
 func (*Fail) ProtoMessage() {}
 
 func (x *Fail) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2899,7 +3307,7 @@ func (x *Fail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fail.ProtoReflect.Descriptor instead.
 func (*Fail) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{33}
+	return file_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Fail) GetSession() string {
@@ -2934,7 +3342,7 @@ type ClaimCase struct {
 
 func (x *ClaimCase) Reset() {
 	*x = ClaimCase{}
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2946,7 +3354,7 @@ func (x *ClaimCase) String() string {
 func (*ClaimCase) ProtoMessage() {}
 
 func (x *ClaimCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2959,7 +3367,7 @@ func (x *ClaimCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCase.ProtoReflect.Descriptor instead.
 func (*ClaimCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{34}
+	return file_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ClaimCase) GetSession() string {
@@ -2985,7 +3393,7 @@ type ReleaseCase struct {
 
 func (x *ReleaseCase) Reset() {
 	*x = ReleaseCase{}
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2997,7 +3405,7 @@ func (x *ReleaseCase) String() string {
 func (*ReleaseCase) ProtoMessage() {}
 
 func (x *ReleaseCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3010,7 +3418,7 @@ func (x *ReleaseCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseCase.ProtoReflect.Descriptor instead.
 func (*ReleaseCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{35}
+	return file_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReleaseCase) GetSession() string {
@@ -3038,7 +3446,7 @@ type DecideCase struct {
 
 func (x *DecideCase) Reset() {
 	*x = DecideCase{}
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3050,7 +3458,7 @@ func (x *DecideCase) String() string {
 func (*DecideCase) ProtoMessage() {}
 
 func (x *DecideCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3063,7 +3471,7 @@ func (x *DecideCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCase.ProtoReflect.Descriptor instead.
 func (*DecideCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{36}
+	return file_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DecideCase) GetSession() string {
@@ -3153,7 +3561,7 @@ type EnterIdentity struct {
 
 func (x *EnterIdentity) Reset() {
 	*x = EnterIdentity{}
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3165,7 +3573,7 @@ func (x *EnterIdentity) String() string {
 func (*EnterIdentity) ProtoMessage() {}
 
 func (x *EnterIdentity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3178,7 +3586,7 @@ func (x *EnterIdentity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterIdentity.ProtoReflect.Descriptor instead.
 func (*EnterIdentity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{37}
+	return file_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *EnterIdentity) GetSession() string {
@@ -3241,7 +3649,7 @@ type AssignCase struct {
 
 func (x *AssignCase) Reset() {
 	*x = AssignCase{}
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3253,7 +3661,7 @@ func (x *AssignCase) String() string {
 func (*AssignCase) ProtoMessage() {}
 
 func (x *AssignCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3266,7 +3674,7 @@ func (x *AssignCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCase.ProtoReflect.Descriptor instead.
 func (*AssignCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{38}
+	return file_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AssignCase) GetSession() string {
@@ -3300,7 +3708,7 @@ type NoteCase struct {
 
 func (x *NoteCase) Reset() {
 	*x = NoteCase{}
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3312,7 +3720,7 @@ func (x *NoteCase) String() string {
 func (*NoteCase) ProtoMessage() {}
 
 func (x *NoteCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3325,7 +3733,7 @@ func (x *NoteCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCase.ProtoReflect.Descriptor instead.
 func (*NoteCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{39}
+	return file_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *NoteCase) GetSession() string {
@@ -3352,7 +3760,7 @@ type EscalateCase struct {
 
 func (x *EscalateCase) Reset() {
 	*x = EscalateCase{}
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3364,7 +3772,7 @@ func (x *EscalateCase) String() string {
 func (*EscalateCase) ProtoMessage() {}
 
 func (x *EscalateCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3377,7 +3785,7 @@ func (x *EscalateCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EscalateCase.ProtoReflect.Descriptor instead.
 func (*EscalateCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{40}
+	return file_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *EscalateCase) GetSession() string {
@@ -3404,7 +3812,7 @@ type ReopenCase struct {
 
 func (x *ReopenCase) Reset() {
 	*x = ReopenCase{}
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3416,7 +3824,7 @@ func (x *ReopenCase) String() string {
 func (*ReopenCase) ProtoMessage() {}
 
 func (x *ReopenCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3429,7 +3837,7 @@ func (x *ReopenCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReopenCase.ProtoReflect.Descriptor instead.
 func (*ReopenCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{41}
+	return file_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReopenCase) GetSession() string {
@@ -3458,7 +3866,7 @@ type RetakeCase struct {
 
 func (x *RetakeCase) Reset() {
 	*x = RetakeCase{}
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3878,7 @@ func (x *RetakeCase) String() string {
 func (*RetakeCase) ProtoMessage() {}
 
 func (x *RetakeCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3891,7 @@ func (x *RetakeCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetakeCase.ProtoReflect.Descriptor instead.
 func (*RetakeCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{42}
+	return file_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RetakeCase) GetSession() string {
@@ -3523,7 +3931,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3535,7 +3943,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3548,7 +3956,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{43}
+	return file_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Tick) GetProbe() *Probe {
@@ -3568,7 +3976,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3580,7 +3988,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3593,7 +4001,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{44}
+	return file_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Probe) GetChangesNs() []int64 {
@@ -3615,7 +4023,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3627,7 +4035,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3640,7 +4048,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{45}
+	return file_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Probed) GetFromNs() int64 {
@@ -3674,7 +4082,7 @@ type EraseSubject struct {
 
 func (x *EraseSubject) Reset() {
 	*x = EraseSubject{}
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3686,7 +4094,7 @@ func (x *EraseSubject) String() string {
 func (*EraseSubject) ProtoMessage() {}
 
 func (x *EraseSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3699,7 +4107,7 @@ func (x *EraseSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseSubject.ProtoReflect.Descriptor instead.
 func (*EraseSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{46}
+	return file_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *EraseSubject) GetSubject() string {
@@ -3725,7 +4133,7 @@ type Finalise struct {
 
 func (x *Finalise) Reset() {
 	*x = Finalise{}
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3737,7 +4145,7 @@ func (x *Finalise) String() string {
 func (*Finalise) ProtoMessage() {}
 
 func (x *Finalise) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3750,7 +4158,7 @@ func (x *Finalise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finalise.ProtoReflect.Descriptor instead.
 func (*Finalise) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{47}
+	return file_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Finalise) GetVersion() uint32 {
@@ -3769,7 +4177,7 @@ type RenewCode struct {
 
 func (x *RenewCode) Reset() {
 	*x = RenewCode{}
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3781,7 +4189,7 @@ func (x *RenewCode) String() string {
 func (*RenewCode) ProtoMessage() {}
 
 func (x *RenewCode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3794,7 +4202,7 @@ func (x *RenewCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCode.ProtoReflect.Descriptor instead.
 func (*RenewCode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{48}
+	return file_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RenewCode) GetSetupCode() []byte {
@@ -3815,7 +4223,7 @@ type Block struct {
 
 func (x *Block) Reset() {
 	*x = Block{}
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3827,7 +4235,7 @@ func (x *Block) String() string {
 func (*Block) ProtoMessage() {}
 
 func (x *Block) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3840,7 +4248,7 @@ func (x *Block) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Block.ProtoReflect.Descriptor instead.
 func (*Block) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{49}
+	return file_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Block) GetBlocked() *Blocked {
@@ -3873,7 +4281,7 @@ type Unblock struct {
 
 func (x *Unblock) Reset() {
 	*x = Unblock{}
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3885,7 +4293,7 @@ func (x *Unblock) String() string {
 func (*Unblock) ProtoMessage() {}
 
 func (x *Unblock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3898,7 +4306,7 @@ func (x *Unblock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unblock.ProtoReflect.Descriptor instead.
 func (*Unblock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{50}
+	return file_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Unblock) GetBlocked() string {
@@ -3918,7 +4326,7 @@ type SealSegment struct {
 
 func (x *SealSegment) Reset() {
 	*x = SealSegment{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3930,7 +4338,7 @@ func (x *SealSegment) String() string {
 func (*SealSegment) ProtoMessage() {}
 
 func (x *SealSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3943,7 +4351,7 @@ func (x *SealSegment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealSegment.ProtoReflect.Descriptor instead.
 func (*SealSegment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{51}
+	return file_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SealSegment) GetLog() string {
@@ -3969,7 +4377,7 @@ type Cosign struct {
 
 func (x *Cosign) Reset() {
 	*x = Cosign{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3981,7 +4389,7 @@ func (x *Cosign) String() string {
 func (*Cosign) ProtoMessage() {}
 
 func (x *Cosign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3994,7 +4402,7 @@ func (x *Cosign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosign.ProtoReflect.Descriptor instead.
 func (*Cosign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{52}
+	return file_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Cosign) GetCosignature() *Cosignature {
@@ -4013,7 +4421,7 @@ type SetAuthority struct {
 
 func (x *SetAuthority) Reset() {
 	*x = SetAuthority{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4025,7 +4433,7 @@ func (x *SetAuthority) String() string {
 func (*SetAuthority) ProtoMessage() {}
 
 func (x *SetAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4038,7 +4446,7 @@ func (x *SetAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAuthority.ProtoReflect.Descriptor instead.
 func (*SetAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{53}
+	return file_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SetAuthority) GetAuthority() *Authority {
@@ -4062,7 +4470,7 @@ type StartEpoch struct {
 
 func (x *StartEpoch) Reset() {
 	*x = StartEpoch{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4074,7 +4482,7 @@ func (x *StartEpoch) String() string {
 func (*StartEpoch) ProtoMessage() {}
 
 func (x *StartEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4087,7 +4495,7 @@ func (x *StartEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEpoch.ProtoReflect.Descriptor instead.
 func (*StartEpoch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{54}
+	return file_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *StartEpoch) GetEpoch() uint64 {
@@ -4123,7 +4531,7 @@ type Signed struct {
 
 func (x *Signed) Reset() {
 	*x = Signed{}
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4135,7 +4543,7 @@ func (x *Signed) String() string {
 func (*Signed) ProtoMessage() {}
 
 func (x *Signed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4148,7 +4556,7 @@ func (x *Signed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signed.ProtoReflect.Descriptor instead.
 func (*Signed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{55}
+	return file_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Signed) GetLog() string {
@@ -4188,7 +4596,7 @@ type ChangeAuthority struct {
 
 func (x *ChangeAuthority) Reset() {
 	*x = ChangeAuthority{}
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4200,7 +4608,7 @@ func (x *ChangeAuthority) String() string {
 func (*ChangeAuthority) ProtoMessage() {}
 
 func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4213,7 +4621,7 @@ func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAuthority.ProtoReflect.Descriptor instead.
 func (*ChangeAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{56}
+	return file_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ChangeAuthority) GetBefore() []byte {
@@ -4261,7 +4669,7 @@ type SetRing struct {
 
 func (x *SetRing) Reset() {
 	*x = SetRing{}
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4273,7 +4681,7 @@ func (x *SetRing) String() string {
 func (*SetRing) ProtoMessage() {}
 
 func (x *SetRing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4286,7 +4694,7 @@ func (x *SetRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRing.ProtoReflect.Descriptor instead.
 func (*SetRing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{57}
+	return file_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SetRing) GetRing() *Ring {
@@ -4312,7 +4720,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4324,7 +4732,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4337,7 +4745,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{58}
+	return file_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Invite) GetInvitation() *Invitation {
@@ -4357,7 +4765,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4369,7 +4777,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4382,7 +4790,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{59}
+	return file_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Join) GetInvitation() string {
@@ -4417,7 +4825,7 @@ type ChangeMember struct {
 
 func (x *ChangeMember) Reset() {
 	*x = ChangeMember{}
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4429,7 +4837,7 @@ func (x *ChangeMember) String() string {
 func (*ChangeMember) ProtoMessage() {}
 
 func (x *ChangeMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4442,7 +4850,7 @@ func (x *ChangeMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMember.ProtoReflect.Descriptor instead.
 func (*ChangeMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{60}
+	return file_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ChangeMember) GetNode() string {
@@ -4517,7 +4925,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4529,7 +4937,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4542,7 +4950,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{61}
+	return file_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RemoveMember) GetNode() string {
@@ -4563,7 +4971,7 @@ type Reassign struct {
 
 func (x *Reassign) Reset() {
 	*x = Reassign{}
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4575,7 +4983,7 @@ func (x *Reassign) String() string {
 func (*Reassign) ProtoMessage() {}
 
 func (x *Reassign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4588,7 +4996,7 @@ func (x *Reassign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassign.ProtoReflect.Descriptor instead.
 func (*Reassign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{62}
+	return file_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Reassign) GetSession() string {
@@ -4621,7 +5029,7 @@ type AddWebhook struct {
 
 func (x *AddWebhook) Reset() {
 	*x = AddWebhook{}
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4633,7 +5041,7 @@ func (x *AddWebhook) String() string {
 func (*AddWebhook) ProtoMessage() {}
 
 func (x *AddWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4646,7 +5054,7 @@ func (x *AddWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddWebhook.ProtoReflect.Descriptor instead.
 func (*AddWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{63}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *AddWebhook) GetWebhook() *Webhook {
@@ -4666,13 +5074,14 @@ type ChangeWebhook struct {
 	Secret        []byte                 `protobuf:"bytes,4,opt,name=secret,proto3" json:"secret,omitempty"` // sealed: signs as well from now on
 	Drop          bool                   `protobuf:"varint,5,opt,name=drop,proto3" json:"drop,omitempty"`    // the earlier one signs no more
 	Kinds         []string               `protobuf:"bytes,240,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	WithReference bool                   `protobuf:"varint,241,opt,name=with_reference,json=withReference,proto3" json:"with_reference,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChangeWebhook) Reset() {
 	*x = ChangeWebhook{}
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4684,7 +5093,7 @@ func (x *ChangeWebhook) String() string {
 func (*ChangeWebhook) ProtoMessage() {}
 
 func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4697,7 +5106,7 @@ func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWebhook.ProtoReflect.Descriptor instead.
 func (*ChangeWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{64}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ChangeWebhook) GetWebhook() string {
@@ -4742,6 +5151,13 @@ func (x *ChangeWebhook) GetKinds() []string {
 	return nil
 }
 
+func (x *ChangeWebhook) GetWithReference() bool {
+	if x != nil {
+		return x.WithReference
+	}
+	return false
+}
+
 type RemoveWebhook struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Webhook       string                 `protobuf:"bytes,1,opt,name=webhook,proto3" json:"webhook,omitempty"`
@@ -4751,7 +5167,7 @@ type RemoveWebhook struct {
 
 func (x *RemoveWebhook) Reset() {
 	*x = RemoveWebhook{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4763,7 +5179,7 @@ func (x *RemoveWebhook) String() string {
 func (*RemoveWebhook) ProtoMessage() {}
 
 func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4776,7 +5192,7 @@ func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
 func (*RemoveWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RemoveWebhook) GetWebhook() string {
@@ -4795,7 +5211,7 @@ type SettleNotices struct {
 
 func (x *SettleNotices) Reset() {
 	*x = SettleNotices{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4807,7 +5223,7 @@ func (x *SettleNotices) String() string {
 func (*SettleNotices) ProtoMessage() {}
 
 func (x *SettleNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4820,7 +5236,7 @@ func (x *SettleNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleNotices.ProtoReflect.Descriptor instead.
 func (*SettleNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SettleNotices) GetSettled() []*Settled {
@@ -4844,7 +5260,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4856,7 +5272,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4869,7 +5285,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Settled) GetTenant() string {
@@ -4917,7 +5333,7 @@ type ResendNotices struct {
 
 func (x *ResendNotices) Reset() {
 	*x = ResendNotices{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4929,7 +5345,7 @@ func (x *ResendNotices) String() string {
 func (*ResendNotices) ProtoMessage() {}
 
 func (x *ResendNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4942,7 +5358,7 @@ func (x *ResendNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResendNotices.ProtoReflect.Descriptor instead.
 func (*ResendNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ResendNotices) GetWebhook() string {
@@ -4975,7 +5391,7 @@ type SaveUser struct {
 
 func (x *SaveUser) Reset() {
 	*x = SaveUser{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4987,7 +5403,7 @@ func (x *SaveUser) String() string {
 func (*SaveUser) ProtoMessage() {}
 
 func (x *SaveUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5000,7 +5416,7 @@ func (x *SaveUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveUser.ProtoReflect.Descriptor instead.
 func (*SaveUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SaveUser) GetUser() *User {
@@ -5062,7 +5478,7 @@ type EndLogins struct {
 
 func (x *EndLogins) Reset() {
 	*x = EndLogins{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5074,7 +5490,7 @@ func (x *EndLogins) String() string {
 func (*EndLogins) ProtoMessage() {}
 
 func (x *EndLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5087,7 +5503,7 @@ func (x *EndLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLogins.ProtoReflect.Descriptor instead.
 func (*EndLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *EndLogins) GetUser() string {
@@ -5113,7 +5529,7 @@ type NoteLogins struct {
 
 func (x *NoteLogins) Reset() {
 	*x = NoteLogins{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5125,7 +5541,7 @@ func (x *NoteLogins) String() string {
 func (*NoteLogins) ProtoMessage() {}
 
 func (x *NoteLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5138,7 +5554,7 @@ func (x *NoteLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogins.ProtoReflect.Descriptor instead.
 func (*NoteLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *NoteLogins) GetSeen() []*Seen {
@@ -5161,7 +5577,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5173,7 +5589,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5186,7 +5602,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Seen) GetTenant() string {
@@ -5227,7 +5643,7 @@ type SlowSignin struct {
 
 func (x *SlowSignin) Reset() {
 	*x = SlowSignin{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5239,7 +5655,7 @@ func (x *SlowSignin) String() string {
 func (*SlowSignin) ProtoMessage() {}
 
 func (x *SlowSignin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5252,7 +5668,7 @@ func (x *SlowSignin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowSignin.ProtoReflect.Descriptor instead.
 func (*SlowSignin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *SlowSignin) GetName() []byte {
@@ -5278,7 +5694,7 @@ type SetProvider struct {
 
 func (x *SetProvider) Reset() {
 	*x = SetProvider{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5290,7 +5706,7 @@ func (x *SetProvider) String() string {
 func (*SetProvider) ProtoMessage() {}
 
 func (x *SetProvider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5303,7 +5719,7 @@ func (x *SetProvider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProvider.ProtoReflect.Descriptor instead.
 func (*SetProvider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *SetProvider) GetProvider() *Provider {
@@ -5328,7 +5744,7 @@ type ChangePolicy struct {
 
 func (x *ChangePolicy) Reset() {
 	*x = ChangePolicy{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5340,7 +5756,7 @@ func (x *ChangePolicy) String() string {
 func (*ChangePolicy) ProtoMessage() {}
 
 func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5353,7 +5769,7 @@ func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePolicy.ProtoReflect.Descriptor instead.
 func (*ChangePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ChangePolicy) GetKind() string {
@@ -5402,7 +5818,7 @@ type SettlePolicy struct {
 
 func (x *SettlePolicy) Reset() {
 	*x = SettlePolicy{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5414,7 +5830,7 @@ func (x *SettlePolicy) String() string {
 func (*SettlePolicy) ProtoMessage() {}
 
 func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5427,7 +5843,7 @@ func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePolicy.ProtoReflect.Descriptor instead.
 func (*SettlePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *SettlePolicy) GetKind() string {
@@ -5460,7 +5876,7 @@ type SetQuota struct {
 
 func (x *SetQuota) Reset() {
 	*x = SetQuota{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5472,7 +5888,7 @@ func (x *SetQuota) String() string {
 func (*SetQuota) ProtoMessage() {}
 
 func (x *SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5485,7 +5901,7 @@ func (x *SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
 func (*SetQuota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *SetQuota) GetQuota() *Quota {
@@ -5506,7 +5922,7 @@ type ProposeTrust struct {
 
 func (x *ProposeTrust) Reset() {
 	*x = ProposeTrust{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5518,7 +5934,7 @@ func (x *ProposeTrust) String() string {
 func (*ProposeTrust) ProtoMessage() {}
 
 func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5531,7 +5947,7 @@ func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeTrust.ProtoReflect.Descriptor instead.
 func (*ProposeTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ProposeTrust) GetVersion() *TrustVersion {
@@ -5565,7 +5981,7 @@ type SettleTrust struct {
 
 func (x *SettleTrust) Reset() {
 	*x = SettleTrust{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5577,7 +5993,7 @@ func (x *SettleTrust) String() string {
 func (*SettleTrust) ProtoMessage() {}
 
 func (x *SettleTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5590,7 +6006,7 @@ func (x *SettleTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
 func (*SettleTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *SettleTrust) GetVersion() string {
@@ -5625,7 +6041,7 @@ type TrustVersion struct {
 
 func (x *TrustVersion) Reset() {
 	*x = TrustVersion{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5637,7 +6053,7 @@ func (x *TrustVersion) String() string {
 func (*TrustVersion) ProtoMessage() {}
 
 func (x *TrustVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5650,7 +6066,7 @@ func (x *TrustVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
 func (*TrustVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *TrustVersion) GetId() string {
@@ -5729,7 +6145,7 @@ type HSMKey struct {
 
 func (x *HSMKey) Reset() {
 	*x = HSMKey{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5741,7 +6157,7 @@ func (x *HSMKey) String() string {
 func (*HSMKey) ProtoMessage() {}
 
 func (x *HSMKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5754,7 +6170,7 @@ func (x *HSMKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKey.ProtoReflect.Descriptor instead.
 func (*HSMKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *HSMKey) GetLabel() string {
@@ -5797,7 +6213,7 @@ type SetTenantKey struct {
 
 func (x *SetTenantKey) Reset() {
 	*x = SetTenantKey{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5809,7 +6225,7 @@ func (x *SetTenantKey) String() string {
 func (*SetTenantKey) ProtoMessage() {}
 
 func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5822,7 +6238,7 @@ func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantKey.ProtoReflect.Descriptor instead.
 func (*SetTenantKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SetTenantKey) GetHsmKey() *HSMKey {
@@ -5862,7 +6278,7 @@ type NoteProtected struct {
 
 func (x *NoteProtected) Reset() {
 	*x = NoteProtected{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5874,7 +6290,7 @@ func (x *NoteProtected) String() string {
 func (*NoteProtected) ProtoMessage() {}
 
 func (x *NoteProtected) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5887,7 +6303,7 @@ func (x *NoteProtected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteProtected.ProtoReflect.Descriptor instead.
 func (*NoteProtected) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *NoteProtected) GetSinceNs() int64 {
@@ -5906,7 +6322,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5918,7 +6334,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5931,7 +6347,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -5951,7 +6367,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5963,7 +6379,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5976,7 +6392,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -6003,7 +6419,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6015,7 +6431,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6028,7 +6444,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -6056,7 +6472,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6068,7 +6484,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6081,7 +6497,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -6124,7 +6540,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6136,7 +6552,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6149,7 +6565,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -6236,7 +6652,7 @@ type RecordExport struct {
 
 func (x *RecordExport) Reset() {
 	*x = RecordExport{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6248,7 +6664,7 @@ func (x *RecordExport) String() string {
 func (*RecordExport) ProtoMessage() {}
 
 func (x *RecordExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6261,7 +6677,7 @@ func (x *RecordExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
 func (*RecordExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *RecordExport) GetTenant() string {
@@ -6312,7 +6728,7 @@ type ExportPoint struct {
 
 func (x *ExportPoint) Reset() {
 	*x = ExportPoint{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6324,7 +6740,7 @@ func (x *ExportPoint) String() string {
 func (*ExportPoint) ProtoMessage() {}
 
 func (x *ExportPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6337,7 +6753,7 @@ func (x *ExportPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
 func (*ExportPoint) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ExportPoint) GetIndex() uint64 {
@@ -6383,7 +6799,7 @@ type TenantExport struct {
 
 func (x *TenantExport) Reset() {
 	*x = TenantExport{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6395,7 +6811,7 @@ func (x *TenantExport) String() string {
 func (*TenantExport) ProtoMessage() {}
 
 func (x *TenantExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6408,7 +6824,7 @@ func (x *TenantExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
 func (*TenantExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *TenantExport) GetId() string {
@@ -6470,7 +6886,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6482,7 +6898,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6495,7 +6911,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -6569,7 +6985,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6581,7 +6997,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6594,7 +7010,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -6651,7 +7067,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6663,7 +7079,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6676,7 +7092,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ImportList) GetList() string {
@@ -6717,7 +7133,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6729,7 +7145,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6742,7 +7158,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ActivateList) GetList() string {
@@ -6771,7 +7187,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6783,7 +7199,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6796,7 +7212,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *UndoList) GetList() string {
@@ -6836,7 +7252,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6848,7 +7264,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6861,7 +7277,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *RemoveList) GetList() string {
@@ -6894,7 +7310,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6906,7 +7322,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6919,7 +7335,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -7033,7 +7449,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7045,7 +7461,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7058,7 +7474,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -7107,7 +7523,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7119,7 +7535,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7132,7 +7548,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *EntryRef) GetList() string {
@@ -7161,7 +7577,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7173,7 +7589,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7186,7 +7602,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -7237,7 +7653,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7249,7 +7665,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7262,7 +7678,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -7363,7 +7779,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7375,7 +7791,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7388,7 +7804,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -7489,7 +7905,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7501,7 +7917,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7514,7 +7930,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -7564,7 +7980,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7576,7 +7992,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7589,7 +8005,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *AlertCount) GetList() string {
@@ -7632,7 +8048,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7644,7 +8060,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7657,7 +8073,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -7707,7 +8123,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7719,7 +8135,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7732,7 +8148,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -7818,7 +8234,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7830,7 +8246,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7843,7 +8259,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -7886,7 +8302,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7898,7 +8314,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7911,7 +8327,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -7951,7 +8367,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7963,7 +8379,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7976,7 +8392,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -7995,7 +8411,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8007,7 +8423,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8020,7 +8436,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -8041,7 +8457,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8053,7 +8469,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8066,7 +8482,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -8100,7 +8516,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8112,7 +8528,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8125,7 +8541,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -8151,7 +8567,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8163,7 +8579,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8176,7 +8592,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -8198,7 +8614,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8210,7 +8626,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8223,7 +8639,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -8267,7 +8683,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8279,7 +8695,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8292,7 +8708,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -8331,7 +8747,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8343,7 +8759,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8356,7 +8772,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -8369,7 +8785,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8381,7 +8797,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8394,7 +8810,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -8417,7 +8833,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8429,7 +8845,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8442,7 +8858,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -8490,7 +8906,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8502,7 +8918,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8515,7 +8931,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -8540,7 +8956,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8552,7 +8968,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8565,7 +8981,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 type Reseal struct {
@@ -8577,7 +8993,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8589,7 +9005,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8602,7 +9018,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -8625,7 +9041,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8637,7 +9053,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8650,7 +9066,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Resealed) GetTable() string {
@@ -8699,7 +9115,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8711,7 +9127,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8724,7 +9140,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -8811,13 +9227,14 @@ type Tenant struct {
 	TokenIssuerSetBy []*Issuer              `protobuf:"bytes,201,rep,name=token_issuer_set_by,json=tokenIssuerSetBy,proto3" json:"token_issuer_set_by,omitempty"` // set by the state
 	Trust            *TrustVersion          `protobuf:"bytes,106,opt,name=trust,proto3" json:"trust,omitempty"`                                                   // the active version of its trust store; set by the state
 	TrustWaiting     *TrustVersion          `protobuf:"bytes,107,opt,name=trust_waiting,json=trustWaiting,proto3" json:"trust_waiting,omitempty"`                 // set by the state
+	Deletions        []*Deletion            `protobuf:"bytes,240,rep,name=deletions,proto3" json:"deletions,omitempty"`                                           // set by the state
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8829,7 +9246,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8842,7 +9259,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Tenant) GetId() string {
@@ -8978,6 +9395,13 @@ func (x *Tenant) GetTrustWaiting() *TrustVersion {
 	return nil
 }
 
+func (x *Tenant) GetDeletions() []*Deletion {
+	if x != nil {
+		return x.Deletions
+	}
+	return nil
+}
+
 type Client struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -9003,7 +9427,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9015,7 +9439,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9028,7 +9452,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Client) GetId() string {
@@ -9154,7 +9578,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9166,7 +9590,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9179,7 +9603,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Issuer) GetId() string {
@@ -9208,19 +9632,22 @@ type Subject struct {
 	Blocked   string                 `protobuf:"bytes,8,opt,name=blocked,proto3" json:"blocked,omitempty"` // of a blocklist entry: it has no sessions
 	Person    string                 `protobuf:"bytes,12,opt,name=person,proto3" json:"person,omitempty"`  // the subject that this person was first; empty: this one
 	// Of the person, as the bank says: active, ended; empty: it has never said. And since when.
-	Relationship      string `protobuf:"bytes,13,opt,name=relationship,proto3" json:"relationship,omitempty"`
-	RelationshipNs    int64  `protobuf:"varint,14,opt,name=relationship_ns,json=relationshipNs,proto3" json:"relationship_ns,omitempty"`
-	Reauthentications uint32 `protobuf:"varint,135,opt,name=reauthentications,proto3" json:"reauthentications,omitempty"`       // of the person: submitted since the last approval or unlock
-	Outlived          bool   `protobuf:"varint,15,opt,name=outlived,proto3" json:"outlived,omitempty"`                          // it was erased at the end of its time
-	List              string `protobuf:"bytes,9,opt,name=list,proto3" json:"list,omitempty"`                                    // of a version of this screening list: nor has it
-	ErasedIndex       uint64 `protobuf:"varint,61,opt,name=erased_index,json=erasedIndex,proto3" json:"erased_index,omitempty"` // the entry that erased it
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	Relationship       string  `protobuf:"bytes,13,opt,name=relationship,proto3" json:"relationship,omitempty"`
+	RelationshipNs     int64   `protobuf:"varint,14,opt,name=relationship_ns,json=relationshipNs,proto3" json:"relationship_ns,omitempty"`
+	Reauthentications  uint32  `protobuf:"varint,135,opt,name=reauthentications,proto3" json:"reauthentications,omitempty"`                               // of the person: submitted since the last approval or unlock
+	Outlived           bool    `protobuf:"varint,15,opt,name=outlived,proto3" json:"outlived,omitempty"`                                                  // it was erased at the end of its time
+	List               string  `protobuf:"bytes,9,opt,name=list,proto3" json:"list,omitempty"`                                                            // of a version of this screening list: nor has it
+	ErasedIndex        uint64  `protobuf:"varint,61,opt,name=erased_index,json=erasedIndex,proto3" json:"erased_index,omitempty"`                         // the entry that erased it
+	Notes              []*Note `protobuf:"bytes,240,rep,name=notes,proto3" json:"notes,omitempty"`                                                        // the oldest first
+	ConsentWithdrawnNs int64   `protobuf:"varint,241,opt,name=consent_withdrawn_ns,json=consentWithdrawnNs,proto3" json:"consent_withdrawn_ns,omitempty"` // ends the consent of the sessions that were created until then
+	Due                []byte  `protobuf:"bytes,242,opt,name=due,proto3" json:"due,omitempty"`                                                            // sealed: the dates that webhooks were last told of
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9232,7 +9659,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9245,7 +9672,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Subject) GetId() string {
@@ -9353,6 +9780,88 @@ func (x *Subject) GetErasedIndex() uint64 {
 	return 0
 }
 
+func (x *Subject) GetNotes() []*Note {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *Subject) GetConsentWithdrawnNs() int64 {
+	if x != nil {
+		return x.ConsentWithdrawnNs
+	}
+	return 0
+}
+
+func (x *Subject) GetDue() []byte {
+	if x != nil {
+		return x.Due
+	}
+	return nil
+}
+
+// Note is a rating, a periodic review or a withdrawal of consent. Which of them is sealed too.
+type Note struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	By            *Actor                 `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`
+	AtNs          int64                  `protobuf:"varint,2,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	Sealed        []byte                 `protobuf:"bytes,3,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Note) Reset() {
+	*x = Note{}
+	mi := &file_command_proto_msgTypes[136]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Note) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Note) ProtoMessage() {}
+
+func (x *Note) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[136]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Note.ProtoReflect.Descriptor instead.
+func (*Note) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{136}
+}
+
+func (x *Note) GetBy() *Actor {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
+func (x *Note) GetAtNs() int64 {
+	if x != nil {
+		return x.AtNs
+	}
+	return 0
+}
+
+func (x *Note) GetSealed() []byte {
+	if x != nil {
+		return x.Sealed
+	}
+	return nil
+}
+
 // Renewal gives the people of some shards other keys: wrapped by erasure keys of a new
 // epoch. With the end of those before it, whoever was erased is beyond reach.
 type Renewal struct {
@@ -9372,7 +9881,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9384,7 +9893,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9397,7 +9906,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -9468,7 +9977,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9480,7 +9989,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9493,7 +10002,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Shards) GetTenant() string {
@@ -9528,7 +10037,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9540,7 +10049,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9553,7 +10062,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Wiped) GetNode() string {
@@ -9581,7 +10090,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9593,7 +10102,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9606,7 +10115,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -9651,7 +10160,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9663,7 +10172,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9676,7 +10185,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Ticket) GetLink() string {
@@ -9768,7 +10277,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9780,7 +10289,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9793,7 +10302,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -9835,7 +10344,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9847,7 +10356,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9860,7 +10369,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -9897,7 +10406,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9909,7 +10418,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9922,7 +10431,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -9969,7 +10478,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9981,7 +10490,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9994,7 +10503,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -10049,13 +10558,15 @@ type Session struct {
 	Attended          bool                   `protobuf:"varint,131,opt,name=attended,proto3" json:"attended,omitempty"`                                             // staff vouch that the customer was with them
 	MonitoringEndedNs int64                  `protobuf:"varint,60,opt,name=monitoring_ended_ns,json=monitoringEndedNs,proto3" json:"monitoring_ended_ns,omitempty"` // of a monitoring record; 0: it goes on
 	CloneSuspected    bool                   `protobuf:"varint,117,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"`           // a verification has found a wrong response of the chip; never cleared
+	DetachedNs        int64                  `protobuf:"varint,240,opt,name=detached_ns,json=detachedNs,proto3" json:"detached_ns,omitempty"`                       // of an erased session whose subject is not erased, and no longer has it
+	AlertsOf          string                 `protobuf:"bytes,241,opt,name=alerts_of,json=alertsOf,proto3" json:"alerts_of,omitempty"`                              // of a monitoring record: the detached session whose alerts it keeps
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10067,7 +10578,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10080,7 +10591,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Session) GetId() string {
@@ -10384,6 +10895,20 @@ func (x *Session) GetCloneSuspected() bool {
 	return false
 }
 
+func (x *Session) GetDetachedNs() int64 {
+	if x != nil {
+		return x.DetachedNs
+	}
+	return 0
+}
+
+func (x *Session) GetAlertsOf() string {
+	if x != nil {
+		return x.AlertsOf
+	}
+	return ""
+}
+
 type Evidence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -10400,13 +10925,15 @@ type Evidence struct {
 	Specimen      string                 `protobuf:"bytes,12,opt,name=specimen,proto3" json:"specimen,omitempty"`                     // of a test tenant: the outcome that the picture names
 	OneSided      bool                   `protobuf:"varint,13,opt,name=one_sided,json=oneSided,proto3" json:"one_sided,omitempty"`    // a front whose document has no back that matters
 	Challenged    bool                   `protobuf:"varint,132,opt,name=challenged,proto3" json:"challenged,omitempty"`               // a frame that the server kept from a challenge; no upload can set or replace it
+	About         []byte                 `protobuf:"bytes,240,opt,name=about,proto3" json:"about,omitempty"`                          // of an attachment, sealed: its name, and whether the data copy has it
+	By            *Actor                 `protobuf:"bytes,241,opt,name=by,proto3" json:"by,omitempty"`                                // of an attachment; set by the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10418,7 +10945,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10431,7 +10958,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Evidence) GetId() string {
@@ -10532,6 +11059,20 @@ func (x *Evidence) GetChallenged() bool {
 	return false
 }
 
+func (x *Evidence) GetAbout() []byte {
+	if x != nil {
+		return x.About
+	}
+	return nil
+}
+
+func (x *Evidence) GetBy() *Actor {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
 type Result struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -10544,7 +11085,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10556,7 +11097,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10569,7 +11110,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Result) GetSession() string {
@@ -10616,7 +11157,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10628,7 +11169,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10641,7 +11182,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Template) GetSession() string {
@@ -10713,7 +11254,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10725,7 +11266,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10738,7 +11279,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -10779,7 +11320,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10791,7 +11332,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10804,7 +11345,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -10842,7 +11383,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10854,7 +11395,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10867,7 +11408,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -10946,7 +11487,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10958,7 +11499,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10971,7 +11512,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -11015,7 +11556,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11027,7 +11568,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11040,7 +11581,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -11089,7 +11630,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11101,7 +11642,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11114,7 +11655,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Embedding) GetModel() string {
@@ -11147,7 +11688,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11159,7 +11700,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11172,7 +11713,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *ModelPack) GetName() string {
@@ -11235,7 +11776,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11247,7 +11788,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11260,7 +11801,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -11296,7 +11837,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11308,7 +11849,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11321,7 +11862,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -11402,7 +11943,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11414,7 +11955,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11427,7 +11968,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -11485,7 +12026,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11497,7 +12038,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11510,7 +12051,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -11561,7 +12102,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11573,7 +12114,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11586,7 +12127,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -11680,7 +12221,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11692,7 +12233,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11705,7 +12246,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -11753,7 +12294,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11765,7 +12306,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11778,7 +12319,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *TrialCount) GetName() string {
@@ -11810,7 +12351,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11822,7 +12363,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11835,7 +12376,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Trial) GetPair() string {
@@ -11895,7 +12436,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11907,7 +12448,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11920,7 +12461,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Enrolment) GetList() string {
@@ -11981,7 +12522,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11993,7 +12534,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12006,7 +12547,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Blocked) GetId() string {
@@ -12072,7 +12613,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12084,7 +12625,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12097,7 +12638,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -12159,7 +12700,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12171,7 +12712,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12184,7 +12725,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -12241,7 +12782,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12253,7 +12794,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12266,7 +12807,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -12305,7 +12846,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12317,7 +12858,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12330,7 +12871,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -12380,7 +12921,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12392,7 +12933,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12405,7 +12946,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -12436,7 +12977,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12448,7 +12989,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12461,7 +13002,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Invitation) GetId() string {
@@ -12521,7 +13062,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12533,7 +13074,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12546,7 +13087,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Member) GetId() string {
@@ -12653,7 +13194,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12665,7 +13206,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12678,7 +13219,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Location) GetNode() string {
@@ -12726,13 +13267,14 @@ type Webhook struct {
 	OffBefore     bool     `protobuf:"varint,11,opt,name=off_before,json=offBefore,proto3" json:"off_before,omitempty"`
 	Kinds         []string `protobuf:"bytes,240,rep,name=kinds,proto3" json:"kinds,omitempty"` // of sessions; empty: all
 	KindsBefore   []string `protobuf:"bytes,241,rep,name=kinds_before,json=kindsBefore,proto3" json:"kinds_before,omitempty"`
+	WithReference bool     `protobuf:"varint,242,opt,name=with_reference,json=withReference,proto3" json:"with_reference,omitempty"` // the sender adds the bank's reference to each event
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12744,7 +13286,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12757,7 +13299,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Webhook) GetId() string {
@@ -12851,6 +13393,13 @@ func (x *Webhook) GetKindsBefore() []string {
 	return nil
 }
 
+func (x *Webhook) GetWithReference() bool {
+	if x != nil {
+		return x.WithReference
+	}
+	return false
+}
+
 type Webhooks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	All           []*Webhook             `protobuf:"bytes,1,rep,name=all,proto3" json:"all,omitempty"`
@@ -12860,7 +13409,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12872,7 +13421,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12885,7 +13434,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -12905,7 +13454,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12917,7 +13466,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12930,7 +13479,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -12947,7 +13496,7 @@ func (x *Secret) GetCreatedNs() int64 {
 	return 0
 }
 
-// Notice tells a webhook of a session. It holds no personal data.
+// Notice tells a webhook of a session or a subject. It holds no personal data in the clear.
 type Notice struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Id              string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -12959,6 +13508,9 @@ type Notice struct {
 	SinceNs         int64                  `protobuf:"varint,7,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"` // in the outbox: at_ns, or when it was sent again
 	Kind            string                 `protobuf:"bytes,135,opt,name=kind,proto3" json:"kind,omitempty"`                     // of the session; empty: identity
 	Cancelled       bool                   `protobuf:"varint,136,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
+	Detached        bool                   `protobuf:"varint,240,opt,name=detached,proto3" json:"detached,omitempty"`
+	Subject         string                 `protobuf:"bytes,241,opt,name=subject,proto3" json:"subject,omitempty"`     // instead of a session
+	Due             []byte                 `protobuf:"bytes,242,opt,name=due,proto3" json:"due,omitempty"`             // as Subject.due
 	Case            string                 `protobuf:"bytes,11,opt,name=case,proto3" json:"case,omitempty"`            // of a session that people must decide, or have
 	Assurance       string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"` // of a decided session
 	Presence        string                 `protobuf:"bytes,142,opt,name=presence,proto3" json:"presence,omitempty"`
@@ -12973,7 +13525,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12985,7 +13537,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12998,7 +13550,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Notice) GetId() string {
@@ -13062,6 +13614,27 @@ func (x *Notice) GetCancelled() bool {
 		return x.Cancelled
 	}
 	return false
+}
+
+func (x *Notice) GetDetached() bool {
+	if x != nil {
+		return x.Detached
+	}
+	return false
+}
+
+func (x *Notice) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *Notice) GetDue() []byte {
+	if x != nil {
+		return x.Due
+	}
+	return nil
 }
 
 func (x *Notice) GetCase() string {
@@ -13128,7 +13701,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13140,7 +13713,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13153,7 +13726,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -13212,7 +13785,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13224,7 +13797,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13237,7 +13810,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -13297,7 +13870,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13309,7 +13882,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13322,7 +13895,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Case) GetTenant() string {
@@ -13481,7 +14054,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13493,7 +14066,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13506,7 +14079,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Step) GetAction() string {
@@ -13611,7 +14184,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13623,7 +14196,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13636,7 +14209,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -13674,13 +14247,14 @@ type User struct {
 	OwnBranch     bool                   `protobuf:"varint,241,opt,name=own_branch,json=ownBranch,proto3" json:"own_branch,omitempty"`         // it reaches only the sessions of its branch
 	LapsedNs      int64                  `protobuf:"varint,242,opt,name=lapsed_ns,json=lapsedNs,proto3" json:"lapsed_ns,omitempty"`            // when it was last disabled or lost a role; set by the state
 	SignedOutNs   int64                  `protobuf:"varint,243,opt,name=signed_out_ns,json=signedOutNs,proto3" json:"signed_out_ns,omitempty"` // when it last signed out, or was signed out; set by the state
+	DeletedNs     int64                  `protobuf:"varint,244,opt,name=deleted_ns,json=deletedNs,proto3" json:"deleted_ns,omitempty"`         // when its personal data was deleted; set by the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13692,7 +14266,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13705,7 +14279,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *User) GetId() string {
@@ -13834,6 +14408,13 @@ func (x *User) GetSignedOutNs() int64 {
 	return 0
 }
 
+func (x *User) GetDeletedNs() int64 {
+	if x != nil {
+		return x.DeletedNs
+	}
+	return 0
+}
+
 // Login is a browser in which a user is signed in.
 type Login struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -13849,7 +14430,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13861,7 +14442,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13874,7 +14455,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Login) GetAuthn() string {
@@ -13940,7 +14521,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13952,7 +14533,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13965,7 +14546,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Provider) GetTenant() string {
@@ -14061,7 +14642,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14073,7 +14654,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14086,7 +14667,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -14105,7 +14686,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14117,7 +14698,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14130,7 +14711,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -14159,7 +14740,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14171,7 +14752,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14184,7 +14765,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -14268,7 +14849,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14280,7 +14861,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14293,7 +14874,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Group) GetName() string {
@@ -14323,7 +14904,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14335,7 +14916,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14348,7 +14929,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -14394,7 +14975,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14406,7 +14987,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14419,7 +15000,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -14475,7 +15056,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14487,7 +15068,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14500,7 +15081,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -14531,7 +15112,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14543,7 +15124,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14556,7 +15137,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -14605,7 +15186,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14617,7 +15198,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14630,7 +15211,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -14658,7 +15239,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14670,7 +15251,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14683,7 +15264,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -14713,7 +15294,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14725,7 +15306,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14738,7 +15319,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -14782,7 +15363,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14794,7 +15375,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14807,7 +15388,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -14854,7 +15435,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14866,7 +15447,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14879,7 +15460,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Standby) GetId() string {
@@ -14940,7 +15521,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14952,7 +15533,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14965,7 +15546,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -14986,7 +15567,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14998,7 +15579,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15011,7 +15592,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -15046,7 +15627,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15058,7 +15639,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15071,7 +15652,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -15105,7 +15686,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15117,7 +15698,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15130,7 +15711,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -15160,7 +15741,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15172,7 +15753,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15185,7 +15766,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -15228,7 +15809,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15240,7 +15821,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15253,7 +15834,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -15294,7 +15875,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15306,7 +15887,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15319,7 +15900,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -15394,7 +15975,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15406,7 +15987,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15419,7 +16000,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Backup) GetTarget() string {
@@ -15483,7 +16064,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15495,7 +16076,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15508,7 +16089,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -15534,7 +16115,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15546,7 +16127,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15559,7 +16140,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -15581,7 +16162,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15593,7 +16174,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15606,7 +16187,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -15643,7 +16224,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15655,7 +16236,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15668,7 +16249,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -15708,7 +16289,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15720,7 +16301,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15733,7 +16314,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -15794,7 +16375,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15806,7 +16387,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15819,7 +16400,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -15838,7 +16419,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15850,7 +16431,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15863,7 +16444,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -15889,7 +16470,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15901,7 +16482,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15914,7 +16495,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Hold) GetTenant() string {
@@ -15977,7 +16558,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15989,7 +16570,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16002,7 +16583,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -16044,13 +16625,14 @@ type Policy struct {
 	RefuseSameCreator  bool         `protobuf:"varint,12,opt,name=refuse_same_creator,json=refuseSameCreator,proto3" json:"refuse_same_creator,omitempty"`       // two new credentials with one creator do not count as two people
 	Connectors         []*Connector `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                                                 // changing them needs four eyes
 	SecondForExactHits bool         `protobuf:"varint,240,opt,name=second_for_exact_hits,json=secondForExactHits,proto3" json:"second_for_exact_hits,omitempty"` // turning it off needs four eyes
+	RiskSum            []byte       `protobuf:"bytes,241,opt,name=risk_sum,json=riskSum,proto3" json:"risk_sum,omitempty"`                                       // of rules: SHA-256 of their section on risk; empty: they have none
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16062,7 +16644,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16075,7 +16657,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Policy) GetTenant() string {
@@ -16176,6 +16758,13 @@ func (x *Policy) GetSecondForExactHits() bool {
 	return false
 }
 
+func (x *Policy) GetRiskSum() []byte {
+	if x != nil {
+		return x.RiskSum
+	}
+	return nil
+}
+
 // Connector is what the state knows of a service that is asked about customers. The sealed settings have the rest.
 type Connector struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -16189,7 +16778,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16201,7 +16790,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16214,7 +16803,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Connector) GetName() string {
@@ -16256,7 +16845,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16268,7 +16857,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16281,7 +16870,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -16310,7 +16899,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16322,7 +16911,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16335,7 +16924,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -16369,15 +16958,16 @@ type Standing struct {
 	By            *Actor                 `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
 	Approved      *Actor                 `protobuf:"bytes,6,opt,name=approved,proto3" json:"approved,omitempty"` // by whom, where two people had to agree
 	Waiting       *Proposal              `protobuf:"bytes,7,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	Revision      uint64                 `protobuf:"varint,8,opt,name=revision,proto3" json:"revision,omitempty"`       // the entry that changed it last
-	Unpublished   []*Unpublished         `protobuf:"bytes,98,rep,name=unpublished,proto3" json:"unpublished,omitempty"` // the latest proposals of versions that have never been active, oldest first
+	Revision      uint64                 `protobuf:"varint,8,opt,name=revision,proto3" json:"revision,omitempty"`                           // the entry that changed it last
+	Unpublished   []*Unpublished         `protobuf:"bytes,98,rep,name=unpublished,proto3" json:"unpublished,omitempty"`                     // the latest proposals of versions that have never been active, oldest first
+	RiskPeriods   []*RiskPeriod          `protobuf:"bytes,240,rep,name=risk_periods,json=riskPeriods,proto3" json:"risk_periods,omitempty"` // of rules: the latest changes of their section on risk, oldest first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16389,7 +16979,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16402,7 +16992,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -16468,6 +17058,74 @@ func (x *Standing) GetUnpublished() []*Unpublished {
 	return nil
 }
 
+func (x *Standing) GetRiskPeriods() []*RiskPeriod {
+	if x != nil {
+		return x.RiskPeriods
+	}
+	return nil
+}
+
+// RiskPeriod says since when a version's section on risk has rated the customers.
+type RiskPeriod struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	Sum           []byte                 `protobuf:"bytes,2,opt,name=sum,proto3" json:"sum,omitempty"`
+	SinceNs       int64                  `protobuf:"varint,3,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RiskPeriod) Reset() {
+	*x = RiskPeriod{}
+	mi := &file_command_proto_msgTypes[222]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RiskPeriod) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RiskPeriod) ProtoMessage() {}
+
+func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[222]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
+func (*RiskPeriod) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{222}
+}
+
+func (x *RiskPeriod) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *RiskPeriod) GetSum() []byte {
+	if x != nil {
+		return x.Sum
+	}
+	return nil
+}
+
+func (x *RiskPeriod) GetSinceNs() int64 {
+	if x != nil {
+		return x.SinceNs
+	}
+	return 0
+}
+
 // Unpublished is a proposal of a version that has never been active. It is pending until one of its flags is set.
 type Unpublished struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -16484,7 +17142,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16496,7 +17154,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16509,7 +17167,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -16575,7 +17233,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16587,7 +17245,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16600,7 +17258,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -16652,7 +17310,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16664,7 +17322,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16677,7 +17335,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Quota) GetTenant() string {
@@ -16728,7 +17386,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16740,7 +17398,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16753,7 +17411,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -16804,7 +17462,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16816,7 +17474,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16829,7 +17487,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *List) GetTenant() string {
@@ -16920,7 +17578,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16932,7 +17590,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16945,7 +17603,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -16973,7 +17631,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16985,7 +17643,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16998,7 +17656,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -17032,7 +17690,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17044,7 +17702,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17057,7 +17715,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -17134,7 +17792,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17146,7 +17804,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17159,7 +17817,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Raised) GetSession() string {
@@ -17235,7 +17893,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17247,7 +17905,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17260,7 +17918,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -17302,7 +17960,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17314,7 +17972,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17327,7 +17985,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ListVersion) GetId() string {
@@ -17503,7 +18161,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17515,7 +18173,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17528,7 +18186,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ListFile) GetName() string {
@@ -17579,7 +18237,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17591,7 +18249,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17604,7 +18262,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -17892,7 +18550,32 @@ const file_command_proto_rawDesc = "" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x124\n" +
 	"\x15max_reauthentications\x18\x87\x01 \x01(\rR\x14maxReauthentications\")\n" +
 	"\rCancelSession\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\")\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"h\n" +
+	"\vNoteSubject\x12\x18\n" +
+	"\asubject\x18\x01 \x01(\tR\asubject\x12\x12\n" +
+	"\x04note\x18\x02 \x01(\fR\x04note\x12+\n" +
+	"\x11withdraws_consent\x18\x03 \x01(\bR\x10withdrawsConsent\")\n" +
+	"\rUnlinkSubject\x12\x18\n" +
+	"\asubject\x18\x01 \x01(\tR\asubject\"\xb5\x01\n" +
+	"\rDetachSession\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\x128\n" +
+	"\x04heir\x18\x03 \x01(\v2$.gatehouse.command.MonitoredCustomerR\x04heir\x12<\n" +
+	"\arecords\x18\x04 \x03(\v2\".gatehouse.command.ScreeningRecordR\arecords\"s\n" +
+	"\x06Attach\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x127\n" +
+	"\bevidence\x18\x02 \x01(\v2\x1b.gatehouse.command.EvidenceR\bevidence\x12\x16\n" +
+	"\x06remove\x18\x03 \x01(\tR\x06remove\"P\n" +
+	"\n" +
+	"DeleteUser\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\x12\x1a\n" +
+	"\brevision\x18\x03 \x01(\x04R\brevision\"[\n" +
+	"\bDeletion\x12\x16\n" +
+	"\x06object\x18\x01 \x01(\tR\x06object\x127\n" +
+	"\bproposal\x18\x02 \x01(\v2\x1b.gatehouse.command.ProposalR\bproposal\"E\n" +
+	"\vAnnounceDue\x126\n" +
+	"\bsubjects\x18\x01 \x03(\v2\x1a.gatehouse.command.SubjectR\bsubjects\")\n" +
 	"\rUnlockSubject\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\"g\n" +
 	"\x05Retry\x12\x18\n" +
@@ -18089,14 +18772,15 @@ const file_command_proto_rawDesc = "" +
 	"\x04node\x18\x03 \x01(\tR\x04node\"B\n" +
 	"\n" +
 	"AddWebhook\x124\n" +
-	"\awebhook\x18\x01 \x01(\v2\x1a.gatehouse.command.WebhookR\awebhook\"\x94\x01\n" +
+	"\awebhook\x18\x01 \x01(\v2\x1a.gatehouse.command.WebhookR\awebhook\"\xbc\x01\n" +
 	"\rChangeWebhook\x12\x18\n" +
 	"\awebhook\x18\x01 \x01(\tR\awebhook\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x14\n" +
 	"\x05types\x18\x03 \x03(\tR\x05types\x12\x16\n" +
 	"\x06secret\x18\x04 \x01(\fR\x06secret\x12\x12\n" +
 	"\x04drop\x18\x05 \x01(\bR\x04drop\x12\x15\n" +
-	"\x05kinds\x18\xf0\x01 \x03(\tR\x05kinds\")\n" +
+	"\x05kinds\x18\xf0\x01 \x03(\tR\x05kinds\x12&\n" +
+	"\x0ewith_reference\x18\xf1\x01 \x01(\bR\rwithReference\")\n" +
 	"\rRemoveWebhook\x12\x18\n" +
 	"\awebhook\x18\x01 \x01(\tR\awebhook\"E\n" +
 	"\rSettleNotices\x124\n" +
@@ -18417,7 +19101,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\x86\a\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xc2\a\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -18440,7 +19124,8 @@ const file_command_proto_rawDesc = "" +
 	"\ftoken_issuer\x18\xc8\x01 \x01(\v2\x1e.gatehouse.command.TokenIssuerR\vtokenIssuer\x12I\n" +
 	"\x13token_issuer_set_by\x18\xc9\x01 \x03(\v2\x19.gatehouse.command.IssuerR\x10tokenIssuerSetBy\x125\n" +
 	"\x05trust\x18j \x01(\v2\x1f.gatehouse.command.TrustVersionR\x05trust\x12D\n" +
-	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\"\x95\x04\n" +
+	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\x12:\n" +
+	"\tdeletions\x18\xf0\x01 \x03(\v2\x1b.gatehouse.command.DeletionR\tdeletions\"\x95\x04\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -18465,7 +19150,7 @@ const file_command_proto_rawDesc = "" +
 	"\x0fmin_api_version\x18\xf1\x01 \x01(\rR\rminApiVersion\"-\n" +
 	"\x06Issuer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
-	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xb6\x03\n" +
+	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xac\x04\n" +
 	"\aSubject\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x10\n" +
@@ -18482,7 +19167,14 @@ const file_command_proto_rawDesc = "" +
 	"\x11reauthentications\x18\x87\x01 \x01(\rR\x11reauthentications\x12\x1a\n" +
 	"\boutlived\x18\x0f \x01(\bR\boutlived\x12\x12\n" +
 	"\x04list\x18\t \x01(\tR\x04list\x12!\n" +
-	"\ferased_index\x18= \x01(\x04R\verasedIndex\"\xf9\x01\n" +
+	"\ferased_index\x18= \x01(\x04R\verasedIndex\x12.\n" +
+	"\x05notes\x18\xf0\x01 \x03(\v2\x17.gatehouse.command.NoteR\x05notes\x121\n" +
+	"\x14consent_withdrawn_ns\x18\xf1\x01 \x01(\x03R\x12consentWithdrawnNs\x12\x11\n" +
+	"\x03due\x18\xf2\x01 \x01(\fR\x03due\"]\n" +
+	"\x04Note\x12(\n" +
+	"\x02by\x18\x01 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
+	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\x12\x16\n" +
+	"\x06sealed\x18\x03 \x01(\fR\x06sealed\"\xf9\x01\n" +
 	"\aRenewal\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x04R\x05until\x121\n" +
@@ -18534,8 +19226,7 @@ const file_command_proto_rawDesc = "" +
 	"\task_staff\x18\x04 \x01(\bR\baskStaff\x12\x16\n" +
 	"\x06resume\x18\x05 \x01(\bR\x06resume\"(\n" +
 	"\fExtendTicket\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xe2\n" +
-	"\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xa2\v\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -18586,7 +19277,10 @@ const file_command_proto_rawDesc = "" +
 	"\tchallenge\x18\x82\x01 \x01(\v2\x1c.gatehouse.command.ChallengeR\tchallenge\x12\x1b\n" +
 	"\battended\x18\x83\x01 \x01(\bR\battended\x12.\n" +
 	"\x13monitoring_ended_ns\x18< \x01(\x03R\x11monitoringEndedNs\x12'\n" +
-	"\x0fclone_suspected\x18u \x01(\bR\x0ecloneSuspected\"\xe2\x02\n" +
+	"\x0fclone_suspected\x18u \x01(\bR\x0ecloneSuspected\x12 \n" +
+	"\vdetached_ns\x18\xf0\x01 \x01(\x03R\n" +
+	"detachedNs\x12\x1c\n" +
+	"\talerts_of\x18\xf1\x01 \x01(\tR\balertsOf\"\xa4\x03\n" +
 	"\bEvidence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x14\n" +
@@ -18605,7 +19299,9 @@ const file_command_proto_rawDesc = "" +
 	"\tone_sided\x18\r \x01(\bR\boneSided\x12\x1f\n" +
 	"\n" +
 	"challenged\x18\x84\x01 \x01(\bR\n" +
-	"challenged\"j\n" +
+	"challenged\x12\x15\n" +
+	"\x05about\x18\xf0\x01 \x01(\fR\x05about\x12)\n" +
+	"\x02by\x18\xf1\x01 \x01(\v2\x18.gatehouse.command.ActorR\x02by\"j\n" +
 	"\x06Result\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\asummary\x18\x02 \x01(\fR\asummary\x12\x16\n" +
@@ -18796,7 +19492,7 @@ const file_command_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x12\n" +
 	"\x04site\x18\x03 \x01(\tR\x04site\x12\x18\n" +
-	"\acountry\x18\x04 \x01(\tR\acountry\"\xea\x02\n" +
+	"\acountry\x18\x04 \x01(\tR\acountry\"\x92\x03\n" +
 	"\aWebhook\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x10\n" +
@@ -18814,13 +19510,14 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"off_before\x18\v \x01(\bR\toffBefore\x12\x15\n" +
 	"\x05kinds\x18\xf0\x01 \x03(\tR\x05kinds\x12\"\n" +
-	"\fkinds_before\x18\xf1\x01 \x03(\tR\vkindsBefore\"8\n" +
+	"\fkinds_before\x18\xf1\x01 \x03(\tR\vkindsBefore\x12&\n" +
+	"\x0ewith_reference\x18\xf2\x01 \x01(\bR\rwithReference\"8\n" +
 	"\bWebhooks\x12,\n" +
 	"\x03all\x18\x01 \x03(\v2\x1a.gatehouse.command.WebhookR\x03all\"?\n" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x1d\n" +
 	"\n" +
-	"created_ns\x18\x02 \x01(\x03R\tcreatedNs\"\xa6\x03\n" +
+	"created_ns\x18\x02 \x01(\x03R\tcreatedNs\"\xf1\x03\n" +
 	"\x06Notice\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
@@ -18830,7 +19527,10 @@ const file_command_proto_rawDesc = "" +
 	"\x05at_ns\x18\x06 \x01(\x03R\x04atNs\x12\x19\n" +
 	"\bsince_ns\x18\a \x01(\x03R\asinceNs\x12\x13\n" +
 	"\x04kind\x18\x87\x01 \x01(\tR\x04kind\x12\x1d\n" +
-	"\tcancelled\x18\x88\x01 \x01(\bR\tcancelled\x12\x12\n" +
+	"\tcancelled\x18\x88\x01 \x01(\bR\tcancelled\x12\x1b\n" +
+	"\bdetached\x18\xf0\x01 \x01(\bR\bdetached\x12\x19\n" +
+	"\asubject\x18\xf1\x01 \x01(\tR\asubject\x12\x11\n" +
+	"\x03due\x18\xf2\x01 \x01(\fR\x03due\x12\x12\n" +
 	"\x04case\x18\v \x01(\tR\x04case\x12\x1c\n" +
 	"\tassurance\x18s \x01(\tR\tassurance\x12\x1b\n" +
 	"\bpresence\x18\x8e\x01 \x01(\tR\bpresence\x12)\n" +
@@ -18890,7 +19590,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05index\x18) \x01(\x04R\x05index\".\n" +
 	"\x04Desk\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x04R\x04open\x12\x12\n" +
-	"\x04late\x18\x02 \x01(\x04R\x04late\"\x8a\x04\n" +
+	"\x04late\x18\x02 \x01(\x04R\x04late\"\xaa\x04\n" +
 	"\x04User\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x14\n" +
@@ -18914,7 +19614,9 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"own_branch\x18\xf1\x01 \x01(\bR\townBranch\x12\x1c\n" +
 	"\tlapsed_ns\x18\xf2\x01 \x01(\x03R\blapsedNs\x12#\n" +
-	"\rsigned_out_ns\x18\xf3\x01 \x01(\x03R\vsignedOutNs\"\xb5\x01\n" +
+	"\rsigned_out_ns\x18\xf3\x01 \x01(\x03R\vsignedOutNs\x12\x1e\n" +
+	"\n" +
+	"deleted_ns\x18\xf4\x01 \x01(\x03R\tdeletedNs\"\xb5\x01\n" +
 	"\x05Login\x12\x14\n" +
 	"\x05authn\x18\x01 \x01(\tR\x05authn\x12\x1d\n" +
 	"\n" +
@@ -19094,7 +19796,7 @@ const file_command_proto_rawDesc = "" +
 	"\x0fSetRelationship\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\"\n" +
 	"\frelationship\x18\x02 \x01(\tR\frelationship\x12\x19\n" +
-	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xee\x03\n" +
+	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\x8a\x04\n" +
 	"\x06Policy\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -19112,7 +19814,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"connectors\x18A \x03(\v2\x1c.gatehouse.command.ConnectorR\n" +
 	"connectors\x122\n" +
-	"\x15second_for_exact_hits\x18\xf0\x01 \x01(\bR\x12secondForExactHits\"d\n" +
+	"\x15second_for_exact_hits\x18\xf0\x01 \x01(\bR\x12secondForExactHits\x12\x1a\n" +
+	"\brisk_sum\x18\xf1\x01 \x01(\fR\ariskSum\"d\n" +
 	"\tConnector\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x17\n" +
@@ -19124,7 +19827,7 @@ const file_command_proto_rawDesc = "" +
 	"\x15ChangeConnectorSecret\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\fR\x06secret\x12\x12\n" +
-	"\x04drop\x18\x03 \x01(\bR\x04drop\"\xe2\x02\n" +
+	"\x04drop\x18\x03 \x01(\bR\x04drop\"\xa5\x03\n" +
 	"\bStanding\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x16\n" +
 	"\x06newest\x18\x02 \x01(\x04R\x06newest\x12\x16\n" +
@@ -19134,7 +19837,13 @@ const file_command_proto_rawDesc = "" +
 	"\bapproved\x18\x06 \x01(\v2\x18.gatehouse.command.ActorR\bapproved\x125\n" +
 	"\awaiting\x18\a \x01(\v2\x1b.gatehouse.command.ProposalR\awaiting\x12\x1a\n" +
 	"\brevision\x18\b \x01(\x04R\brevision\x12@\n" +
-	"\vunpublished\x18b \x03(\v2\x1e.gatehouse.command.UnpublishedR\vunpublished\"\xcd\x01\n" +
+	"\vunpublished\x18b \x03(\v2\x1e.gatehouse.command.UnpublishedR\vunpublished\x12A\n" +
+	"\frisk_periods\x18\xf0\x01 \x03(\v2\x1d.gatehouse.command.RiskPeriodR\vriskPeriods\"Q\n" +
+	"\n" +
+	"RiskPeriod\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x10\n" +
+	"\x03sum\x18\x02 \x01(\fR\x03sum\x12\x19\n" +
+	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xcd\x01\n" +
 	"\vUnpublished\x12\x16\n" +
 	"\x06change\x18\x01 \x01(\x04R\x06change\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1a\n" +
@@ -19248,7 +19957,7 @@ const file_command_proto_rawDesc = "" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
 	"\x03pep\x18\x05 \x01(\bR\x03pep\x12\x17\n" +
-	"\x06second\x18\xf0\x01 \x01(\bR\x06second*\xc62\n" +
+	"\x06second\x18\xf0\x01 \x01(\bR\x06second*\x895\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -19409,7 +20118,15 @@ const file_command_proto_rawDesc = "" +
 	"\vASSIGN_CASE\x10\x8c\x01\x1a \x88\xb5\x18\x05\x92\xb5\x18\n" +
 	"AssignCase\xa2\xb5\x18\n" +
 	"assignCase\x12<\n" +
-	"\rPERMIT_BACKUP\x10\xf0\x01\x1a(\x88\xb5\x18\x06\x92\xb5\x18\fPermitBackup\x98\xb5\x18\x01\xa2\xb5\x18\fpermitBackup\x12,\n" +
+	"\rPERMIT_BACKUP\x10\xf0\x01\x1a(\x88\xb5\x18\x06\x92\xb5\x18\fPermitBackup\x98\xb5\x18\x01\xa2\xb5\x18\fpermitBackup\x125\n" +
+	"\fNOTE_SUBJECT\x10\xf1\x01\x1a\"\x88\xb5\x18\x06\x92\xb5\x18\vNoteSubject\xa2\xb5\x18\vnoteSubject\x12;\n" +
+	"\x0eUNLINK_SUBJECT\x10\xf2\x01\x1a&\x88\xb5\x18\x06\x92\xb5\x18\rUnlinkSubject\xa2\xb5\x18\runlinkSubject\x12;\n" +
+	"\x0eDETACH_SESSION\x10\xf3\x01\x1a&\x88\xb5\x18\x06\x92\xb5\x18\rDetachSession\xa2\xb5\x18\rdetachSession\x12%\n" +
+	"\x06ATTACH\x10\xf4\x01\x1a\x18\x88\xb5\x18\x06\x92\xb5\x18\x06Attach\xa2\xb5\x18\x06attach\x122\n" +
+	"\vDELETE_USER\x10\xf5\x01\x1a \x88\xb5\x18\x06\x92\xb5\x18\n" +
+	"DeleteUser\xa2\xb5\x18\n" +
+	"deleteUser\x125\n" +
+	"\fANNOUNCE_DUE\x10\xf6\x01\x1a\"\x88\xb5\x18\x06\x92\xb5\x18\vAnnounceDue\xa2\xb5\x18\vannounceDue\x12,\n" +
 	"\tNOTE_CASE\x10\x8d\x01\x1a\x1c\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase\xa2\xb5\x18\bnoteCase:9\n" +
 	"\x05since\x12!.google.protobuf.EnumValueOptions\x18ц\x03 \x01(\rR\x05since:=\n" +
 	"\apayload\x12!.google.protobuf.EnumValueOptions\x18҆\x03 \x01(\tR\apayload:=\n" +
@@ -19429,7 +20146,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 232)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 241)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -19459,411 +20176,430 @@ var file_command_proto_goTypes = []any{
 	(*Attend)(nil),                        // 25: gatehouse.command.Attend
 	(*Submit)(nil),                        // 26: gatehouse.command.Submit
 	(*CancelSession)(nil),                 // 27: gatehouse.command.CancelSession
-	(*UnlockSubject)(nil),                 // 28: gatehouse.command.UnlockSubject
-	(*Retry)(nil),                         // 29: gatehouse.command.Retry
-	(*Observation)(nil),                   // 30: gatehouse.command.Observation
-	(*Complete)(nil),                      // 31: gatehouse.command.Complete
-	(*Screened)(nil),                      // 32: gatehouse.command.Screened
-	(*Return)(nil),                        // 33: gatehouse.command.Return
-	(*Fail)(nil),                          // 34: gatehouse.command.Fail
-	(*ClaimCase)(nil),                     // 35: gatehouse.command.ClaimCase
-	(*ReleaseCase)(nil),                   // 36: gatehouse.command.ReleaseCase
-	(*DecideCase)(nil),                    // 37: gatehouse.command.DecideCase
-	(*EnterIdentity)(nil),                 // 38: gatehouse.command.EnterIdentity
-	(*AssignCase)(nil),                    // 39: gatehouse.command.AssignCase
-	(*NoteCase)(nil),                      // 40: gatehouse.command.NoteCase
-	(*EscalateCase)(nil),                  // 41: gatehouse.command.EscalateCase
-	(*ReopenCase)(nil),                    // 42: gatehouse.command.ReopenCase
-	(*RetakeCase)(nil),                    // 43: gatehouse.command.RetakeCase
-	(*Tick)(nil),                          // 44: gatehouse.command.Tick
-	(*Probe)(nil),                         // 45: gatehouse.command.Probe
-	(*Probed)(nil),                        // 46: gatehouse.command.Probed
-	(*EraseSubject)(nil),                  // 47: gatehouse.command.EraseSubject
-	(*Finalise)(nil),                      // 48: gatehouse.command.Finalise
-	(*RenewCode)(nil),                     // 49: gatehouse.command.RenewCode
-	(*Block)(nil),                         // 50: gatehouse.command.Block
-	(*Unblock)(nil),                       // 51: gatehouse.command.Unblock
-	(*SealSegment)(nil),                   // 52: gatehouse.command.SealSegment
-	(*Cosign)(nil),                        // 53: gatehouse.command.Cosign
-	(*SetAuthority)(nil),                  // 54: gatehouse.command.SetAuthority
-	(*StartEpoch)(nil),                    // 55: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 56: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 57: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 58: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 59: gatehouse.command.Invite
-	(*Join)(nil),                          // 60: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 61: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 62: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 63: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 64: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 65: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 66: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 67: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 68: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 69: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 70: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 71: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 72: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 73: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 74: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 75: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 76: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 77: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 78: gatehouse.command.SetQuota
-	(*ProposeTrust)(nil),                  // 79: gatehouse.command.ProposeTrust
-	(*SettleTrust)(nil),                   // 80: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 81: gatehouse.command.TrustVersion
-	(*HSMKey)(nil),                        // 82: gatehouse.command.HSMKey
-	(*SetTenantKey)(nil),                  // 83: gatehouse.command.SetTenantKey
-	(*NoteProtected)(nil),                 // 84: gatehouse.command.NoteProtected
-	(*SetTariff)(nil),                     // 85: gatehouse.command.SetTariff
-	(*SuspendTenant)(nil),                 // 86: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 87: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 88: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 89: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 90: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 91: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 92: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 93: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 94: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 95: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 96: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 97: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 98: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 99: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 100: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 101: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 102: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 103: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 104: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 105: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 106: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 107: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 108: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 109: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 110: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 111: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 112: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 113: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 114: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 115: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 116: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 117: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 118: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 119: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 120: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 121: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 122: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 123: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 124: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 125: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 126: gatehouse.command.Tenant
-	(*Client)(nil),                        // 127: gatehouse.command.Client
-	(*Issuer)(nil),                        // 128: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 129: gatehouse.command.Subject
-	(*Renewal)(nil),                       // 130: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 131: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 132: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 133: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 134: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 135: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 136: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 137: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 138: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 139: gatehouse.command.Session
-	(*Evidence)(nil),                      // 140: gatehouse.command.Evidence
-	(*Result)(nil),                        // 141: gatehouse.command.Result
-	(*Template)(nil),                      // 142: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 143: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 144: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 145: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 146: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 147: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 148: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 149: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 150: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 151: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 152: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 153: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 154: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 155: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 156: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 157: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 158: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 159: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 160: gatehouse.command.Replay
-	(*Head)(nil),                          // 161: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 162: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 163: gatehouse.command.Authority
-	(*Ring)(nil),                          // 164: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 165: gatehouse.command.Invitation
-	(*Member)(nil),                        // 166: gatehouse.command.Member
-	(*Location)(nil),                      // 167: gatehouse.command.Location
-	(*Webhook)(nil),                       // 168: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 169: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 170: gatehouse.command.Secret
-	(*Notice)(nil),                        // 171: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 172: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 173: gatehouse.command.Triage
-	(*Case)(nil),                          // 174: gatehouse.command.Case
-	(*Step)(nil),                          // 175: gatehouse.command.Step
-	(*Desk)(nil),                          // 176: gatehouse.command.Desk
-	(*User)(nil),                          // 177: gatehouse.command.User
-	(*Login)(nil),                         // 178: gatehouse.command.Login
-	(*Provider)(nil),                      // 179: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 180: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 181: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 182: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 183: gatehouse.command.Group
-	(*SetTier)(nil),                       // 184: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 185: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 186: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 187: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 188: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 189: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 190: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 191: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 192: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 193: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 194: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 195: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 196: gatehouse.command.Fence
-	(*SetBackup)(nil),                     // 197: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 198: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 199: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 200: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 201: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 202: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 203: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 204: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 205: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 206: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 207: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 208: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 209: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 210: gatehouse.command.Policy
-	(*Connector)(nil),                     // 211: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 212: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 213: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 214: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 215: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 216: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 217: gatehouse.command.Quota
-	(*Usage)(nil),                         // 218: gatehouse.command.Usage
-	(*List)(nil),                          // 219: gatehouse.command.List
-	(*ListContent)(nil),                   // 220: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 221: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 222: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 223: gatehouse.command.Raised
-	(*Identity)(nil),                      // 224: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 225: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 226: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 227: gatehouse.command.Judgement
-	nil,                                   // 228: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 229: gatehouse.command.Event.FactsEntry
-	nil,                                   // 230: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 231: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 232: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 233: google.protobuf.EnumValueOptions
+	(*NoteSubject)(nil),                   // 28: gatehouse.command.NoteSubject
+	(*UnlinkSubject)(nil),                 // 29: gatehouse.command.UnlinkSubject
+	(*DetachSession)(nil),                 // 30: gatehouse.command.DetachSession
+	(*Attach)(nil),                        // 31: gatehouse.command.Attach
+	(*DeleteUser)(nil),                    // 32: gatehouse.command.DeleteUser
+	(*Deletion)(nil),                      // 33: gatehouse.command.Deletion
+	(*AnnounceDue)(nil),                   // 34: gatehouse.command.AnnounceDue
+	(*UnlockSubject)(nil),                 // 35: gatehouse.command.UnlockSubject
+	(*Retry)(nil),                         // 36: gatehouse.command.Retry
+	(*Observation)(nil),                   // 37: gatehouse.command.Observation
+	(*Complete)(nil),                      // 38: gatehouse.command.Complete
+	(*Screened)(nil),                      // 39: gatehouse.command.Screened
+	(*Return)(nil),                        // 40: gatehouse.command.Return
+	(*Fail)(nil),                          // 41: gatehouse.command.Fail
+	(*ClaimCase)(nil),                     // 42: gatehouse.command.ClaimCase
+	(*ReleaseCase)(nil),                   // 43: gatehouse.command.ReleaseCase
+	(*DecideCase)(nil),                    // 44: gatehouse.command.DecideCase
+	(*EnterIdentity)(nil),                 // 45: gatehouse.command.EnterIdentity
+	(*AssignCase)(nil),                    // 46: gatehouse.command.AssignCase
+	(*NoteCase)(nil),                      // 47: gatehouse.command.NoteCase
+	(*EscalateCase)(nil),                  // 48: gatehouse.command.EscalateCase
+	(*ReopenCase)(nil),                    // 49: gatehouse.command.ReopenCase
+	(*RetakeCase)(nil),                    // 50: gatehouse.command.RetakeCase
+	(*Tick)(nil),                          // 51: gatehouse.command.Tick
+	(*Probe)(nil),                         // 52: gatehouse.command.Probe
+	(*Probed)(nil),                        // 53: gatehouse.command.Probed
+	(*EraseSubject)(nil),                  // 54: gatehouse.command.EraseSubject
+	(*Finalise)(nil),                      // 55: gatehouse.command.Finalise
+	(*RenewCode)(nil),                     // 56: gatehouse.command.RenewCode
+	(*Block)(nil),                         // 57: gatehouse.command.Block
+	(*Unblock)(nil),                       // 58: gatehouse.command.Unblock
+	(*SealSegment)(nil),                   // 59: gatehouse.command.SealSegment
+	(*Cosign)(nil),                        // 60: gatehouse.command.Cosign
+	(*SetAuthority)(nil),                  // 61: gatehouse.command.SetAuthority
+	(*StartEpoch)(nil),                    // 62: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 63: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 64: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 65: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 66: gatehouse.command.Invite
+	(*Join)(nil),                          // 67: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 68: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 69: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 70: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 71: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 72: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 73: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 74: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 75: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 76: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 77: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 78: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 79: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 80: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 81: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 82: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 83: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 84: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 85: gatehouse.command.SetQuota
+	(*ProposeTrust)(nil),                  // 86: gatehouse.command.ProposeTrust
+	(*SettleTrust)(nil),                   // 87: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 88: gatehouse.command.TrustVersion
+	(*HSMKey)(nil),                        // 89: gatehouse.command.HSMKey
+	(*SetTenantKey)(nil),                  // 90: gatehouse.command.SetTenantKey
+	(*NoteProtected)(nil),                 // 91: gatehouse.command.NoteProtected
+	(*SetTariff)(nil),                     // 92: gatehouse.command.SetTariff
+	(*SuspendTenant)(nil),                 // 93: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 94: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 95: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 96: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 97: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 98: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 99: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 100: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 101: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 102: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 103: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 104: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 105: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 106: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 107: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 108: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 109: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 110: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 111: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 112: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 113: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 114: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 115: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 116: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 117: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 118: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 119: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 120: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 121: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 122: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 123: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 124: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 125: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 126: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 127: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 128: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 129: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 130: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 131: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 132: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 133: gatehouse.command.Tenant
+	(*Client)(nil),                        // 134: gatehouse.command.Client
+	(*Issuer)(nil),                        // 135: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 136: gatehouse.command.Subject
+	(*Note)(nil),                          // 137: gatehouse.command.Note
+	(*Renewal)(nil),                       // 138: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 139: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 140: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 141: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 142: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 143: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 144: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 145: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 146: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 147: gatehouse.command.Session
+	(*Evidence)(nil),                      // 148: gatehouse.command.Evidence
+	(*Result)(nil),                        // 149: gatehouse.command.Result
+	(*Template)(nil),                      // 150: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 151: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 152: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 153: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 154: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 155: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 156: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 157: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 158: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 159: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 160: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 161: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 162: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 163: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 164: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 165: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 166: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 167: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 168: gatehouse.command.Replay
+	(*Head)(nil),                          // 169: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 170: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 171: gatehouse.command.Authority
+	(*Ring)(nil),                          // 172: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 173: gatehouse.command.Invitation
+	(*Member)(nil),                        // 174: gatehouse.command.Member
+	(*Location)(nil),                      // 175: gatehouse.command.Location
+	(*Webhook)(nil),                       // 176: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 177: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 178: gatehouse.command.Secret
+	(*Notice)(nil),                        // 179: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 180: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 181: gatehouse.command.Triage
+	(*Case)(nil),                          // 182: gatehouse.command.Case
+	(*Step)(nil),                          // 183: gatehouse.command.Step
+	(*Desk)(nil),                          // 184: gatehouse.command.Desk
+	(*User)(nil),                          // 185: gatehouse.command.User
+	(*Login)(nil),                         // 186: gatehouse.command.Login
+	(*Provider)(nil),                      // 187: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 188: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 189: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 190: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 191: gatehouse.command.Group
+	(*SetTier)(nil),                       // 192: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 193: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 194: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 195: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 196: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 197: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 198: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 199: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 200: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 201: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 202: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 203: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 204: gatehouse.command.Fence
+	(*SetBackup)(nil),                     // 205: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 206: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 207: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 208: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 209: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 210: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 211: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 212: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 213: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 214: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 215: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 216: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 217: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 218: gatehouse.command.Policy
+	(*Connector)(nil),                     // 219: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 220: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 221: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 222: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 223: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 224: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 225: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 226: gatehouse.command.Quota
+	(*Usage)(nil),                         // 227: gatehouse.command.Usage
+	(*List)(nil),                          // 228: gatehouse.command.List
+	(*ListContent)(nil),                   // 229: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 230: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 231: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 232: gatehouse.command.Raised
+	(*Identity)(nil),                      // 233: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 234: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 235: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 236: gatehouse.command.Judgement
+	nil,                                   // 237: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 238: gatehouse.command.Event.FactsEntry
+	nil,                                   // 239: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 240: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 241: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 242: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	228, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	229, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	149, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	126, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	127, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	126, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	127, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	149, // 11: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	237, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	238, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	157, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	133, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	134, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	133, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	134, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	157, // 11: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	10,  // 12: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	126, // 13: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	133, // 13: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	2,   // 14: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	149, // 15: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	157, // 15: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	15,  // 16: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	127, // 17: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	139, // 18: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	129, // 19: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	140, // 20: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	134, // 17: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	147, // 18: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	136, // 19: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	148, // 20: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	24,  // 21: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	140, // 22: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	230, // 23: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	141, // 24: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	142, // 25: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	173, // 26: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
-	32,  // 27: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	30,  // 28: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	99,  // 29: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	101, // 30: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	231, // 31: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	32,  // 32: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	167, // 33: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	101, // 34: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	32,  // 35: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	173, // 36: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	99,  // 37: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	232, // 38: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	45,  // 39: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	159, // 40: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	129, // 41: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	142, // 42: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	162, // 43: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	163, // 44: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	56,  // 45: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	164, // 46: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	165, // 47: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	166, // 48: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	167, // 49: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	168, // 50: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	68,  // 51: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	177, // 52: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	178, // 53: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	73,  // 54: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	179, // 55: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	210, // 56: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	217, // 57: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	81,  // 58: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	129, // 59: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	2,   // 60: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	2,   // 61: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	82,  // 62: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	94,  // 63: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	89,  // 64: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	2,   // 65: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	2,   // 66: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	91,  // 67: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	91,  // 68: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	91,  // 69: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	2,   // 70: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	2,   // 71: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	225, // 72: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	129, // 73: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	221, // 74: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 75: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	99,  // 76: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	227, // 77: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	223, // 78: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	223, // 79: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	173, // 80: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	105, // 81: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	106, // 82: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	105, // 83: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	223, // 84: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	32,  // 85: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	173, // 86: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	110, // 87: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	32,  // 88: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	173, // 89: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	129, // 90: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	223, // 91: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	130, // 92: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	114, // 93: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	120, // 94: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	124, // 95: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	160, // 96: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	14,  // 97: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	82,  // 98: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	212, // 99: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	94,  // 100: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	89,  // 101: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	92,  // 102: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	93,  // 103: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	182, // 104: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	128, // 105: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	81,  // 106: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	81,  // 107: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	20,  // 108: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	128, // 109: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	128, // 110: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	131, // 111: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	132, // 112: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	133, // 113: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	133, // 114: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	140, // 115: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	134, // 116: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	24,  // 117: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	148, // 118: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	144, // 119: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	148, // 120: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	147, // 121: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	147, // 122: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	149, // 123: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	149, // 124: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 125: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	149, // 126: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	149, // 127: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	152, // 128: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	153, // 129: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	156, // 130: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	156, // 131: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	156, // 132: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 133: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	167, // 134: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	170, // 135: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	168, // 136: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	173, // 137: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 138: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	175, // 139: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	140, // 140: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	175, // 141: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 142: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	167, // 143: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	128, // 144: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	183, // 145: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	182, // 146: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	127, // 147: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	183, // 148: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	187, // 149: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	187, // 150: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	186, // 151: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	192, // 152: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	200, // 153: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	199, // 154: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	2,   // 155: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	2,   // 156: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	201, // 157: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	203, // 158: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	203, // 159: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	203, // 160: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 161: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 162: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	208, // 163: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 164: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 165: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	169, // 166: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	211, // 167: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	170, // 168: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 169: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 170: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	216, // 171: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	215, // 172: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 173: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	225, // 174: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	225, // 175: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	225, // 176: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	222, // 177: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	221, // 178: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	216, // 179: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	220, // 180: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	173, // 181: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	226, // 182: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 183: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 184: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	221, // 185: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 186: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	216, // 187: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	233, // 188: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	233, // 189: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	233, // 190: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	233, // 191: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	192, // [192:192] is the sub-list for method output_type
-	192, // [192:192] is the sub-list for method input_type
-	192, // [192:192] is the sub-list for extension type_name
-	188, // [188:192] is the sub-list for extension extendee
-	0,   // [0:188] is the sub-list for field type_name
+	148, // 22: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	117, // 23: gatehouse.command.DetachSession.heir:type_name -> gatehouse.command.MonitoredCustomer
+	106, // 24: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
+	148, // 25: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	225, // 26: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	136, // 27: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	239, // 28: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	149, // 29: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	150, // 30: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	181, // 31: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	39,  // 32: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
+	37,  // 33: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
+	106, // 34: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	108, // 35: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	240, // 36: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	39,  // 37: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
+	175, // 38: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	108, // 39: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	39,  // 40: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	181, // 41: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	106, // 42: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	241, // 43: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	52,  // 44: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	167, // 45: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	136, // 46: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	150, // 47: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	170, // 48: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	171, // 49: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	63,  // 50: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	172, // 51: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	173, // 52: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	174, // 53: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	175, // 54: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	176, // 55: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	75,  // 56: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	185, // 57: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	186, // 58: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	80,  // 59: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	187, // 60: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	218, // 61: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	226, // 62: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	88,  // 63: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	136, // 64: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	2,   // 65: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	2,   // 66: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	89,  // 67: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	101, // 68: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	96,  // 69: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	2,   // 70: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	2,   // 71: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	98,  // 72: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	98,  // 73: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	98,  // 74: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	2,   // 75: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	2,   // 76: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	234, // 77: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	136, // 78: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	230, // 79: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 80: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	106, // 81: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	236, // 82: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	232, // 83: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	232, // 84: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	181, // 85: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	112, // 86: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	113, // 87: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	112, // 88: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	232, // 89: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	39,  // 90: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	181, // 91: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	117, // 92: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	39,  // 93: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	181, // 94: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	136, // 95: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	232, // 96: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	138, // 97: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	121, // 98: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	127, // 99: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	131, // 100: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	168, // 101: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	14,  // 102: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	89,  // 103: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	220, // 104: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	101, // 105: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	96,  // 106: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	99,  // 107: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	100, // 108: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	190, // 109: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	135, // 110: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	88,  // 111: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	88,  // 112: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	33,  // 113: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	20,  // 114: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	135, // 115: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	135, // 116: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	137, // 117: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	2,   // 118: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	139, // 119: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	140, // 120: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	141, // 121: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	141, // 122: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	148, // 123: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	142, // 124: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	24,  // 125: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	2,   // 126: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	156, // 127: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	152, // 128: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	156, // 129: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	155, // 130: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	155, // 131: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	157, // 132: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	157, // 133: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 134: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	157, // 135: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	157, // 136: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	160, // 137: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	161, // 138: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	164, // 139: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	164, // 140: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	164, // 141: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 142: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	175, // 143: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	178, // 144: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	176, // 145: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	181, // 146: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 147: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	183, // 148: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	148, // 149: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	183, // 150: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 151: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	175, // 152: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	135, // 153: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	191, // 154: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	190, // 155: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	134, // 156: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	191, // 157: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	195, // 158: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	195, // 159: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	194, // 160: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	200, // 161: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	208, // 162: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	207, // 163: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	2,   // 164: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 165: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	209, // 166: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	211, // 167: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	211, // 168: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	211, // 169: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 170: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 171: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	216, // 172: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 173: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 174: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	177, // 175: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	219, // 176: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	178, // 177: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 178: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 179: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	225, // 180: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	224, // 181: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	223, // 182: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	2,   // 183: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	234, // 184: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	234, // 185: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	234, // 186: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	231, // 187: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	230, // 188: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	225, // 189: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	229, // 190: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	181, // 191: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	235, // 192: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 193: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 194: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	230, // 195: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 196: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	225, // 197: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	242, // 198: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	242, // 199: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	242, // 200: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	242, // 201: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	202, // [202:202] is the sub-list for method output_type
+	202, // [202:202] is the sub-list for method input_type
+	202, // [202:202] is the sub-list for extension type_name
+	198, // [198:202] is the sub-list for extension extendee
+	0,   // [0:198] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -19872,14 +20608,14 @@ func file_command_proto_init() {
 		return
 	}
 	file_command_proto_msgTypes[16].OneofWrappers = []any{}
-	file_command_proto_msgTypes[60].OneofWrappers = []any{}
+	file_command_proto_msgTypes[67].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   232,
+			NumMessages:   241,
 			NumExtensions: 4,
 			NumServices:   0,
 		},

@@ -185,6 +185,23 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Ticket.follower":              6,
 	"IssueLink.journey":            6,
 	"Evidence.one_sided":           6,
+	"Tenant.deletions":             6,
+	"Deletion.object":              6,
+	"Deletion.proposal":            6,
+	"Subject.notes":                6,
+	"Subject.consent_withdrawn_ns": 6,
+	"Subject.due":                  6,
+	"Note.by":                      6,
+	"Note.at_ns":                   6,
+	"Note.sealed":                  6,
+	"Session.detached_ns":          6,
+	"Session.alerts_of":            6,
+	"Evidence.about":               6,
+	"Evidence.by":                  6,
+	"ChangeWebhook.with_reference": 6,
+	"Webhook.with_reference":       6,
+	"User.deleted_ns":              6,
+	"Policy.risk_sum":              6,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

@@ -237,13 +237,16 @@ func (a *applier) addStep(c *command.Case, s *command.Step) *command.Step {
 	return s
 }
 
-// ReasonDoubted is the reason of a case that compliance has opened about an approval by the rules.
-const ReasonDoubted = "approval.doubted"
+// Reasons of a case that compliance has opened about an approval or a rejection by the rules.
+const (
+	ReasonDoubted  = "approval.doubted"
+	ReasonAppealed = "rejection.appealed"
+)
 
-// sinceDoubtedApprovals is the version from which an approval by the rules can be reopened, although it has no case.
+// sinceDoubtedApprovals is the version from which a decision by the rules can be reopened, although it has no case.
 const sinceDoubtedApprovals = 6
 
-// loadDecidedCase is loadCase, but treats an approval by the rules as a decided case of compliance.
+// loadDecidedCase is loadCase, but treats a decision by the rules as a decided case of compliance.
 func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 	if !a.isVersionActive(sinceDoubtedApprovals) || a.get(cases, key(a.Tenant, session)) != nil {
 		return a.loadCase(session)
@@ -252,15 +255,28 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.GetState() != Approved {
+	if s.GetState() != Approved && s.GetState() != Rejected {
 		return a.loadCase(session) // which says why there is none
 	}
 	if live, err := a.isLiveSubject(s.Subject); err != nil || !live {
 		return nil, cmp.Or(err, refuse(SubjectErased))
 	}
 	a.answer.Id = CaseID(session)
-	return &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, State: CaseDecided, Desk: QueueCompliance, Reasons: []string{ReasonDoubted},
-		Triage: &command.Triage{Priority: 2, WithinNs: int64(30 * time.Minute), Desk: QueueCompliance}}, nil
+	c := &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, State: CaseDecided, Desk: QueueCompliance, Reasons: []string{ReasonDoubted},
+		Triage: &command.Triage{Priority: 2, WithinNs: int64(30 * time.Minute), Desk: QueueCompliance}}
+	if s.State == Rejected { // nobody is let in meanwhile, so it is not urgent
+		c.Reasons = append([]string{ReasonAppealed}, slices.DeleteFunc(s.Reasons, func(code string) bool { return code == "" })...)
+		c.Triage.Priority, c.Triage.WithinNs = lowestPriority, int64(defaultReviewTime)
+	}
+	return c, nil
+}
+
+// guardRejection makes two people decide the reopened case of a rejected session, because one must not turn a rejection
+// into an approval.
+func (a *applier) guardRejection(c *command.Case, s *command.Session) {
+	if s.State == Rejected && a.isVersionActive(sinceCustomerRecords) {
+		c.Triage.Second = true
+	}
 }
 
 // reopenCase revokes the decision on a case and queues it again.
@@ -284,6 +300,7 @@ func (a *applier) reopenCase(p *command.ReopenCase) error {
 			return err
 		}
 	}
+	a.guardRejection(c, s)
 	if err := a.revokeAcceptance(c); err != nil {
 		return err
 	}

@@ -38,7 +38,32 @@ func (a *applier) assignCase(p *command.AssignCase) error {
 // isKeptForAnother reports whether a claim for the next case must leave c to its assignee. That ends at the
 // deadline, so that an absent colleague cannot hold up a customer.
 func (a *applier) isKeptForAnother(c *command.Case) bool {
-	return c.Assignee != "" && c.Assignee != a.Actor.GetId() && c.DueNs > a.monotonicTime()
+	return c.Assignee != "" && c.Assignee != a.Actor.GetId() && c.DueNs > a.monotonicTime() &&
+		!(a.isVersionActive(sinceCustomerRecords) && hasAssigneeLeft(a, c))
+}
+
+// hasAssigneeLeft reports whether a case's assignee was revoked or disabled, or may no longer work on its queue. The case
+// is then in the queue for everybody, without an entry that would have to find all such cases.
+func hasAssigneeLeft(r reader, c *command.Case) bool {
+	k := key(c.Tenant, c.Assignee)
+	if client, err := load[command.Client](r, clients, k); err == nil {
+		return client.RevokedNs != 0
+	}
+	u, err := load[command.User](r, users, k)
+	return err == nil && (u.DisabledNs != 0 || !WorksOn(u.Roles, c.Desk))
+}
+
+// WorksOn reports whether somebody with these roles may take cases from a queue.
+func WorksOn(roles []string, queue string) bool {
+	return slices.Contains(roles, "compliance") || queue == QueueReview && slices.Contains(roles, "reviewer")
+}
+
+// Assignee returns whom a case is assigned to, or "" if that is nobody or somebody who has left.
+func (v *View) Assignee(c *command.Case) string {
+	if c.GetAssignee() == "" || hasAssigneeLeft(v, c) {
+		return ""
+	}
+	return c.Assignee
 }
 
 // noteCase adds a note to a case in any state. It needs no claim, and changes nothing else.

@@ -17,7 +17,8 @@ func (a *applier) enterIdentity(p *command.EnterIdentity) error {
 	if len(p.Identity) == 0 || len(p.Typed) == 0 || p.Screened == nil || (p.Triage == nil) != (p.Reason == "") {
 		return refuse(Malformed)
 	}
-	if s, err := load[command.Session](a, sessions, key(a.Tenant, c.Session)); err == nil && (IsMonitoring(s) || IsReauthentication(s)) {
+	s, err := load[command.Session](a, sessions, key(a.Tenant, c.Session))
+	if err == nil && (IsMonitoring(s) || IsReauthentication(s)) {
 		return refuse(SessionClosed) // the next file would replace the typed identity, and a re-authentication has no document
 	}
 	if len(c.Steps) >= maxSteps {
@@ -33,8 +34,16 @@ func (a *applier) enterIdentity(p *command.EnterIdentity) error {
 		return err
 	}
 	a.addStep(c, &command.Step{Action: StepIdentify, Note: p.Typed})
-	if err := a.saveCase(c); err != nil || p.Triage == nil {
+	if err := a.saveCase(c); err != nil {
 		return err
+	}
+	if s != nil && a.isVersionActive(sinceCustomerRecords) {
+		if err := a.notifyWebhooksOf(s, EventRectified); err != nil {
+			return err
+		}
+	}
+	if p.Triage == nil {
+		return nil
 	}
 	return a.addReason(c.Session, p.Reason, p.Triage)
 }

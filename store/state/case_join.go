@@ -418,6 +418,7 @@ func (a *applier) reopenFollowers(c *command.Case) error {
 			return err
 		}
 		a.addStep(f, &command.Step{Action: StepReopen})
+		a.guardRejection(f, s)
 		if f.Separate || t.Test != "" { // a test tenant may delete the leader's session alone
 			err = a.queueAlone(f)
 		} else {

@@ -35,7 +35,9 @@ func (a *applier) openCase(s *command.Session, t *command.Triage, event, why str
 		}
 		// A retake must not lower the priority or the number of reviewers that the first pictures required.
 		if t.Second = t.Second || had.Triage.Second; had.Triage.Priority < t.Priority {
-			t.Priority, t.WithinNs = had.Triage.Priority, had.Triage.WithinNs
+			if t.Priority = had.Triage.Priority; why != listChanged || !a.isVersionActive(sinceCustomerRecords) { // nobody waits at a counter for an alert
+				t.WithinNs = had.Triage.WithinNs
+			}
 		}
 		if had.Desk == QueueCompliance {
 			c.Desk = QueueCompliance

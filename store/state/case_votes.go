@@ -104,7 +104,29 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	if err := a.linkApprovedSubject(c, p, e); err != nil {
 		return err
 	}
-	return a.concludeWithFollowers(c, p)
+	if err := a.concludeWithFollowers(c, p); err != nil {
+		return err
+	}
+	return a.undoLink(c, p)
+}
+
+// ReasonSameOnFile is the reviewer's reason that links the applicant to the customer whose face has matched.
+const ReasonSameOnFile = "same_on_file"
+
+// undoLink separates the subject that an earlier decision of a case has linked, if the new one says that it is another person.
+func (a *applier) undoLink(c *command.Case, p *command.DecideCase) error {
+	if p.Reason != "other_on_file" && p.Reason != "other_person" || !a.isVersionActive(sinceCustomerRecords) ||
+		!slices.ContainsFunc(c.Steps, func(s *command.Step) bool { return s.Reason == ReasonSameOnFile }) {
+		return nil
+	}
+	u, err := load[command.Subject](a, subjects, key(a.Tenant, c.Subject))
+	if err != nil || u.Person == "" || a.isErased(u) {
+		return err
+	}
+	e := &command.Event{Id: a.deriveEventID(0), Action: string(audit.SubjectUnlink), ObjectType: "subject", ObjectId: u.Id, Subject: u.Id,
+		Result: string(audit.OK), Reason: p.Reason}
+	a.Events = append(a.Events, e)
+	return a.unlink(u, e)
 }
 
 // sinceReviewedLinks is the version from which an approval can link the applicant to an existing customer.

@@ -61,7 +61,7 @@ func (c *checker) checkSubjects(tenant string) error {
 			return err
 		}
 		if r.ErasedNs != 0 {
-			return c.expect(len(r.Key)+len(r.Reference)+len(r.Sealed) == 0, "subject", at, "the subject was erased but still has data")
+			return c.expect(len(r.Key)+len(r.Reference)+len(r.Sealed)+len(r.Notes)+len(r.Due) == 0, "subject", at, "the subject was erased but still has data")
 		}
 		if r.Blocked != "" {
 			b := loadOrNil[command.Blocked](c, blocked, tenant, r.Blocked)
@@ -104,9 +104,9 @@ func (c *checker) checkSessions(tenant string) error {
 			{string(key(s.Tenant, s.Id)) == string(k), "the session's key does not match its content"},
 			{u != nil, "the session's subject is missing"},
 			{IsPerson(u), "the session's subject belongs to a blocklist entry or a list"},
-			{u == nil || (u.ErasedNs != 0) == (s.State == Erased) || row(deadlines, erasureDeadlineKey(u)),
+			{u == nil || (u.ErasedNs != 0) == (s.State == Erased) || row(deadlines, erasureDeadlineKey(u)) || s.DetachedNs != 0 && s.State == Erased,
 				"only one of the session and its subject is erased"},
-			{row(sessionsBySubject, key(tenant, s.Subject, s.Id)), "the session is missing from its subject's session index"},
+			{row(sessionsBySubject, key(tenant, s.Subject, s.Id)) == (s.DetachedNs == 0), "the session is missing from its subject's session index"},
 			{has&created != 0, "the audit log has no creation event for the session"},
 			{!isDecided || has&decided != 0, "the audit log has no decision for the session"},
 			{isDecided == row(results, key(tenant, s.Id)), "the session has a result and no decision, or a decision and no result"},

@@ -243,6 +243,18 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.enrolTokenClient(payload.(*command.EnrolTokenClient))
 	case command.Type_PERMIT_BACKUP:
 		return a.permitBackup(payload.(*command.PermitBackup))
+	case command.Type_NOTE_SUBJECT:
+		return a.noteSubject(payload.(*command.NoteSubject))
+	case command.Type_UNLINK_SUBJECT:
+		return a.unlinkSubject(payload.(*command.UnlinkSubject))
+	case command.Type_DETACH_SESSION:
+		return a.detachSession(payload.(*command.DetachSession))
+	case command.Type_ATTACH:
+		return a.attach(payload.(*command.Attach))
+	case command.Type_DELETE_USER:
+		return a.deleteUser(payload.(*command.DeleteUser))
+	case command.Type_ANNOUNCE_DUE:
+		return a.announceDue(payload.(*command.AnnounceDue))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -72,6 +72,13 @@ const (
 	SamePerson         Refusal = "same_person" // a different person must decide
 	TooManyClaims      Refusal = "too_many_claims"
 	TooManySteps       Refusal = "too_many_steps"
+	TooManyNotes       Refusal = "too_many_notes"
+	TooManyAttachments Refusal = "too_many_attachments"
+	NoAttachment       Refusal = "no_attachment"
+	NotLinked          Refusal = "not_linked"
+	AlreadyProposed    Refusal = "already_proposed" // the detachment or deletion awaits a second person
+	TooManyProposals   Refusal = "too_many_proposals"
+	ConsentWithdrawn   Refusal = "consent_withdrawn" // the face on file may not be used to re-authenticate
 	NoUser             Refusal = "no_user"
 	NoLogin            Refusal = "no_login"
 	ProviderChanged    Refusal = "provider_changed"

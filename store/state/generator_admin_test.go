@@ -19,7 +19,7 @@ func (g *generator) policyMove() {
 	case g.oneIn(4):
 		g.step(g.asStaff(g.changePolicy(kind, &command.ChangePolicy{Undo: g.oneIn(2), Number: uint64(g.r.IntN(3))})))
 	default:
-		p := &command.Policy{Tenant: "ten_a", Sealed: []byte("sealed"), Sum: hash(g.name("policy")), Second: g.oneIn(2),
+		p := &command.Policy{Tenant: "ten_a", Sealed: []byte("sealed"), Sum: hash(g.name("policy")), RiskSum: oneOf(g, nil, hash("risk")), Second: g.oneIn(2),
 			Without: oneOf(g, nil, []string{"own"})}
 		p.CoolingOffHours, p.RefuseSameCreator = oneOf[uint32](g, 0, 48), g.oneIn(5)
 		p.SecondForExactHits = g.knows(6) && g.oneIn(2)

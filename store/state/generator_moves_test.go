@@ -56,6 +56,7 @@ func (g *generator) moves(n int) {
 		{2, g.clusterMove}, {1, g.tenantMove}, {5, g.timeMove}, {1, g.restoreMove}, {3, g.modelMove}, {3, g.recomputeMove},
 		{3, g.fullRescreeningMove},
 		{2, g.monitoringMove},
+		{2, g.recordMove}, {2, g.detachMove}, {1, g.unlinkMove}, {1, g.userDeletionMove},
 		{2, g.authorityMove},
 	} {
 		for range m.weight * oneOf(g, 1, 1, 1, 3) {
@@ -259,7 +260,9 @@ func (g *generator) caseMove() {
 		p := decoded[command.DecideCase](g.t, c)
 		p.Location = g.someLocation()
 		if p.Screened = g.screened(); p.Outcome == state.Approved && g.oneIn(3) {
-			p.SameAs = g.pick(state.Approved).Subject
+			p.SameAs, p.Reason = g.pick(state.Approved).Subject, state.ReasonSameOnFile
+		} else if g.oneIn(4) {
+			p.Reason = "other_person"
 		}
 		if p.Outcome == state.Rejected && g.oneIn(2) {
 			p.Reason = state.ReasonListed

@@ -239,6 +239,9 @@ func (a *applier) activatePolicy(s *command.Standing, next *command.Proposal, ap
 }
 
 func (a *applier) savePolicyStatus(kind string, s *command.Standing) error {
+	if err := a.noteRiskPeriod(kind, s); err != nil {
+		return err
+	}
 	s.Revision = a.serial(a.Tenant)
 	return a.store(policyStatuses, key(a.Tenant, kind), s)
 }

@@ -94,7 +94,7 @@ func pendingProposals(r scanner) (all []pending, err error) {
 		if isTenantDeleted(r, tenant) {
 			continue
 		}
-		for _, of := range []func(scanner, string) ([]pending, error){pendingPolicies, pendingRetention, pendingTrust, pendingLists} {
+		for _, of := range []func(scanner, string) ([]pending, error){pendingPolicies, pendingRetention, pendingTrust, pendingLists, pendingDeletions} {
 			found, err := of(r, tenant)
 			if err != nil {
 				return nil, err

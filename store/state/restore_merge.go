@@ -77,7 +77,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 		h.dropDeletedTenants, h.reportCluster, h.reportSubjects, h.reportTokenIssuers,
 		h.mergeTrust, h.mergeClients, h.mergeTokenClients, h.dropTrustProposals, h.mergeMembers, h.mergeMeta, h.mergeTier,
 		h.mergeLogs, h.mergeUsers, h.mergeWebhooks, h.mergeProviders, h.keepTenantAdmins,
-		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,
+		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeHolds, h.mergeSubjects, h.mergeDetachments, h.mergeErasures, h.mergeOpenings,
 		h.reportPictures, h.reportLostRows,
 	} {
 		if err := do(); err != nil {
@@ -446,6 +446,10 @@ func (m *restoreMerger) mergeSubjects() error {
 			if !bytes.Equal(u.Key, now.Key) {
 				m.reportKeys()
 				u.Key = now.Key
+				err = a.store(subjects, k, u)
+			}
+			if (len(now.Notes) != len(u.Notes) || now.ConsentWithdrawnNs != u.ConsentWithdrawnNs) && err == nil { // nobody will withdraw their consent again
+				u.Notes, u.ConsentWithdrawnNs = now.Notes, now.ConsentWithdrawnNs
 				err = a.store(subjects, k, u)
 			}
 			// Keep the newest relationship, because the bank will not report it again.

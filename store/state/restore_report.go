@@ -39,6 +39,7 @@ const (
 	tenantDeleted
 	subjectErased
 	subjectExpired
+	sessionDetached
 	picturesDeleted
 	relationshipKept
 	blocklistRemoved
@@ -83,6 +84,7 @@ var reportKinds = [...]struct{ name, rest string }{
 	tenantDeleted:    {name: "tenant_deleted"},
 	subjectErased:    {"subject_erased", "subjects stay erased"},
 	subjectExpired:   {"subject_deleted_by_retention", "subjects stay deleted by retention"},
+	sessionDetached:  {"session_detached", "sessions stay detached"},
 	picturesDeleted:  {"pictures_deleted", "sessions may lack pictures"},
 	relationshipKept: {"relationship_kept", "relationships stay as they were set later"},
 	blocklistRemoved: {name: "blocklist_entry_removed"},

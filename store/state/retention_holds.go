@@ -2,6 +2,7 @@ package state
 
 import (
 	"errors"
+	"math"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -206,6 +207,30 @@ func (a *applier) moveHolds(subject, person string) error {
 			a.put(deadlines, holdDeadlineKey(h), nil)
 		}
 		if err := a.store(holds, to, h); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// splitHolds gives a subject that has left a person the holds on its sessions, and a copy of the hold on the person.
+func (a *applier) splitHolds(person, subject string) error {
+	ids, _ := a.keySuffixes(holds, append(key(a.Tenant, person), 0), "", math.MaxInt)
+	for _, id := range ids {
+		h, err := load[command.Hold](a, holds, key(a.Tenant, person, id))
+		switch {
+		case err != nil:
+			return err
+		case id == person:
+			if h.Object = subject; h.UntilNs != 0 {
+				a.put(deadlines, holdDeadlineKey(h), nil)
+			}
+		case h.Subject == subject:
+			a.del(holds, key(a.Tenant, person, id))
+		default:
+			continue
+		}
+		if err := a.store(holds, key(a.Tenant, subject, h.Object), h); err != nil {
 			return err
 		}
 	}

@@ -54,8 +54,14 @@ func (a *applier) chooseFace(s *command.Session) error {
 	if errors.Is(err, ErrNotFound) {
 		return refuse(NoFaceOnFile)
 	}
-	s.FaceSession = from.GetId()
-	return err
+	if err != nil {
+		return err
+	}
+	if stands, err := hasConsent(a, from); err != nil || !stands {
+		return cmp.Or(err, refuse(ConsentWithdrawn))
+	}
+	s.FaceSession = from.Id
+	return nil
 }
 
 // beginAttempt counts the submission of a re-authentication against the person's limit. It counts before the result is

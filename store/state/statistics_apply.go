@@ -60,6 +60,9 @@ func (a *applier) activateVersion(version uint64) {
 	if version >= sinceStatistics && !a.isVersionActive(sinceStatistics) && a.hasSessions() {
 		a.put(meta, metaStatisticsSince, []byte(uint64Key(uint64(a.ProposedAtNs))))
 	}
+	if version >= sinceCustomerRecords && !a.isVersionActive(sinceCustomerRecords) && a.hasSessions() {
+		a.put(meta, metaReviewsSince, []byte(uint64Key(uint64(a.ProposedAtNs))))
+	}
 	a.put(meta, metaVersion, []byte(uint64Key(version)))
 }
 
@@ -207,7 +210,13 @@ func (a *applier) countFailure(s *command.Session) {
 // deadline in the statistics: a reopened case must not count twice.
 func (a *applier) countDecision(s *command.Session, c *command.Case, outcome string) {
 	if s.InReviewNs == 0 {
-		a.count(s, Tally{CountOtherDecisions, "", 1})
+		label := ""
+		if a.isVersionActive(sinceCustomerRecords) {
+			if label = DecidedLate; !c.Late && a.monotonicTime() < c.DueNs {
+				label = DecidedInTime
+			}
+		}
+		a.count(s, Tally{CountOtherDecisions, label, 1})
 		return
 	}
 	tallies := []Tally{DurationTally(CountTimeToDecide, a.ProposedAtNs-s.InReviewNs)}

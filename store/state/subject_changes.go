@@ -28,7 +28,7 @@ func (j *journal) note(t table, k []byte) {
 		return
 	}
 	switch t {
-	case subjects, sessionsBySubject, results, identities, cases:
+	case subjects, sessionsBySubject, results, identities, cases, judgements:
 		j.ring[j.next%journalSize] = journalEntry{t, k}
 		j.next++
 	}
@@ -40,7 +40,7 @@ func (j *journal) reset() {
 	j.first = j.next
 }
 
-// ChangedSubjects returns the subjects of a tenant whose reference, sessions, results or identities may have changed
+// ChangedSubjects returns the subjects of a tenant whose reference, sessions, results, identities or judgements may have changed
 // since the position that an earlier call returned as next. If complete is false, changes are missing and the caller
 // must read all subjects again. That is always so for position 0.
 func (v *View) ChangedSubjects(tenant string, since uint64) (changed []string, next uint64, complete bool, err error) {
@@ -60,7 +60,7 @@ func (v *View) ChangedSubjects(tenant string, since uint64) (changed []string, n
 			continue
 		}
 		object, _, _ := bytes.Cut(rest, []byte{0})
-		if e.table == subjects || e.table == sessionsBySubject {
+		if e.table == subjects || e.table == sessionsBySubject || e.table == judgements {
 			changed = append(changed, string(object))
 			continue
 		}

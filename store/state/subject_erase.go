@@ -77,6 +77,7 @@ func (a *applier) eraseSubjectData(u *command.Subject) error {
 	if err := a.queueKeyDestruction(u, a.ProposedAtNs); err != nil {
 		return err
 	}
+	u.Notes, u.Due, u.ConsentWithdrawnNs = nil, nil, 0
 	u.Key, u.Reference, u.Sealed, u.ErasedNs = nil, nil, nil, max(a.ProposedAtNs, 1)
 	if err := a.store(subjects, key(u.Tenant, u.Id), u); err != nil {
 		return err
@@ -169,6 +170,17 @@ func (a *applier) eraseSession(u *command.Subject, id string) error {
 	if err != nil {
 		return corruptRowError(sessions, key(u.Tenant, id), err)
 	}
+	if err := a.emptySession(s); err != nil {
+		return err
+	}
+	if u.Outlived {
+		return a.saveSession(s) // no webhook event: the bank knows its periods, and these would displace other events
+	}
+	return a.saveAndNotify(s)
+}
+
+// emptySession deletes a session's data, and marks it as erased. The caller saves it.
+func (a *applier) emptySession(s *command.Session) error {
 	if err := a.deleteSessionData(s); err != nil {
 		return err
 	}
@@ -178,10 +190,7 @@ func (a *applier) eraseSession(u *command.Subject, id string) error {
 	}
 	a.answer.Sessions = append(a.answer.Sessions, s.Id)
 	s.State, s.Evidence, s.Attempt = Erased, nil, s.Attempt+1 // invalidates a running worker's result
-	if u.Outlived {
-		return a.saveSession(s) // no webhook event: the bank knows its periods, and these would displace other events
-	}
-	return a.saveAndNotify(s)
+	return nil
 }
 
 // deleteSessionData deletes everything stored for a session except its own row.

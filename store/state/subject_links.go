@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"gatehouse/store/command"
 )
@@ -44,6 +45,61 @@ func (a *applier) linkSubject(subject, other string) error {
 	}
 	first.Relationship, first.RelationshipNs = u.Relationship, u.RelationshipNs
 	return a.store(subjects, key(a.Tenant, first.Id), first)
+}
+
+// unlinkSubject undoes the link of a subject to a person.
+func (a *applier) unlinkSubject(p *command.UnlinkSubject) error {
+	u, err := a.loadLivePerson(p.Subject)
+	if err != nil {
+		return err
+	}
+	if a.answer.Id = u.Id; u.Person == "" {
+		return refuse(NotLinked)
+	}
+	return a.unlink(u, a.Events[0])
+}
+
+// unlink makes a linked subject a person of its own. Nobody knows whom of the two a hold on the person, an active
+// relationship or a true match was meant for, so both keep it. e is the audit event.
+func (a *applier) unlink(u *command.Subject, e *command.Event) error {
+	first, err := load[command.Subject](a, subjects, key(a.Tenant, u.Person))
+	if err != nil {
+		return corruptRowError(subjects, key(a.Tenant, u.Person), err)
+	}
+	addFact(e, "from", first.Id)
+	all, err := loadCasesOfPerson(a, a.Tenant, u.Id)
+	if err != nil {
+		return err
+	}
+	for _, f := range all {
+		i := slices.IndexFunc(all, func(c *command.Case) bool { return c.Session == f.Follows })
+		if i >= 0 && (all[i].Subject == u.Id) != (f.Subject == u.Id) {
+			if err := a.unfollow(f); err != nil {
+				return err
+			}
+		}
+	}
+	a.del(links, key(a.Tenant, first.Id, u.Id))
+	if u.Person = ""; first.Relationship == RelationshipActive {
+		u.Relationship, u.RelationshipNs = first.Relationship, first.RelationshipNs
+	}
+	return errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.splitHolds(first.Id, u.Id), a.shareJudgements(first.Id, u.Id),
+		a.shareJudgements(u.Id, first.Id), a.rescheduleDeletions(first), a.rescheduleDeletions(u), a.notifyOfSubject(u.Id, EventUnlinked, nil))
+}
+
+// shareJudgements gives a person the judgements that were stored with another one while they were linked, if they have
+// an alert of their own on the entry.
+func (a *applier) shareJudgements(from, to string) error {
+	theirs, err1 := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, from))
+	own, err2 := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, to))
+	history, err3 := loadScreeningHistory(a, a.Tenant, linkedSubjects(a, a.Tenant, to))
+	err := errors.Join(err1, err2, err3)
+	for _, j := range theirs {
+		if err == nil && mentions(history, j) && prevailing(own, j.List, j.Entry).Judgement == nil {
+			err = a.copyJudgement(j, to)
+		}
+	}
+	return err
 }
 
 // personID returns the id of the first subject of u's person.

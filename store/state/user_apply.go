@@ -60,6 +60,8 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 		}
 	case err != nil:
 		return err
+	case old.DeletedNs != 0:
+		return refuse(NoUser)
 	case old.Revision != p.Before:
 		return refuse(UserChanged)
 	}
@@ -89,7 +91,7 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 	}
 	u.Revision = a.serial(a.Tenant)
 	a.answer.Id = u.Id
-	u.LapsedNs, u.SignedOutNs = old.GetLapsedNs(), old.GetSignedOutNs()
+	u.LapsedNs, u.SignedOutNs, u.DeletedNs = old.GetLapsedNs(), old.GetSignedOutNs(), 0
 	if !a.isVersionActive(sinceProposalLife) || !losesAuthority(old, u) {
 		return a.store(users, k, u)
 	}

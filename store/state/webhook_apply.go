@@ -89,7 +89,7 @@ func (a *applier) changeWebhook(p *command.ChangeWebhook) error {
 	case given != 1 || len(p.Url) > maxURL:
 		return refuse(Malformed)
 	case p.Url != "":
-		w.Url, w.Types, w.Kinds = p.Url, p.Types, p.Kinds
+		w.Url, w.Types, w.Kinds, w.WithReference = p.Url, p.Types, p.Kinds, p.WithReference
 		w.Off, w.Settled, w.Before, w.KindsBefore, w.OffBefore = false, false, nil, nil, false // the latest change overrides the settings
 	case p.Drop && len(w.Secrets) < maxSecrets:
 		a.Events = nil // no change, so no audit event

@@ -40,7 +40,8 @@ func (c *checker) checkBacklogs(tenant string) error {
 			if err := c.expect(b != nil && ok && at < b.Next, "webhook", describeRow(t, k), "the event's number is beyond the webhook's backlog"); err != nil {
 				return err
 			}
-			return c.expect(brief || c.get(sessions, key(tenant, n.Session)) != nil, "webhook", describeRow(t, k), "there is no such session")
+			return c.expect(brief || c.get(sessions, key(tenant, n.Session)) != nil || c.get(subjects, key(tenant, n.Subject)) != nil,
+				"webhook", describeRow(t, k), "there is no such session")
 		})
 		if err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -25,10 +26,18 @@ const (
 	EventExpired    = "session.expired"
 	EventStaffAsked = "session.staff_asked" // the customer has stopped on the capture page
 	EventErased     = "session.erased"
+
+	// A webhook gets these only if it names them.
+	EventRectified        = "session.rectified" // a reviewer has entered or corrected the identity
+	EventUnlinked         = "subject.unlinked"
+	EventConsentWithdrawn = "subject.consent_withdrawn"
+	EventDue              = "subject.due" // a periodic review, or the expiry of a document
 )
 
 // WebhookEventTypes returns all webhook event types.
-func WebhookEventTypes() []string { return DefaultEventTypes() }
+func WebhookEventTypes() []string {
+	return append(DefaultEventTypes(), EventRectified, EventUnlinked, EventConsentWithdrawn, EventDue)
+}
 
 // DefaultEventTypes returns the event types of a webhook that names none. The list is closed, because a receiver may
 // fail on a type that it does not know.
@@ -39,13 +48,14 @@ func DefaultEventTypes() []string {
 // WebhookKinds returns the kinds of session that send events.
 func WebhookKinds() []string { return []string{KindIdentity, KindReauthentication, KindDocument} }
 
-// Receives reports whether a webhook gets events of a type about sessions of a kind.
+// Receives reports whether a webhook gets events of a type about sessions of a kind. Events about a subject have no kind.
 func Receives(w *command.Webhook, event, kind string) bool {
 	types := w.Types
 	if len(types) == 0 {
 		types = DefaultEventTypes()
 	}
-	return !w.Off && slices.Contains(types, event) && (len(w.Kinds) == 0 || slices.Contains(w.Kinds, cmp.Or(kind, KindIdentity)))
+	anyKind := len(w.Kinds) == 0 || strings.HasPrefix(event, "subject.")
+	return !w.Off && slices.Contains(types, event) && (anyKind || slices.Contains(w.Kinds, cmp.Or(kind, KindIdentity)))
 }
 
 // webhookEventType returns the webhook event type for a session's state, or "" if that state sends no event.
@@ -83,7 +93,7 @@ func (a *applier) notifyWebhooks(s *command.Session) error {
 }
 
 // notifyWebhooksOf queues an event of the given type, if there is one.
-func (a *applier) notifyWebhooksOf(s *command.Session, what string) (err error) {
+func (a *applier) notifyWebhooksOf(s *command.Session, what string) error {
 	if what == "" || !a.isVersionActive(sinceWebhooks) {
 		return nil
 	}
@@ -91,7 +101,7 @@ func (a *applier) notifyWebhooksOf(s *command.Session, what string) (err error) 
 	if n.Cancelled = ShownState(s) == Cancelled; !VerifiesPerson(s) {
 		n.Kind = s.Kind
 	}
-	if what == EventDecided {
+	if n.Detached = s.DetachedNs != 0; what == EventDecided {
 		n.Outcome, n.Assurance, n.Presence, n.CloningExcluded = s.State, s.Assurance, s.Presence, s.CloningExcluded
 	}
 	if a.get(cases, key(s.Tenant, s.Id)) != nil {
@@ -100,9 +110,19 @@ func (a *applier) notifyWebhooksOf(s *command.Session, what string) (err error) 
 			n.Case = DecidingCaseID(c)
 		}
 	}
-	a.scan(webhooks, tenantPrefix(s.Tenant), nil, func(k, _ []byte) bool {
+	return a.enqueueForSubscribers(s.Tenant, n, s.Kind)
+}
+
+// notifyOfSubject queues an event about a subject of the command's tenant.
+func (a *applier) notifyOfSubject(subject, what string, due []byte) error {
+	return a.enqueueForSubscribers(a.Tenant,
+		&command.Notice{Id: a.webhookEventID(subject), Type: what, Subject: subject, Due: due, AtNs: a.ProposedAtNs, SinceNs: a.ProposedAtNs}, "")
+}
+
+func (a *applier) enqueueForSubscribers(tenant string, n *command.Notice, kind string) (err error) {
+	a.scan(webhooks, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
 		var w *command.Webhook
-		if w, err = load[command.Webhook](a, webhooks, k); err == nil && Receives(w, what, s.Kind) {
+		if w, err = load[command.Webhook](a, webhooks, k); err == nil && Receives(w, n.Type, kind) {
 			err = a.enqueueWebhookEvent(string(k), n)
 		}
 		return err == nil

@@ -52,6 +52,8 @@ var actions = map[command.Type]string{
 	command.Type_ABANDON_IMPORT: "tenant.import.abandon",
 	command.Type_SET_BRANCH:     "client.branch",
 	command.Type_PERMIT_BACKUP:  "config.propose",
+	command.Type_NOTE_SUBJECT:   "subject.review", command.Type_UNLINK_SUBJECT: "subject.unlink", command.Type_DETACH_SESSION: "session.detach",
+	command.Type_ATTACH: "session.attach", command.Type_DELETE_USER: "user.delete", command.Type_ANNOUNCE_DUE: "subject.due",
 	command.Type_SET_TARIFF:     "config.tariff",
 	command.Type_SUSPEND_TENANT: "tenant.suspend", command.Type_REQUEST_TENANT_ACTION: "tenant.request",
 	command.Type_SETTLE_TENANT_REQUEST: "tenant.request.approve",

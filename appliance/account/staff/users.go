@@ -32,6 +32,8 @@ type User struct {
 	Link        string // invitation link; set only when just created
 	// Demo marks an account that the demo's link has created. It signs in without credentials.
 	Demo bool
+	// Deletion is the proposal to delete the user's personal data, or nil.
+	Deletion *command.Proposal
 }
 
 // Invitee describes a user to invite.
@@ -168,7 +170,9 @@ func (s *Service) toUser(p *userRecord) (*User, error) {
 	}
 	return u, s.State.View(func(v *state.View) error {
 		all, err := v.Logins(p.Tenant, p.Id)
-		u.Logins = len(all)
+		if u.Logins = len(all); err == nil && p.DisabledNs != 0 {
+			u.Deletion, err = v.PendingDeletion(p.Tenant, p.Id)
+		}
 		return err
 	})
 }

@@ -47,6 +47,24 @@ func Refusal(r state.Refusal) error {
 	case state.NoFaceOnFile:
 		return problem.New(problem.NoFaceOnFile, "the customer cannot be re-authenticated at present").
 			WithAdvice("refer the customer to staff, who can see whether a new verification is needed")
+	case state.ConsentWithdrawn:
+		return problem.New(problem.NoFaceOnFile, "the customer has withdrawn their consent, so the face on file cannot be used").
+			WithAdvice("verify the customer again, with a new consent")
+	case state.TooManyNotes:
+		return problem.New(problem.TooLarge, "the customer already has %d ratings and reviews", state.MaxSubjectNotes).
+			WithAdvice("attach a file with your findings instead")
+	case state.TooManyAttachments:
+		return problem.New(problem.TooLarge, "the verification already has %d attachments", state.MaxAttachments).
+			WithAdvice("remove one, or join several in one PDF")
+	case state.NoAttachment:
+		return problem.New(problem.NotFound, "the attachment does not exist").WithAdvice("list the customer's attachments again")
+	case state.NotLinked:
+		return problem.New(problem.BadValue, "the subject is not linked to an earlier one").
+			WithAdvice("of two linked subjects, name the one that was joined to the other")
+	case state.AlreadyProposed:
+		return problem.New(problem.Exists, "this was already proposed, and awaits a second person").WithAdvice("approve it, or withdraw the proposal")
+	case state.TooManyProposals:
+		return problem.New(problem.Busy, "too many detachments and deletions await a second person").WithAdvice("approve or withdraw some of them first")
 	case state.TooManyAttempts:
 		return problem.New(problem.TooManyAttempts, "too many re-authentications of this customer in a row were not approved")
 	case state.SubjectErased:
@@ -259,3 +277,11 @@ func Refusal(r state.Refusal) error {
 type RefusalError struct{ Refusal state.Refusal }
 
 func (r RefusalError) Error() string { return fmt.Sprintf("refused: %s", r.Refusal) }
+
+// CheckStep refuses anything but a step of a deletion that needs four eyes.
+func CheckStep(step string) error {
+	if step == state.StepPropose || step == state.StepApprove || step == state.StepWithdraw {
+		return nil
+	}
+	return problem.New(problem.BadValue, "step must be propose, approve or withdraw").WithField("step")
+}

@@ -6,41 +6,60 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
-	"gatehouse/engine/document"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
-	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/ui/document"
 )
 
-// sessionExport is a session as exported to the data subject: the input, the data read and the outcome. It
-// omits the measurements, which would help others to cheat.
+// personExport is the content of person.json in a data copy. It omits whatever would reveal a suspicion or help others
+// to cheat: screening, ratings, reviews, holds, notes of staff, and the checks against fraud.
+type personExport struct {
+	Subject           string           `json:"subject"`
+	Reference         string           `json:"subject_ref,omitempty"`
+	Created           time.Time        `json:"created_at"`
+	Relationship      string           `json:"relationship,omitempty"`
+	RelationshipSince time.Time        `json:"relationship_since,omitzero"`
+	ConsentWithdrawn  []time.Time      `json:"consent_withdrawn_at,omitempty"`
+	Sessions          []*sessionExport `json:"sessions"`
+	// Withheld counts the sessions that are left out, because they may show another person.
+	Withheld int `json:"withheld_sessions,omitempty"`
+}
+
+// sessionExport is a session in a data copy: the input, the data read and the outcome.
 type sessionExport struct {
-	Session  string                       `json:"session"`
-	Created  time.Time                    `json:"created_at"`
-	Kind     string                       `json:"kind"`
-	State    string                       `json:"state"`
-	Consent  consent                      `json:"consent,omitzero"`
-	Metadata map[string]string            `json:"metadata,omitempty"`
-	Expected measurement.ExpectedIdentity `json:"expected,omitzero"`
-	Document map[string]string            `json:"document,omitempty"`
-	Entered  []records.Identity           `json:"entered_identities,omitempty"` // typed by a reviewer
-	Customer *records.Customer            `json:"monitored_customer,omitempty"` // from a file of the bank
-	Pictures []string                     `json:"pictures,omitempty"`           // paths in the archive
-	Chip     string                       `json:"chip,omitempty"`               // path in the archive
+	Session     string                       `json:"session"`
+	Created     time.Time                    `json:"created_at"`
+	Kind        string                       `json:"kind"`
+	State       string                       `json:"state"`
+	Branch      string                       `json:"branch,omitempty"`
+	Reasons     []string                     `json:"reasons,omitempty"` // why it was not approved
+	Checks      []check                      `json:"checks,omitempty"`
+	Consent     consent                      `json:"consent,omitzero"`
+	Metadata    map[string]string            `json:"metadata,omitempty"`
+	Expected    measurement.ExpectedIdentity `json:"expected,omitzero"`
+	Document    map[string]string            `json:"document,omitempty"`
+	Entered     []records.Identity           `json:"entered_identities,omitempty"` // typed by a reviewer
+	Customer    *records.Customer            `json:"monitored_customer,omitempty"` // from a file of the bank
+	Pictures    []string                     `json:"pictures,omitempty"`           // paths in the archive
+	Replaced    []string                     `json:"replaced_pictures,omitempty"`  // likewise
+	Chip        string                       `json:"chip,omitempty"`               // path in the archive
+	Attachments []string                     `json:"attachments,omitempty"`        // paths in the archive
 	// SelfieDiscarded means that the selfie was deleted after the decision.
 	SelfieDiscarded bool `json:"selfie_discarded,omitempty"`
 
@@ -54,7 +73,13 @@ type consent struct {
 	Channel     string    `json:"channel"`
 }
 
-// Export returns a function that writes the sessions and results of a person as a ZIP archive of person.json and the
+type check struct {
+	Name   string   `json:"name"`
+	Status string   `json:"status"`
+	Value  *float64 `json:"value,omitempty"`
+}
+
+// Export returns a function that writes a person's data copy: a ZIP archive of a readable page, person.json and the
 // evidence. It records the export in the audit log first.
 func (s *Service) Export(ctx context.Context, c access.Caller, subject string) (write func(io.Writer) error, err error) {
 	if id.Check(id.Subject, subject) != nil {
@@ -63,39 +88,19 @@ func (s *Service) Export(ctx context.Context, c access.Caller, subject string) (
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	u, row, err := s.store.Subject(c.Tenant, subject)
-	if !state.IsPerson(row) {
-		return nil, proposal.Refusal(state.NoSubject)
-	}
+	person, err := s.exportPerson(c.Tenant, subject)
 	if err != nil {
 		return nil, err
 	}
-	var all []string
-	if err := s.store.State.View(func(v *state.View) error {
-		for _, one := range append([]string{subject}, v.LinkedSubjects(c.Tenant, subject)...) {
-			all = append(all, v.SubjectSessionIDs(c.Tenant, one, maxSessionsShown)...)
-		}
-		return nil
-	}); err != nil {
+	page, err := s.explain(c.Tenant, person)
+	if err != nil {
 		return nil, err
 	}
-	person := struct {
-		Subject   string           `json:"subject"`
-		Reference string           `json:"subject_ref,omitempty"`
-		Created   time.Time        `json:"created_at"`
-		Sessions  []*sessionExport `json:"sessions"`
-	}{Subject: subject, Created: time.Unix(0, row.CreatedNs).UTC(), Sessions: []*sessionExport{}}
-	if person.Reference, err = records.OpenReference(u, row); err != nil {
-		return nil, err
+	e := proposal.Event(c, audit.SubjectExport, "subject", subject)
+	if person.Withheld > 0 {
+		e.Facts = map[string]string{"withheld_sessions": strconv.Itoa(person.Withheld)}
 	}
-	for _, one := range all {
-		r, err := s.exportRecord(c.Tenant, one)
-		if err != nil {
-			return nil, err
-		}
-		person.Sessions = append(person.Sessions, r)
-	}
-	if err := s.store.AuditAccess(ctx, c, subject, proposal.Event(c, audit.SubjectExport, "subject", subject)); err != nil {
+	if err := s.store.AuditAccess(ctx, c, subject, e); err != nil {
 		return nil, err
 	}
 	return func(w io.Writer) error {
@@ -116,95 +121,126 @@ func (s *Service) Export(ctx context.Context, c access.Caller, subject string) (
 				}
 			}
 		}
-		return z.Close()
+		if f, err = z.Create("your-data.html"); err != nil {
+			return err
+		}
+		return errors.Join(document.HTML(ctx, f, page), z.Close())
 	}, nil
 }
 
-func (s *Service) exportRecord(tenant, session string) (*sessionExport, error) {
-	row, err := s.store.Session(tenant, session)
+func (s *Service) exportPerson(tenant, subject string) (*personExport, error) {
+	periods, err := s.policies.RiskPeriods(tenant)
 	if err != nil {
 		return nil, err
 	}
-	r := &sessionExport{Session: row.Id, Created: time.Unix(0, row.CreatedNs).UTC(), Kind: row.Kind, State: row.State,
+	r, err := s.readRecord(tenant, subject, periods)
+	if err != nil {
+		return nil, err
+	}
+	u, row, err := s.store.Subject(tenant, subject)
+	if err != nil {
+		return nil, err
+	}
+	p := &personExport{Subject: subject, Created: timeOf(row.CreatedNs), Relationship: r.first.Relationship, Sessions: []*sessionExport{}}
+	if p.Reference, err = records.OpenReference(u, row); err != nil {
+		return nil, err
+	}
+	if p.Reference = cmp.Or(p.Reference, r.Reference); p.Relationship != "" {
+		p.RelationshipSince = timeOf(r.first.RelationshipNs)
+	}
+	for _, n := range r.Notes {
+		if n.Kind == WithdrawalNote {
+			p.ConsentWithdrawn = append(p.ConsentWithdrawn, n.At)
+		}
+	}
+	visits, err := s.readVisits(r)
+	for _, v := range visits {
+		if v.withheld {
+			p.Withheld++
+			continue
+		}
+		one, err := s.exportSession(v)
+		if err != nil {
+			return nil, err
+		}
+		p.Sessions = append(p.Sessions, one)
+	}
+	return p, err
+}
+
+func (s *Service) exportSession(v *visit) (r *sessionExport, err error) {
+	row := v.Session
+	r = &sessionExport{Session: row.Id, Created: timeOf(row.CreatedNs), Kind: row.Kind, State: v.shown, Branch: row.Branch,
 		SelfieDiscarded: records.IsSelfieDiscarded(row), row: row, evidence: map[string]*command.Evidence{}}
 	if c := row.Consent; c != nil {
-		r.Consent = consent{c.TextVersion, time.Unix(0, c.GivenAtNs).UTC(), c.Channel}
-	}
-	u, _, err := s.store.Subject(tenant, row.Subject)
-	if err != nil {
-		return nil, err
+		r.Consent = consent{c.TextVersion, timeOf(c.GivenAtNs), c.Channel}
 	}
 	if len(row.Metadata) > 0 {
-		if r.Metadata, err = records.OpenMetadata(u, row); err != nil {
+		if r.Metadata, err = records.OpenMetadata(v.key, row); err != nil {
 			return nil, err
 		}
 	}
 	if r.Expected, err = s.store.ExpectedIdentity(row); err != nil {
 		return nil, err
 	}
-	for _, e := range records.SortedEvidence(row.Evidence) {
+	if err := s.listFiles(r, v); err != nil {
+		return nil, err
+	}
+	if state.IsMonitoring(row) && len(v.history.Queries) > 0 {
+		r.Customer = records.NewCustomer(v.history.Queries)
+	}
+	for _, e := range v.history.Entered {
+		r.Entered = append(r.Entered, e.Identity)
+	}
+	if v.result == nil {
+		return r, nil
+	}
+	// The same checks appear whatever the outcome, so that none is missed by a customer who compares two copies.
+	isShown := func(signal string) bool {
+		return signal != "" && !ruleset.RevealsSuspicion(signal) && ruleset.ConnectorOf(signal) == "" && !strings.HasPrefix(signal, "screening.")
+	}
+	for _, g := range v.decision.Signals {
+		if isShown(g.Name) {
+			r.Checks = append(r.Checks, check{g.Name, string(g.Status), g.Value})
+		}
+	}
+	for _, why := range v.decision.Reasons {
+		if v.shown != state.Approved && isShown(why.Signal) && !why.IsScreeningFinding() {
+			r.Reasons = append(r.Reasons, why.Text)
+		}
+	}
+	d, err := records.OpenDocument(v.key, v.result)
+	if d != nil {
+		r.Document = d.Values()
+	}
+	return r, err
+}
+
+// listFiles names the pictures, the chip and the attachments of a session.
+func (s *Service) listFiles(r *sessionExport, v *visit) error {
+	add := func(e *command.Evidence, name string) string {
 		_, kind, _ := strings.Cut(e.Class, "/")
-		name := path.Join(row.Id, e.Slot+"."+cmp.Or(kind, "bin"))
-		if state.LookupSlot(e.Slot).IsPicture() {
+		name = path.Join(r.Session, name+"."+cmp.Or(kind, "bin"))
+		r.evidence[name] = e
+		return name
+	}
+	for _, e := range records.SortedEvidence(v.Evidence) {
+		if name := add(e, e.Slot); state.LookupSlot(e.Slot).IsPicture() {
 			r.Pictures = append(r.Pictures, name)
 		} else {
 			r.Chip = name
 		}
-		r.evidence[name] = e
 	}
-	history, err := s.store.History(u, tenant, row.Id)
-	if err != nil {
-		return nil, err
+	for i, e := range state.Pictures(v.review.GetEarlier()) {
+		r.Replaced = append(r.Replaced, add(e, fmt.Sprintf("%s-replaced-%d", e.Slot, i+1)))
 	}
-	if state.IsMonitoring(row) && len(history.Queries) > 0 {
-		r.Customer, r.Consent = records.NewCustomer(history.Queries), consent{}
+	attached, err := s.attachments(v.Session)
+	for _, a := range attached {
+		if !a.Internal { // its name is the staff's, and may say what they suspect
+			r.Attachments = append(r.Attachments, add(a.Evidence, fmt.Sprintf("attachment-%d", len(r.Attachments)+1)))
+		}
 	}
-	for _, e := range history.Entered {
-		r.Entered = append(r.Entered, e.Identity)
-	}
-	result, err := state.Read(s.store.State, func(v *state.View) (*command.Result, error) { return v.Result(tenant, row.Id) })
-	if err != nil && !errors.Is(err, state.ErrNotFound) {
-		return nil, err
-	}
-	if r.State, err = s.stateWithoutScreening(u, row, result); err != nil || result == nil {
-		return r, err
-	}
-	b, err := u.Open(records.Place("results", "detail", row.Id), result.Detail)
-	if err != nil {
-		return nil, records.DamagedError(err, "the result of session "+row.Id)
-	}
-	var seen struct{ Document document.Document }
-	if err := json.Unmarshal(b, &seen); err != nil {
-		return nil, problem.New(problem.Damaged, "the result cannot be read").WithCause(err)
-	}
-	r.Document = seen.Document.Values()
-	return r, nil
-}
-
-// stateWithoutScreening returns the state that a session would have if screening had found nothing. The export goes to
-// the customer, who must not learn of an alert. result may be nil.
-func (s *Service) stateWithoutScreening(u *keys.Subject, row *command.Session, result *command.Result) (string, error) {
-	switch {
-	case state.IsMonitoring(row) && row.MonitoringEndedNs != 0:
-		return state.Unmonitored, nil
-	case state.IsMonitoring(row):
-		return state.Monitored, nil
-	case result == nil:
-		return row.State, nil
-	}
-	held, err := state.Read(s.store.State, func(v *state.View) (bool, error) { return v.IsOnlyHeldByScreening(row) })
-	if err != nil || held {
-		return state.Approved, err
-	}
-	d, err := records.OpenDecision(u, row, result)
-	if err != nil {
-		return "", err
-	}
-	rejects := func(r records.Reason) bool { return r.Outcome == state.Rejected && !r.IsScreeningFinding() }
-	if row.State == state.InReview && slices.ContainsFunc(d.Reasons, records.Reason.IsScreeningFinding) && slices.ContainsFunc(d.Reasons, rejects) {
-		return state.Rejected, nil // an alert turns a rejection into a review
-	}
-	return row.State, nil
+	return err
 }
 
 func (s *Service) exportEvidence(ctx context.Context, z *zip.Writer, name string, of *sessionExport) error {

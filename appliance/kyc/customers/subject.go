@@ -1,5 +1,6 @@
-// Package customers has the use cases that concern one person, the subject of verifications: showing and
-// exporting their data, erasing it, and certifying the erasure. Retention decides how long the data is kept.
+// Package customers has the use cases that concern people, the subjects of verifications: listing, rating and reviewing
+// them, correcting whose data is whose, exporting and erasing it, and certifying the erasure. Retention decides how long
+// the data is kept.
 package customers
 
 import (
@@ -12,6 +13,8 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
@@ -26,6 +29,8 @@ type Service struct {
 	Directory *directory.Directory
 
 	store     *records.Store
+	policies  *policy.Manager
+	screening *screening.Service
 	galleries *faces.Manager
 	jobs      *jobs.Pool
 	nodes     Nodes
@@ -39,8 +44,10 @@ type Nodes interface {
 }
 
 // New returns a service. An erasure removes faces from galleries and wakes the pool's watchers.
-func New(store *records.Store, galleries *faces.Manager, pool *jobs.Pool, nodes Nodes) *Service {
-	return &Service{Directory: directory.New(store), store: store, galleries: galleries, jobs: pool, nodes: nodes, shown: newShownLabels()}
+func New(store *records.Store, policies *policy.Manager, lists *screening.Service, galleries *faces.Manager, pool *jobs.Pool, nodes Nodes) *Service {
+	s := &Service{store: store, policies: policies, screening: lists, galleries: galleries, jobs: pool, nodes: nodes, shown: newShownLabels()}
+	s.Directory = directory.New(store, s.describer)
+	return s
 }
 
 // Subject holds the data stored about a person.
@@ -113,13 +120,7 @@ func (s *Service) Erase(ctx context.Context, c access.Caller, subject, reason st
 	if err != nil {
 		return nil, 0, err
 	}
-	for _, one := range a.Sessions {
-		s.jobs.NotifyChanged(one)
-	}
-	if err := s.galleries.SyncRemoval(c.Tenant); err != nil {
-		return nil, 0, err
-	}
-	removed, err := s.store.RemoveBlobs(a.Blobs)
+	removed, err := s.cleanUp(c.Tenant, a)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -141,4 +142,16 @@ func (s *Service) Erase(ctx context.Context, c access.Caller, subject, reason st
 		}
 	}
 	return out, removed, nil
+}
+
+// cleanUp wakes those who wait for the sessions that a command has deleted, and removes their faces and pictures from
+// this node. It returns the number of pictures.
+func (s *Service) cleanUp(tenant string, a *command.Answer) (int, error) {
+	for _, one := range a.Sessions {
+		s.jobs.NotifyChanged(one)
+	}
+	if err := s.galleries.SyncRemoval(tenant); err != nil {
+		return 0, err
+	}
+	return s.store.RemoveBlobs(a.Blobs)
 }

@@ -39,11 +39,11 @@ func (s *Service) Assign(ctx context.Context, c access.Caller, of, assignee stri
 		if err != nil {
 			return nil, err
 		}
-		if !worksOn(roles, row.Desk) {
+		if !state.WorksOn(roles, row.Desk) {
 			return nil, problem.New(problem.BadValue, "the assignee must be an active user or client who may work on the %s queue", row.Desk).
 				WithField("assignee")
 		}
-		from = slices.DeleteFunc(from, func(queue string) bool { return !worksOn(roles, queue) }) // the case may move meanwhile
+		from = slices.DeleteFunc(from, func(queue string) bool { return !state.WorksOn(roles, queue) }) // the case may move meanwhile
 		e.Reason, e.Facts["assignee"] = "", assignee
 	}
 	out, err := s.proposeStep(ctx, c, of, command.Type_ASSIGN_CASE, &command.AssignCase{Session: row.Session, Assignee: assignee, Desks: from}, idem, e)
@@ -115,10 +115,6 @@ func (s *Service) activeRoles(tenant, who string) (roles []string, err error) {
 	return roles, err
 }
 
-func worksOn(roles []string, queue string) bool {
-	return slices.Contains(roles, string(access.Compliance)) || queue == state.QueueReview && slices.Contains(roles, string(access.Reviewer))
-}
-
 // Colleagues returns the IDs of the active users who may work on a queue.
 func (s *Service) Colleagues(tenant, queue string) (all []string, err error) {
 	err = s.store.State.View(func(v *state.View) error {
@@ -128,7 +124,7 @@ func (s *Service) Colleagues(tenant, queue string) (all []string, err error) {
 				return err
 			}
 			for _, u := range rows {
-				if after = u.Id; u.DisabledNs == 0 && worksOn(u.Roles, queue) {
+				if after = u.Id; u.DisabledNs == 0 && state.WorksOn(u.Roles, queue) {
 					all = append(all, u.Id)
 				}
 			}

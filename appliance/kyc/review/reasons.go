@@ -21,7 +21,7 @@ func Reasons() []Reason {
 		{"confirmed", state.Approved, "The identity was confirmed in another way"},
 		{"other_on_file", state.Approved, "The similar face on file belongs to another person"},
 		{"not_listed", state.Approved, "The screening lists name somebody else"},
-		{sameOnFile, state.Approved, "The person is already on file, rightly under both names or documents"},
+		{state.ReasonSameOnFile, state.Approved, "The person is already on file: join the two customer records"},
 		{state.ReasonMatchAccepted, state.Approved, "True match, accepted with enhanced due diligence"},
 
 		{"other_person", state.Rejected, "The document belongs to another person"},
@@ -46,9 +46,6 @@ func Reasons() []Reason {
 		{genericRetake, Retake, "Another reason"},
 	}
 }
-
-// sameOnFile is the reason that links the customer to the existing customer whose face matched.
-const sameOnFile = "same_on_file"
 
 // genericRetake is the reason that fits any picture. Customers are only told to retake it.
 const genericRetake = "retake"

@@ -178,6 +178,7 @@ func (s *Service) Queue(ctx context.Context, c access.Caller, q Query) (*Page, e
 				return err
 			}
 			for _, row := range rows {
+				row.Assignee = v.Assignee(row)
 				p.Cases = append(p.Cases, redact(row, now))
 			}
 		}
@@ -203,7 +204,9 @@ func (s *Service) loadCase(tenant, of string) (row *command.Case, now int64, err
 	}
 	err = s.store.State.View(func(v *state.View) (err error) {
 		now = s.now(v)
-		row, err = v.Case(tenant, id.WithKind(id.Session, of))
+		if row, err = v.Case(tenant, id.WithKind(id.Session, of)); err == nil {
+			row.Assignee = v.Assignee(row)
+		}
 		if errors.Is(err, state.ErrNotFound) {
 			err = proposal.Refusal(state.NoCase)
 			if of, none := v.Session(tenant, id.WithKind(id.Session, of)); none == nil && of.State == state.Erased {

@@ -106,7 +106,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 				return nil, err
 			}
 		}
-		if d.Reason == sameOnFile {
+		if d.Reason == state.ReasonSameOnFile {
 			if p.SameAs, err = s.FindDuplicate(row); err != nil {
 				return nil, err
 			}
@@ -144,12 +144,14 @@ func (s *Service) Escalate(ctx context.Context, c access.Caller, of, note string
 	return s.proposeStep(ctx, c, of, command.Type_ESCALATE_CASE, &command.EscalateCase{Session: row.Session, Note: sealed}, idem, e)
 }
 
-// Reopen returns a decided case and its session to review. Only compliance can reopen its own cases.
+// Reopen returns a decided case and its session to review. Only compliance can reopen its own cases, and what the
+// rules have decided. Two people decide a reopened rejection.
 func (s *Service) Reopen(ctx context.Context, c access.Caller, of, note string, idem *proposal.Idempotency) (*Case, error) {
 	row, _, err := s.loadCase(c.Tenant, of)
-	if err != nil && id.Check(id.Case, of) == nil { // an approval by the rules gets its case now
-		if approved, none := s.store.Session(c.Tenant, id.WithKind(id.Session, of)); none == nil && approved.State == state.Approved {
-			row, err = &command.Case{Tenant: c.Tenant, Session: approved.Id, Subject: approved.Subject, Desk: state.QueueCompliance}, nil
+	if err != nil && id.Check(id.Case, of) == nil { // a decision by the rules gets its case now
+		if x, none := s.store.Session(c.Tenant, id.WithKind(id.Session, of)); none == nil && (x.State == state.Approved || x.State == state.Rejected) {
+			err = s.store.RequireCustomerRecords("a decision of the rules cannot be reopened")
+			row = &command.Case{Tenant: c.Tenant, Session: x.Id, Subject: x.Subject, Desk: state.QueueCompliance}
 		}
 	}
 	if err != nil {

@@ -143,6 +143,7 @@ func (s *Service) addOpen(ctx context.Context, w *Worklist, c access.Caller, que
 			now, first := s.now(v), len(w.Cases)
 			for _, row := range rows {
 				row.Late = row.Late || row.DueNs <= now // the state marks it with the next tick
+				row.Assignee = v.Assignee(row)
 				w.add(redact(row, now), c.Client, f)
 			}
 			return cmp.Or(err, w.keepBranch(v, f.Branch, first))

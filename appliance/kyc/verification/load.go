@@ -35,7 +35,7 @@ func (p *Pipeline) load(ctx context.Context, v *verification) (err error) {
 
 // evidenceSize returns the memory to reserve for a session's evidence.
 func evidenceSize(row *command.Session) (size int64) {
-	for _, e := range row.Evidence {
+	for _, e := range records.SortedEvidence(row.Evidence) {
 		size += e.Size
 	}
 	return min(size, records.MaxEvidence())

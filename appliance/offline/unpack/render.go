@@ -48,6 +48,8 @@ func sealedFieldOf(r *record, message protoreflect.ProtoMessage, field string) (
 	switch m := message.(type) {
 	case *command.Subject:
 		f, ok = known("reference", asText, "subjects", "reference", m.Id)
+	case *command.Note:
+		f, ok = known("note", asJSON, "subjects", "note", r.subject)
 	case *command.Identity:
 		f, ok = known("identity", asJSON, "identities", "sealed", r.object)
 	case *command.Blocked:
@@ -67,6 +69,10 @@ func sealedFieldOf(r *record, message protoreflect.ProtoMessage, field string) (
 	switch name := string(message.ProtoReflect().Descriptor().Name()) + "." + field; name {
 	case "Session.metadata", "Session.expected":
 		return known(field, asJSON, "sessions", field, r.object)
+	case "Subject.due":
+		return known(field, asJSON, "subjects", field, r.subject)
+	case "Evidence.about":
+		return known(field, asJSON, "sessions", "attachment", message.(*command.Evidence).Id)
 	case "Challenge.tries":
 		return known(field, asJSON, "sessions", "challenge_tries", r.object)
 	case "Result.summary", "Result.detail":

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -12,7 +13,7 @@ import (
 // TypeTest is the type of a message that only tests a webhook.
 const TypeTest = "webhook.test"
 
-// message is the body of a request. It is the same for each attempt.
+// message is the body of a request. It is the same for each attempt, unless the person is erased meanwhile.
 type message struct {
 	Type      string      `json:"type"`
 	Timestamp time.Time   `json:"timestamp"` // time of the change
@@ -25,11 +26,39 @@ type messageData struct {
 	Kind      string `json:"kind,omitempty"`      // of the session; a test event has none
 	Cancelled bool   `json:"cancelled,omitempty"` // the state stays expired, because receivers name no API version
 	Outcome   string `json:"outcome,omitempty"`
-	Case      string `json:"case,omitempty"`    // set if the session has a review case
-	Webhook   string `json:"webhook,omitempty"` // set in test messages
-	Test      bool   `json:"test,omitempty"`    // set for a test tenant
+	Case      string `json:"case,omitempty"`     // set if the session has a review case
+	Webhook   string `json:"webhook,omitempty"`  // set in test messages
+	Test      bool   `json:"test,omitempty"`     // set for a test tenant
+	Detached  bool   `json:"detached,omitempty"` // the session is erased, but its person is not
+	Subject   string `json:"subject,omitempty"`  // instead of a session
+	personalData
 	// Assurance is set if a decision rests on anything other than pictures of the document and an uploaded selfie.
 	Assurance assurance `json:"assurance,omitzero"`
+}
+
+// personalData is the part of a message that is decrypted when it is sent.
+type personalData struct {
+	Reference string `json:"subject_ref,omitempty"`
+	records.Due
+}
+
+// openPersonalData decrypts what a webhook is to learn of an event's person. Of an erased person there is nothing.
+func (n *Notifier) openPersonalData(w *command.Webhook, e *command.Notice) (p personalData, err error) {
+	store, subject := n.records(), e.Subject
+	if p.Due, err = store.OpenDue(w.Tenant, subject, e.Due); err == nil && w.WithReference {
+		if subject == "" {
+			var row *command.Session
+			row, err = store.Session(w.Tenant, e.Session)
+			subject = row.GetSubject()
+		}
+		if err == nil {
+			p.Reference, err = store.Reference(w.Tenant, subject)
+		}
+	}
+	if records.IsUnreadable(err) {
+		return personalData{}, nil
+	}
+	return p, err
 }
 
 type assurance struct {
@@ -46,12 +75,12 @@ func assuranceOf(n *command.Notice) assurance {
 	return a
 }
 
-func encodeMessage(of *command.Tenant, n *command.Notice) ([]byte, error) {
+func encodeMessage(of *command.Tenant, n *command.Notice, p personalData) ([]byte, error) {
 	kind := n.Kind
 	if n.Session != "" { // the state leaves out the usual kind
 		kind = cmp.Or(kind, state.KindIdentity)
 	}
 	return json.Marshal(message{n.Type, time.Unix(0, n.AtNs).UTC(),
 		messageData{Session: n.Session, State: n.State, Kind: kind, Cancelled: n.Cancelled, Outcome: n.Outcome, Case: n.Case, Test: of.Test != "",
-			Assurance: assuranceOf(n)}})
+			Assurance: assuranceOf(n), Detached: n.Detached, Subject: n.Subject, personalData: p}})
 }

@@ -68,7 +68,7 @@ func TestBadReceivers(t *testing.T) {
 		{r.URL + "/silent", egress.TimedOut, "did not answer", hasty},
 		{"http://" + testport.Reserve(t), egress.NotConnected, "connection refused", n},
 	} {
-		_, err := n.Change(t.Context(), admin(), h.Id, c.url, nil, nil)
+		_, err := n.Change(t.Context(), admin(), h.Id, c.url, webhook.Subscription{})
 		must(t, err)
 		got, err := c.by.Test(t.Context(), admin(), h.Id, nil)
 		must(t, err)
@@ -173,11 +173,11 @@ func TestRefusedAddresses(t *testing.T) {
 		"https://u:p@branch.test/", "https://branch.test/#x",
 		"https://branch.test/a b", "https://10.0.0.1/", "https://[fe80::1]/", "https://169.254.169.254/latest",
 		"https://brücke.test/", "https://branch.test/" + strings.Repeat("x", 2048)} {
-		if _, err := n.Add(t.Context(), admin(), url, nil, nil, nil); !errors.Is(err, problem.New(problem.BadValue, "")) {
+		if _, err := n.Add(t.Context(), admin(), url, webhook.Subscription{}, nil); !errors.Is(err, problem.New(problem.BadValue, "")) {
 			t.Errorf("%.60q: %v", url, err)
 		}
 	}
-	if _, err := n.Add(t.Context(), admin(), "https://branch.test/", []string{"session.unknown"}, nil, nil); !errors.Is(err,
+	if _, err := n.Add(t.Context(), admin(), "https://branch.test/", webhook.Subscription{Types: []string{"session.unknown"}}, nil); !errors.Is(err,
 		problem.New(problem.BadValue, "")) {
 		t.Errorf("%v", err)
 	}

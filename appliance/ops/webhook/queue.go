@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/egress"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
@@ -180,7 +181,14 @@ func (l *endpointQueue) deliver(ctx context.Context, w pendingEvent) attemptResu
 	if err != nil {
 		return attemptResult{unready: true, err: err}
 	}
-	b, err := encodeMessage(owner, n)
+	personal, err := l.openPersonalData(hook, n)
+	if err != nil {
+		return attemptResult{unready: true, err: err}
+	}
+	if n.Type == state.EventDue && personal.Due == (records.Due{}) { // nothing is due for an erased person
+		return attemptResult{}
+	}
+	b, err := encodeMessage(owner, n, personal)
 	if err != nil {
 		return attemptResult{unready: true, err: err}
 	}

@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -29,20 +30,48 @@ func describe(w *command.Webhook, b *command.Backlog) *api.Webhook {
 		Waiting: int(b.GetWaiting()), Undelivered: int(b.GetGivenUp()), Dropped: int(b.GetDropped())}
 }
 
-// Add adds a webhook to the caller's tenant. It receives the given event types, or the default ones if types is empty,
-// about the given kinds of session, or all if kinds is empty.
-func (n *Notifier) Add(ctx context.Context, c access.Caller, address string, types, kinds []string, idem *proposal.Idempotency) (*api.Webhook, error) {
+// Subscription says what a webhook is told.
+type Subscription struct {
+	Types []string // of events; empty: the default ones
+	Kinds []string // of sessions; empty: all
+	// Reference adds the bank's reference to each event. It is decrypted for each attempt, so the outbox never has it.
+	Reference bool
+}
+
+func (n *Notifier) checkSubscription(s Subscription) error {
+	if err := cmp.Or(checkTypes(s.Types), n.checkKinds(s.Kinds)); err != nil {
+		return err
+	}
+	if !s.Reference && !slices.ContainsFunc(s.Types, func(t string) bool { return !slices.Contains(state.DefaultEventTypes(), t) }) {
+		return nil
+	}
+	return n.records().RequireCustomerRecords("a webhook cannot get references, or events about corrections and customers,")
+}
+
+func (n *Notifier) records() *records.Store { return &records.Store{Backend: n.Backend} }
+
+// addTo records in an audit event that a webhook gets personal data.
+func (s Subscription) addTo(e *command.Event) *command.Event {
+	if s.Reference {
+		e.Facts["subject_ref"] = "sent"
+	}
+	return e
+}
+
+// Add adds a webhook to the caller's tenant.
+func (n *Notifier) Add(ctx context.Context, c access.Caller, address string, s Subscription, idem *proposal.Idempotency) (*api.Webhook, error) {
 	if again, err := proposal.LookupReplay(n.State, c.Client, idem); again != nil || err != nil {
 		return n.replayResponse(c, again, err)
 	}
-	if err := cmp.Or(n.CheckAddress(address), checkTypes(types), n.checkKinds(kinds)); err != nil {
+	if err := cmp.Or(n.CheckAddress(address), n.checkSubscription(s)); err != nil {
 		return nil, err
 	}
-	w, secret, err := n.newRow(c, address, types, kinds)
+	w, secret, err := n.newRow(c, address, s.Types, s.Kinds)
 	if err != nil {
 		return nil, err
 	}
-	a, err := n.Propose(ctx, c, command.Type_ADD_WEBHOOK, &command.AddWebhook{Webhook: w}, idem, changeEvent(c, w.Id, "added", address))
+	w.WithReference = s.Reference
+	a, err := n.Propose(ctx, c, command.Type_ADD_WEBHOOK, &command.AddWebhook{Webhook: w}, idem, s.addTo(changeEvent(c, w.Id, "added", address)))
 	if err != nil {
 		return nil, err
 	}
@@ -190,13 +219,13 @@ func (n *Notifier) Webhook(ctx context.Context, c access.Caller, webhook string)
 	return n.show(c.Tenant, webhook)
 }
 
-// Change sets a webhook's URL, event types and kinds. Pending events go to the new URL.
-func (n *Notifier) Change(ctx context.Context, c access.Caller, webhook, address string, types, kinds []string) (*api.Webhook, error) {
-	if err := cmp.Or(n.CheckAddress(address), checkTypes(types), n.checkKinds(kinds)); err != nil {
+// Change sets a webhook's URL and subscription. Pending events go to the new URL.
+func (n *Notifier) Change(ctx context.Context, c access.Caller, webhook, address string, s Subscription) (*api.Webhook, error) {
+	if err := cmp.Or(n.CheckAddress(address), n.checkSubscription(s)); err != nil {
 		return nil, err
 	}
-	return n.proposeChange(ctx, c, &command.ChangeWebhook{Webhook: webhook, Url: address, Types: types, Kinds: kinds},
-		changeEvent(c, webhook, "changed", address))
+	return n.proposeChange(ctx, c, &command.ChangeWebhook{Webhook: webhook, Url: address, Types: s.Types, Kinds: s.Kinds, WithReference: s.Reference},
+		s.addTo(changeEvent(c, webhook, "changed", address)))
 }
 
 // DropSecret removes the older of a webhook's two secrets.

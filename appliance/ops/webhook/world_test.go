@@ -219,7 +219,7 @@ func (r *receiver) of(session string) string {
 
 func (w *world) add(n *webhook.Notifier, url string, types ...string) *api.Webhook {
 	w.t.Helper()
-	h, err := n.Add(w.t.Context(), admin(), url, types, nil, nil)
+	h, err := n.Add(w.t.Context(), admin(), url, webhook.Subscription{Types: types}, nil)
 	must(w.t, err)
 	return h
 }

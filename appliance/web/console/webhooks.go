@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/ops/webhook"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -149,7 +150,7 @@ func (v *requestContext) addWebhook(p *ui.Webhooks) error {
 	if err := v.checkDuplicate(&p.WebhookForm, ""); err != nil {
 		return err
 	}
-	w, err := v.Webhooks.Add(v.ctx(), v.who, p.URL, v.r.PostForm["event"], v.r.PostForm["kind"], v.idem)
+	w, err := v.Webhooks.Add(v.ctx(), v.who, p.URL, v.subscription(), v.idem)
 	if err != nil {
 		return err
 	}
@@ -165,7 +166,7 @@ func (v *requestContext) changeWebhook(p *ui.WebhookDetail) error {
 	if err := v.checkDuplicate(&p.WebhookForm, p.Webhook.Id); err != nil {
 		return err
 	}
-	if _, err := v.Webhooks.Change(v.ctx(), v.who, p.Webhook.Id, p.URL, v.r.PostForm["event"], v.r.PostForm["kind"]); err != nil {
+	if _, err := v.Webhooks.Change(v.ctx(), v.who, p.Webhook.Id, p.URL, v.subscription()); err != nil {
 		return err
 	}
 	return v.redirect(webhooksPath+"/"+p.Webhook.Id, "done", "webhook-changed")
@@ -215,4 +216,10 @@ func (v *requestContext) retryWebhook(p *ui.WebhookDetail) error {
 		return err
 	}
 	return v.redirect(webhooksPath+"/"+p.Webhook.Id, "done", "webhook-retried")
+}
+
+// subscription returns what a webhook's form asks for.
+func (v *requestContext) subscription() webhook.Subscription {
+	in := v.r.PostForm
+	return webhook.Subscription{Types: in["event"], Kinds: in["kind"], Reference: in.Get("subject_ref") != ""}
 }

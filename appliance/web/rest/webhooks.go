@@ -5,6 +5,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/ops/webhook"
 	"gatehouse/store/state"
 )
 
@@ -36,7 +37,7 @@ func (s *Server) addWebhook(r *request, in api.WebhookRequest) (*api.Webhook, er
 	if err := r.checkKey(); err != nil {
 		return nil, err
 	}
-	return s.Webhooks.Add(r.ctx, r.who, in.Url, types, kinds, r.idem)
+	return s.Webhooks.Add(r.ctx, r.who, in.Url, webhook.Subscription{Types: types, Kinds: kinds}, r.idem)
 }
 
 func (s *Server) changeWebhook(r *request, id string, in api.WebhookRequest) (*api.Webhook, error) {
@@ -44,7 +45,7 @@ func (s *Server) changeWebhook(r *request, id string, in api.WebhookRequest) (*a
 	if err != nil {
 		return nil, err
 	}
-	return s.Webhooks.Change(r.ctx, r.who, id, in.Url, types, kinds)
+	return s.Webhooks.Change(r.ctx, r.who, id, in.Url, webhook.Subscription{Types: types, Kinds: kinds})
 }
 
 func (s *Server) removeWebhook(r *request, id string) (*api.Webhook, error) {

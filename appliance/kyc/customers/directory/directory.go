@@ -1,4 +1,5 @@
-// Package directory finds customers by name, date of birth, document number, reference, metadata or short ID.
+// Package directory finds customers by name, date of birth, document number, reference, metadata or short ID, and lists
+// them by status, risk and the dates that fall due.
 //
 // Its index exists only in the memory of a node. Blind indexes in the state would be cheaper, but their keys never
 // end, so an old backup would confirm an erased person's name forever. The package checks no permissions and records
@@ -6,6 +7,7 @@
 package directory
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -13,8 +15,11 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
@@ -32,11 +37,16 @@ const (
 
 // Directory holds the index of each tenant that has searched since the node started. It is safe for concurrent use.
 type Directory struct {
-	store *records.Store
+	store     *records.Store
+	describer Describer
 
 	mu      sync.Mutex
 	tenants map[string]*tenantIndex
 }
+
+// Describer returns the function that describes a tenant's customers under its present rules. That function takes a
+// person's first subject, and returns nil for one who is not listed.
+type Describer func(tenant string) (func(subject string) (*Row, error), error)
 
 // tenantIndex is an index with the work that is left to make it current.
 type tenantIndex struct {
@@ -44,16 +54,19 @@ type tenantIndex struct {
 
 	mu         sync.Mutex
 	index      index
-	position   uint64 // in the state's changes; 0 starts a build
-	cursor     string // the last subject that the build has queued
+	register   register
+	describe   func(subject string) (*Row, error) // nil after the rules on risk have changed
+	periods    []*command.RiskPeriod              // that describe goes by
+	position   uint64                             // in the state's changes; 0 starts a build
+	cursor     string                             // the last subject that the build has queued
 	built      bool
 	queued     map[string]bool
 	unreadable map[string]bool
 }
 
 // New returns an empty directory.
-func New(store *records.Store) *Directory {
-	return &Directory{store: store, tenants: map[string]*tenantIndex{}}
+func New(store *records.Store, d Describer) *Directory {
+	return &Directory{store: store, describer: d, tenants: map[string]*tenantIndex{}}
 }
 
 // Result is the outcome of a search.
@@ -95,11 +108,27 @@ func (d *Directory) SearchAmong(ctx context.Context, tenant, text string, subjec
 	})
 }
 
+// List returns a page of the customers that a filter selects, as of the latest write on any node.
+func (d *Directory) List(ctx context.Context, tenant string, f Filter) (Result, error) {
+	return d.consult(ctx, tenant, func(t *tenantIndex, r *Result) { r.Subjects, r.Total = t.register.list(&f) })
+}
+
 func (d *Directory) search(ctx context.Context, tenant, text string, find func(*index, query) ([]string, int)) (Result, error) {
 	readings, err := parseQuery(text)
 	if err != nil {
 		return Result{}, err
 	}
+	return d.consult(ctx, tenant, func(t *tenantIndex, r *Result) {
+		for _, q := range readings {
+			if r.Subjects, r.Total = find(&t.index, q); r.Total > 0 {
+				break
+			}
+		}
+	})
+}
+
+// consult brings a tenant's index up to date as far as a request can, and lets find complete the result.
+func (d *Directory) consult(ctx context.Context, tenant string, find func(*tenantIndex, *Result)) (_ Result, err error) {
 	if err := d.store.Cluster.Read(ctx); err != nil {
 		return Result{}, err
 	}
@@ -113,11 +142,7 @@ func (d *Directory) search(ctx context.Context, tenant, text string, find func(*
 		}
 	}
 	r := Result{Building: !current, Indexed: t.index.size, Unreadable: len(t.unreadable)}
-	for _, q := range readings {
-		if r.Subjects, r.Total = find(&t.index, q); r.Total > 0 {
-			break
-		}
-	}
+	find(t, &r)
 	return r, nil
 }
 
@@ -188,6 +213,8 @@ func (d *Directory) DropTenant(tenant string) {
 
 func (t *tenantIndex) restart() {
 	t.index.wipe()
+	t.register.wipe()
+	t.describe = nil
 	t.position, t.cursor, t.built = 0, "", false
 	t.queued, t.unreadable = map[string]bool{}, map[string]bool{}
 }
@@ -203,25 +230,39 @@ func (d *Directory) step(t *tenantIndex) (current bool, err error) {
 	if err := d.store.State.View(t.enqueue); err != nil {
 		return false, err
 	}
+	if t.describe == nil {
+		if t.describe, err = d.describer(t.tenant); err != nil {
+			return false, err
+		}
+	}
 	done := 0
 	for subject := range t.queued {
 		if done++; done > stepSize {
 			return false, nil
 		}
-		words, err := d.read(t.tenant, subject)
+		words, person, err := d.read(t.tenant, subject)
+		var row *Row
+		if person == subject {
+			var failed error
+			row, failed = t.describe(subject)
+			err = errors.Join(err, failed)
+		} else if person != "" { // the row of the person's first subject covers this one
+			t.queued[person] = true
+		}
 		if errors.Is(err, keys.ErrSealed) {
 			return false, err
 		}
 		delete(t.queued, subject)
 		delete(t.unreadable, subject)
 		if errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, problem.New(problem.NotFound, "")) {
-			words = nil
+			words, row = nil, nil
 		} else if err != nil {
 			t.unreadable[subject] = true
 		}
 		t.index.put(subject, words)
+		t.register.put(subject, row)
 	}
-	return t.built, nil
+	return t.built && len(t.queued) == 0, nil
 }
 
 // enqueue queues the customers who have changed or, if there are none, the next ones of the build.
@@ -232,6 +273,13 @@ func (t *tenantIndex) enqueue(v *state.View) error {
 	}
 	if !complete {
 		t.restart()
+	}
+	periods, err := v.RiskPeriods(t.tenant)
+	if err != nil {
+		return err
+	}
+	if !slices.EqualFunc(periods, t.periods, func(a, b *command.RiskPeriod) bool { return proto.Equal(a, b) }) { // everybody is rated again
+		t.periods, t.describe, t.cursor, t.built = periods, nil, "", false
 	}
 	t.position = next
 	for _, subject := range changed {
@@ -251,13 +299,13 @@ func (t *tenantIndex) enqueue(v *state.View) error {
 	return nil
 }
 
-// read returns the words by which a customer is found. After an error, they are those that could be read.
-func (d *Directory) read(tenant, subject string) (words, error) {
+// read returns the words by which a customer is found, and the first subject of that person. After an error, the words
+// are those that could be read.
+func (d *Directory) read(tenant, subject string) (w words, person string, err error) {
 	u, row, err := d.store.Subject(tenant, subject)
 	if err != nil || !state.IsPerson(row) {
-		return nil, err
+		return nil, "", err
 	}
-	var w words
 	w.addID(subject)
 	reference, err := records.OpenReference(u, row)
 	w.addCode(reference)
@@ -270,7 +318,7 @@ func (d *Directory) read(tenant, subject string) (words, error) {
 		w.addID(session)
 		err = errors.Join(err, d.readIdentities(&w, u, tenant, session), d.readMetadata(&w, u, tenant, session))
 	}
-	return w, err
+	return w, cmp.Or(row.Person, row.Id), err
 }
 
 func (d *Directory) readIdentities(w *words, u *keys.Subject, tenant, session string) error {

@@ -86,7 +86,7 @@ func TestSpellings(t *testing.T) {
 
 func TestIndexFollowsTheState(t *testing.T) {
 	c := kyctest.New(t)
-	d := New(c.Store)
+	d := New(c.Store, describeNobody)
 	anna, session := verify(t, c, "ANNA", "MUELLER", "L898902C3")
 	want(t, d, kyctest.Bank, "Müller", anna)
 	want(t, d, kyctest.OtherBank, "Müller")
@@ -125,7 +125,7 @@ func TestSearchSaysThatTheIndexIsIncomplete(t *testing.T) {
 	}
 	c.Advance(1e9)
 	last, _ := verify(t, c, "ANNA", "SPECIMEN", "X1")
-	d := New(c.Store)
+	d := New(c.Store, describeNobody)
 	if r, err := d.Search(t.Context(), kyctest.Bank, "specimen", 1); err != nil || !r.Building || r.Total != 0 {
 		t.Errorf("during the build: %+v, %v", r, err)
 	}
@@ -135,7 +135,7 @@ func TestSearchSaysThatTheIndexIsIncomplete(t *testing.T) {
 // A follower that receives a snapshot sees none of the writes in it.
 func TestReplacedStateIsIndexedAgain(t *testing.T) {
 	c := kyctest.New(t)
-	d := New(c.Store)
+	d := New(c.Store, describeNobody)
 	verify(t, c, "ANNA", "SPECIMEN", "X1")
 	if _, err := d.Search(t.Context(), kyctest.Bank, "anna", 1); err != nil || !holds(d, "anna") {
 		t.Fatal(err)
@@ -188,7 +188,7 @@ func BenchmarkBuild(b *testing.B) {
 		}
 	}
 	for b.Loop() {
-		d := New(c.Store)
+		d := New(c.Store, describeNobody)
 		d.Prepare(kyctest.Bank)
 		for !d.advance() {
 		}
@@ -218,4 +218,8 @@ func BenchmarkSearch(b *testing.B) {
 		size += cap(shard)
 	}
 	b.ReportMetric(float64(size)/customers, "B/customer")
+}
+
+func describeNobody(string) (func(string) (*Row, error), error) {
+	return func(string) (*Row, error) { return nil, nil }, nil
 }

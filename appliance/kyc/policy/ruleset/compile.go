@@ -39,6 +39,7 @@ type Rules struct {
 	without    []string // disabled rules of the default set
 	english    CustomerLanguage
 	triage     *triageTable
+	risk       *Risk
 }
 
 type compiledRule struct {
@@ -101,6 +102,9 @@ func compileSet(document []byte) (*Rules, *strictyaml.Document, error) {
 	r.id, r.examples, r.without = RuleSet{s.Name, s.Version, hex.EncodeToString(hash[:])}, s.Cases, s.Without
 	r.sources = hashSources(document, s.Extends == defaultName)
 	spent, wrong := uint64(0), ErrCost
+	if r.risk, err = compileRisk(s.Risk, d); err != nil {
+		return nil, d, err
+	}
 	if d.Err() != nil {
 		wrong = ErrRules
 	}
@@ -199,18 +203,27 @@ func formatCost(n uint64) string {
 	return fmt.Sprint(n)
 }
 
-func compileRule(env *cel.Env, r rule) (compiledRule, uint64, error) {
-	none := compiledRule{}
-	checked, issues := env.Compile(r.When)
+// compileCondition parses a condition, and checks its types.
+func compileCondition(env *cel.Env, when string) (*cel.Ast, error) {
+	checked, issues := env.Compile(when)
 	if issues.Err() != nil {
 		e := issues.Errors()[0]
 		if e.Location.Line() < 1 { // a limit on the whole condition, such as its depth
-			return none, 0, fmt.Errorf("invalid condition: %s", truncate(e.Message))
+			return nil, fmt.Errorf("invalid condition: %s", truncate(e.Message))
 		}
-		return none, 0, fmt.Errorf("line %d, column %d of the condition: %s", e.Location.Line(), e.Location.Column()+1, explainCompileError(e.Message))
+		return nil, fmt.Errorf("line %d, column %d of the condition: %s", e.Location.Line(), e.Location.Column()+1, explainCompileError(e.Message))
 	}
 	if t := checked.OutputType(); !t.IsExactType(cel.BoolType) {
-		return none, 0, fmt.Errorf("the condition has type %s, but must be true or false", t)
+		return nil, fmt.Errorf("the condition has type %s, but must be true or false", t)
+	}
+	return checked, nil
+}
+
+func compileRule(env *cel.Env, r rule) (compiledRule, uint64, error) {
+	none := compiledRule{}
+	checked, err := compileCondition(env, r.When)
+	if err != nil {
+		return none, 0, err
 	}
 	first, all, err := checkLiterals(checked.NativeRep())
 	if err != nil {

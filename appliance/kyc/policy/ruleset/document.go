@@ -29,11 +29,12 @@ type setDocument struct {
 	Version string `json:"version"`
 	// Extends inherits the default set's rules, except those overridden by ID or listed in Without. Its bands
 	// apply if this set has none.
-	Extends   string      `json:"extends"` // "default" or empty
-	Without   []string    `json:"without"`
-	Rules     []rule      `json:"rules"`
-	Otherwise []scoreBand `json:"otherwise"`
-	Cases     []Example   `json:"cases"`
+	Extends   string        `json:"extends"` // "default" or empty
+	Without   []string      `json:"without"`
+	Rules     []rule        `json:"rules"`
+	Otherwise []scoreBand   `json:"otherwise"`
+	Cases     []Example     `json:"cases"`
+	Risk      *riskDocument `json:"risk"`
 }
 
 // rule yields a reason if its condition is true.

@@ -31,9 +31,9 @@ const (
 	maxName    = 64
 )
 
-// newCELEnv returns the CEL environment: signals, score, attributes, comparison, logic, arithmetic and loops
-// over lists. It omits conversions, patterns and times, which rules have no use for.
-func newCELEnv() (*cel.Env, error) {
+// newBaseEnv returns a CEL environment with the given declarations, the attributes of a document, comparison, logic,
+// arithmetic and loops over lists. It omits conversions, patterns and times, which rules have no use for.
+func newBaseEnv(declarations ...cel.EnvOption) (*cel.Env, error) {
 	standard := env.NewLibrarySubset()
 	for _, name := range []string{
 		operators.LogicalAnd, operators.LogicalOr, operators.LogicalNot, operators.Conditional, operators.NotStrictlyFalse,
@@ -45,17 +45,23 @@ func newCELEnv() (*cel.Env, error) {
 	// Strings cannot be concatenated, so signal names are literals that can be checked.
 	standard.AddIncludedFunctions(env.NewFunction(operators.Add, &env.Overload{ID: "add_double"}, &env.Overload{ID: "add_int64"}))
 	standard.AddIncludedMacros(operators.All, operators.Exists, operators.ExistsOne)
-	return cel.NewCustomEnv(
+	return cel.NewCustomEnv(append([]cel.EnvOption{
 		cel.StdLib(cel.StdLibSubset(standard)),
 		cel.CrossTypeNumericComparisons(true), // score < 50
 		cel.ParserRecursionLimit(maxNesting),
 		cel.ParserExpressionSizeLimit(maxCondition),
 		cel.ParserErrorRecoveryLimit(1),
-		cel.Variable(varScore, cel.DoubleType),
-		cel.Variable(varAge, cel.IntType),
 		cel.Variable(varNationality, cel.StringType),
 		cel.Variable(varIssuer, cel.StringType),
 		cel.Variable(varDocumentType, cel.StringType),
+	}, declarations...)...)
+}
+
+// newCELEnv returns the environment of the rules that decide a session, with its signals and score.
+func newCELEnv() (*cel.Env, error) {
+	return newBaseEnv(
+		cel.Variable(varScore, cel.DoubleType),
+		cel.Variable(varAge, cel.IntType),
 		cel.Variable(varAvailable, cel.ListType(cel.StringType)),
 		cel.Variable(varPassed, cel.MapType(cel.StringType, cel.BoolType)),
 		cel.Variable(varFailed, cel.MapType(cel.StringType, cel.BoolType)),

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
+	"gatehouse/store/id"
 	"gatehouse/store/state"
 )
 
@@ -27,8 +28,10 @@ const (
 	ListUndo     Kind = "list_undo"
 	ModelStep    Kind = "models"
 	Trust        Kind = "trust"
-	TenantAction Kind = "tenant" // the deletion or export of a tenant
-	BackupChange Kind = "backup" // a new target or recovery secret
+	TenantAction Kind = "tenant"     // the deletion or export of a tenant
+	BackupChange Kind = "backup"     // a new target or recovery secret
+	Detachment   Kind = "detachment" // of a session from its customer
+	UserDeletion Kind = "user_deletion"
 	SecondReview Kind = "second_review"
 	Acceptance   Kind = "acceptance" // of a customer who is a true match, such as a PEP
 	Reversal     Kind = "reversal"   // of a true match
@@ -48,6 +51,7 @@ type Request struct {
 	List      *command.List
 	Models    *command.Models
 	Backup    *command.BackupProposal
+	User      string
 	Session   string
 	Reasons   []string // of the session's case
 	// Tenant is the one that TenantAction is about.
@@ -96,7 +100,7 @@ func (s *Service) collect(ctx context.Context, c access.Caller, allCases bool) (
 	return found, s.store.State.View(func(v *state.View) error {
 		found.view = v
 		return cmp.Or(found.addPolicy(Rules, "getRules", "approveRules"), found.addPolicy(Settings, "getSettings", "approveSettings"),
-			found.addRetention(), found.addLists(s.store.Now().UnixNano()), found.addTrust(), found.addModels(),
+			found.addRetention(), found.addLists(s.store.Now().UnixNano()), found.addTrust(), found.addModels(), found.addDeletions(),
 			found.addTenantActions(s.store.Now().UnixNano()), found.addBackup(s.store.Now().UnixNano()), found.addCases(ctx, allCases))
 	})
 }
@@ -157,6 +161,20 @@ func (c *collector) addTrust() error {
 	t, err := c.view.Tenant(c.caller.Tenant)
 	if w := t.GetTrustWaiting(); w != nil {
 		c.add(Request{Kind: Trust}, w.By, w.AtNs, "approveTrust")
+	}
+	return err
+}
+
+func (c *collector) addDeletions() error {
+	t, err := c.view.Tenant(c.caller.Tenant)
+	for _, d := range t.GetDeletions() {
+		switch p := d.Proposal; {
+		case !c.view.IsPending(t.Id, p):
+		case id.Check(id.User, d.Object) == nil && c.may("deleteUser"):
+			c.add(Request{Kind: UserDeletion, User: d.Object}, p.By, p.AtNs, "deleteUser")
+		case id.Check(id.Session, d.Object) == nil && c.may("listCases"):
+			c.add(Request{Kind: Detachment, Session: d.Object}, p.By, p.AtNs, "unlinkSubject") // both are for compliance
+		}
 	}
 	return err
 }

@@ -65,3 +65,22 @@ func OpenReference(u *keys.Subject, row *command.Subject) (string, error) {
 	}
 	return string(b), nil
 }
+
+// Reference returns the bank's reference for a subject or, if it has none, for a subject that is linked to it. It records
+// no access.
+func (s *Store) Reference(tenant, subject string) (string, error) {
+	linked, err := state.Read(s.State, func(v *state.View) ([]string, error) { return v.LinkedSubjects(tenant, subject), nil })
+	if err != nil {
+		return "", err
+	}
+	for _, one := range append([]string{subject}, linked...) {
+		u, row, err := s.Subject(tenant, one)
+		if err != nil {
+			return "", err
+		}
+		if len(row.Sealed) > 0 {
+			return OpenReference(u, row)
+		}
+	}
+	return "", nil
+}

@@ -65,3 +65,33 @@ func (s *Store) ExpectedIdentity(row *command.Session) (e measurement.ExpectedId
 	}
 	return e, nil
 }
+
+// Due holds the dates of a customer that are near or past, as YYYY-MM-DD. It is stored sealed, as JSON.
+type Due struct {
+	Review string `json:"review_due,omitempty"`
+	Expiry string `json:"document_expires,omitempty"`
+}
+
+// DuePlace returns where a subject's Due is stored, also in a webhook's event.
+func DuePlace(subject string) keys.FieldLocation { return Place("subjects", "due", subject) }
+
+// OpenDue decrypts a subject's Due. sealed may be empty.
+func (s *Store) OpenDue(tenant, subject string, sealed []byte) (due Due, err error) {
+	if len(sealed) == 0 {
+		return due, nil
+	}
+	u, err := s.SubjectKey(tenant, subject)
+	if err != nil {
+		return due, err
+	}
+	if err := OpenJSON(u, DuePlace(subject), sealed, &due); err != nil {
+		return due, DamagedError(err, "the due dates of subject "+subject)
+	}
+	return due, nil
+}
+
+// IsUnreadable reports whether err concerns only one person's data, which is missing, erased or damaged.
+func IsUnreadable(err error) bool {
+	return errors.Is(err, keys.ErrErased) || errors.Is(err, problem.New(problem.NotFound, "")) ||
+		errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, problem.New(problem.Damaged, ""))
+}

@@ -149,6 +149,16 @@ func (s *Store) AuditAccess(ctx context.Context, c access.Caller, subject string
 	})
 }
 
+// RequireCustomerRecords refuses something that a node of an earlier release would not understand. what is its name.
+func (s *Store) RequireCustomerRecords(what string) error {
+	return s.State.View(func(v *state.View) error {
+		if !v.SupportsCustomerRecords() {
+			return problem.NotFinalised(what, "")
+		}
+		return nil
+	})
+}
+
 // IsModelsChanged reports whether the state refused a command because a model pack that it relies on was promoted,
 // rolled back or retired meanwhile.
 func IsModelsChanged(err error) bool {

@@ -4,12 +4,16 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine"
+	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -22,6 +26,9 @@ type Session struct {
 	Case       string            // ID of the review case, if any
 	Votes      []*command.Step   // reviewers' votes once the case is decided; the last one decides
 	Metadata   map[string]string // defined by the bank
+	// CheckReference means that the document names somebody other than the customer with this reference. Whoever typed
+	// the reference may learn that much, but not whose it is.
+	CheckReference bool
 }
 
 // Get returns a session's current state.
@@ -76,6 +83,9 @@ func (s *Service) loadSession(row *command.Session) (*Session, error) {
 		return nil, err
 	}
 	explainLaterHit(out)
+	out.CheckReference = row.State != state.Approved && slices.ContainsFunc(out.Decision.Signals, func(g engine.Signal) bool {
+		return g.Name == ruleset.SameIdentity && g.Status == engine.Failed
+	})
 	return out, nil
 }
 
@@ -187,4 +197,35 @@ func (s *Service) Wait(ctx context.Context, c access.Caller, session string, d t
 // caller must call stop.
 func (s *Service) Watch(session string) (changed <-chan struct{}, stop func()) {
 	return s.jobs.Watch(session)
+}
+
+// References returns the bank's references by session, for a caller who has given a purpose. It records the access in the
+// audit log before it returns. The sessions of erased people, and detached ones, have none.
+func (s *Service) References(ctx context.Context, c access.Caller, rows ...*command.Session) (map[string]string, error) {
+	if c.Purpose == "" {
+		return nil, nil
+	}
+	all := map[string]string{}
+	for _, row := range rows {
+		if row.State == state.Erased {
+			continue
+		}
+		switch reference, err := s.store.Reference(c.Tenant, row.Subject); {
+		case reference != "":
+			all[row.Id] = reference
+		case err != nil && !records.IsUnreadable(err):
+			return nil, err
+		}
+	}
+	if len(all) == 0 {
+		return nil, nil
+	}
+	if len(rows) == 1 {
+		e := proposal.Event(c, audit.AccessSubject, "session", rows[0].Id)
+		e.Facts = map[string]string{"shown": "subject_ref"}
+		return all, s.store.AuditAccess(ctx, c, rows[0].Subject, e)
+	}
+	e := proposal.Event(c, audit.AccessSubject, "tenant", c.Tenant)
+	e.Facts = map[string]string{"list": "references", "shown": strconv.Itoa(len(all))}
+	return all, s.store.Record(ctx, c, e)
 }

@@ -1,0 +1,128 @@
+package customers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/id"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// Unlink makes a subject that was joined to an earlier customer a person of its own again.
+func (s *Service) Unlink(ctx context.Context, c access.Caller, subject string, idem *proposal.Idempotency) error {
+	if id.Check(id.Subject, subject) != nil {
+		return proposal.Refusal(state.NoSubject)
+	}
+	if err := s.store.RequireCustomerRecords("a link cannot be undone"); err != nil {
+		return err
+	}
+	e := proposal.Event(c, audit.SubjectUnlink, "subject", subject)
+	e.Subject = subject
+	_, err := s.store.Propose(ctx, c, command.Type_UNLINK_SUBJECT, &command.UnlinkSubject{Subject: subject}, idem, e)
+	return err
+}
+
+// Detach takes one step towards detaching a session that was made under the wrong reference: state.StepPropose,
+// StepApprove or StepWithdraw. Whoever can see the session may propose that, and a second person from compliance approves.
+// It returns the monitoring record that has taken over the session's alerts, if there is one.
+func (s *Service) Detach(ctx context.Context, c access.Caller, session, step string, idem *proposal.Idempotency) (alertsKeptIn string, err error) {
+	if err := cmp.Or(proposal.CheckStep(step), s.store.RequireCustomerRecords("a verification cannot be detached")); err != nil {
+		return "", err
+	}
+	if step == state.StepApprove && !c.HasRole(access.Compliance) {
+		return "", problem.New(problem.Forbidden, "only compliance can approve the detachment of a verification").WithField("step")
+	}
+	for {
+		if err := s.store.Cluster.Read(ctx); err != nil {
+			return "", err
+		}
+		row, err := s.store.Session(c.Tenant, session)
+		if err != nil {
+			return "", err
+		}
+		p := &command.DetachSession{Session: row.Id, Step: step}
+		if step == state.StepApprove && row.State != state.Erased {
+			if err := s.addHeir(c, row, p); err != nil {
+				return "", err
+			}
+		}
+		e := proposal.Event(c, audit.SessionDetach, "session", row.Id)
+		e.Subject = row.Subject
+		a, err := s.store.Propose(ctx, c, command.Type_DETACH_SESSION, p, idem, e)
+		switch {
+		case records.IsListsChanged(err) || records.ShouldRetry(ctx, err):
+			continue
+		case errors.Is(err, problem.New(problem.OnHold, "")) && requireStaff(c) != nil: // a teller must not learn of a hold
+			return "", problem.New(problem.SessionClosed, "the verification cannot be detached from here").WithAdvice("tell compliance its ID")
+		case err != nil:
+			return "", err
+		}
+		_, err = s.cleanUp(c.Tenant, a)
+		return p.Heir.GetSession(), err
+	}
+}
+
+// addHeir adds a new subject with the alerts and the screening history of a session, if it has any, sealed under its own key.
+func (s *Service) addHeir(c access.Caller, row *command.Session, p *command.DetachSession) error {
+	u, err := s.store.SubjectKey(row.Tenant, row.Subject)
+	if err != nil {
+		return err
+	}
+	h, err := s.store.History(u, row.Tenant, row.Id)
+	if err != nil {
+		return err
+	}
+	hits, err := s.screening.AddRescreeningHits(row.Tenant, row.Id, u, h.Screening)
+	if err != nil {
+		return err
+	}
+	history, err := state.Read(s.store.State, func(v *state.View) ([]*command.ScreeningRecord, error) { return v.SessionRecords(row) })
+	if hits = cmp.Or(hits, &screening.Result{}); err != nil || len(history) == 0 && !slices.ContainsFunc(hits.Hits, func(h screening.Hit) bool { return h.Alert }) {
+		return err
+	}
+	t, err := s.store.TenantKey(row.Tenant)
+	if err != nil {
+		return err
+	}
+	p.Heir = &command.MonitoredCustomer{Subject: &command.Subject{Id: s.store.NewID(id.Subject)}, Session: s.store.NewID(id.Session)}
+	var heir *keys.Subject
+	if heir, p.Heir.Subject.Key, err = t.NewSubject(p.Heir.Subject.Id); err != nil {
+		return err
+	}
+	if len(h.Queries) == 0 { // the session only has a judgement on an alert of the customer's own
+		h.Queries = append(h.Queries, records.Identity{Name: "Name not read"}.Query())
+	}
+	if p.Heir.Identity, err = screening.SealIdentities(heir, p.Heir.Session, h.Queries...); err != nil {
+		return err
+	}
+	for _, r := range history {
+		moved, err := screening.ResealRecord(r, u, heir, p.Heir.Session)
+		if err != nil {
+			return err
+		}
+		p.Records = append(p.Records, moved)
+	}
+	if err := s.screening.ApplyJudgements(row.Tenant, row.Subject, hits); err != nil {
+		return err
+	}
+	alerts, err := s.screening.SealNewAlerts(c, heir, p.Heir.Subject.Id, p.Heir.Session, hits)
+	for _, a := range alerts {
+		p.Heir.Raised = append(p.Heir.Raised, a.Raised)
+	}
+	return err
+}
+
+// PendingDetachment returns the proposal to detach a session, or nil.
+func (s *Service) PendingDetachment(c access.Caller, session string) (*command.Proposal, error) {
+	return state.Read(s.store.State, func(v *state.View) (*command.Proposal, error) { return v.PendingDeletion(c.Tenant, session) })
+}

@@ -1,0 +1,227 @@
+package customers
+
+import (
+	"cmp"
+	"context"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/customers/directory"
+	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// NoticeDays is how long before a review is due, or a document expires, the work lists and webhooks show it.
+const NoticeDays = 30
+
+// maxNoteText is a note's limit in characters, as for a record of enhanced due diligence.
+const maxNoteText = 4000
+
+// Kinds of Note.
+const (
+	RatingNote     = "rating"
+	ReviewNote     = "review"
+	WithdrawalNote = "consent_withdrawn"
+)
+
+// Note is what staff have recorded about a customer. It is stored sealed, as JSON.
+type Note struct {
+	Kind string `json:"kind"`
+	Text string `json:"text,omitempty"`
+	// Rating overrides that of the rules, which was ByRules. Empty leaves it to the rules again.
+	Rating  string `json:"rating,omitempty"`
+	ByRules string `json:"rating_of_rules,omitempty"`
+	// NextReview brings the next review forward.
+	NextReview time.Time `json:"next_review,omitzero"`
+
+	By string    `json:"-"`
+	At time.Time `json:"-"`
+}
+
+func notePlace(subject string) keys.FieldLocation { return records.Place("subjects", "note", subject) }
+
+// Rating explains a customer's risk.
+type Rating struct {
+	ByRules string
+	Why     []string // the texts of the rules that give ByRules
+	// Override is the note that counts instead of the rules, or nil. It lapses once the rules rate the customer higher
+	// than when it was made, so that it cannot hide a later true match.
+	Override *Note
+}
+
+func (r *Record) rate(by *ruleset.Risk) (string, Rating) {
+	var out Rating
+	out.ByRules, out.Why = by.Rate(r.facts)
+	for i, n := range slices.Backward(r.Notes) {
+		if n.Kind != RatingNote {
+			continue
+		}
+		if n.Rating == "" || ruleset.CompareRatings(out.ByRules, n.ByRules) > 0 && ruleset.CompareRatings(out.ByRules, n.Rating) > 0 {
+			break
+		}
+		out.Override = &r.Notes[i]
+		return n.Rating, out
+	}
+	return out.ByRules, out
+}
+
+// schedule sets the rating and the date of the next review.
+func (r *Record) schedule(periods []policy.RiskPeriod) {
+	r.Risk, r.Rating = r.rate(periods[len(periods)-1].Risk)
+	monitored := slices.ContainsFunc(r.sessions, func(x *command.Session) bool { return x.State == state.Monitored })
+	if r.onboarded.IsZero() && !monitored || r.first.Relationship == state.RelationshipEnded {
+		return
+	}
+	for i, p := range periods {
+		r.NextReview = r.dueUnder(p)
+		if i+1 < len(periods) && r.NextReview.Before(periods[i+1].Since) { // it was due before the rules changed
+			break
+		}
+	}
+	reviewed := r.lastReview(r.Risk)
+	for _, n := range r.Notes {
+		if !n.NextReview.IsZero() && !n.At.Before(reviewed) && n.NextReview.Before(r.NextReview) {
+			r.NextReview = n.NextReview
+		}
+	}
+	r.NextReview = r.NextReview.Truncate(24 * time.Hour)
+}
+
+// lastReview returns when a customer was last reviewed, or zero. A new verification counts as a review, except at a high
+// risk, where staff must have looked at the customer.
+func (r *Record) lastReview(rating string) time.Time {
+	last := later(r.onboarded, r.accepted)
+	if rating != ruleset.HighRisk {
+		last = later(last, r.verified)
+	}
+	for _, n := range r.Notes {
+		if n.Kind == ReviewNote {
+			last = later(last, n.At)
+		}
+	}
+	return last
+}
+
+// dueUnder returns when the next review is due under one version of the rules. Customers who would all be due at once
+// are spread by their ID: those from the bank's file over a whole period, and those whom the version finds overdue over
+// a quarter of one.
+func (r *Record) dueUnder(p policy.RiskPeriod) time.Time {
+	rating, _ := r.rate(p.Risk)
+	share := float64(crc32.ChecksumIEEE([]byte(r.Subject))) / (1 << 32)
+	spread := func(from time.Time, part float64) time.Time {
+		period := from.AddDate(0, p.Months(rating), 0).Sub(from)
+		return from.AddDate(0, 0, NoticeDays+1).Add(time.Duration(share * part * float64(period)))
+	}
+	due := spread(r.Since, 1)
+	if last := r.lastReview(rating); !last.IsZero() {
+		due = last.AddDate(0, p.Months(rating), 0)
+	}
+	if due.Before(p.Since) {
+		return spread(p.Since, 0.25)
+	}
+	return due
+}
+
+// Rate overrides a customer's rating, or with an empty one leaves it to the rules again. nextReview may be zero.
+func (s *Service) Rate(ctx context.Context, c access.Caller, subject, rating, reason string, nextReview time.Time,
+	idem *proposal.Idempotency) (*Record, error) {
+	switch {
+	case !c.HasRole(access.Compliance):
+		return nil, problem.New(problem.Forbidden, "only compliance can change a rating")
+	case rating != "" && !slices.Contains(ruleset.Ratings(), rating):
+		return nil, problem.New(problem.BadValue, "the rating must be low, medium or high, or left out for that of the rules").WithField("rating")
+	}
+	return s.noteOnRecord(ctx, c, subject, Note{Kind: RatingNote, Rating: rating, Text: reason, NextReview: nextReview}, "reason", audit.SubjectRate, idem)
+}
+
+// RecordReview records a periodic review, from which the next one is counted. nextReview may be zero.
+func (s *Service) RecordReview(ctx context.Context, c access.Caller, subject, findings string, nextReview time.Time,
+	idem *proposal.Idempotency) (*Record, error) {
+	return s.noteOnRecord(ctx, c, subject, Note{Kind: ReviewNote, Text: findings, NextReview: nextReview}, "note", audit.SubjectReview, idem)
+}
+
+// noteOnRecord checks and stores a note whose text is required, and returns the new record. field names the text in errors.
+func (s *Service) noteOnRecord(ctx context.Context, c access.Caller, subject string, n Note, field string, action audit.Action,
+	idem *proposal.Idempotency) (*Record, error) {
+	if n.Text = strings.TrimSpace(n.Text); !utf8.ValidString(n.Text) || utf8.RuneCountInString(n.Text) > maxNoteText ||
+		!strings.ContainsFunc(n.Text, unicode.IsLetter) {
+		return nil, problem.New(problem.BadValue, "the %s must be given in words, in at most %d characters", field, maxNoteText).WithField(field)
+	}
+	if !n.NextReview.IsZero() && directory.DayOf(n.NextReview) < directory.DayOf(s.store.Now()) {
+		return nil, problem.New(problem.BadValue, "the next review cannot be in the past").WithField("next_review")
+	}
+	if err := s.store.Cluster.Read(ctx); err != nil {
+		return nil, err
+	}
+	periods, err := s.policies.RiskPeriods(c.Tenant)
+	if err = cmp.Or(requireStaff(c), err); err != nil {
+		return nil, err
+	}
+	r, err := s.readRecord(c.Tenant, subject, periods)
+	if err != nil {
+		return nil, err
+	}
+	if n.At = s.store.Now(); n.Kind == RatingNote {
+		n.ByRules = r.Rating.ByRules
+	}
+	r.Notes = append(r.Notes, n)
+	if r.schedule(periods); r.NextReview.IsZero() && (n.Kind == ReviewNote || !n.NextReview.IsZero()) {
+		return nil, problem.New(problem.BadValue, "this person is not reviewed periodically: only verified and monitored customers are").
+			WithAdvice("decide their open case, or verify them, first")
+	}
+	if r.NextReview.Before(n.NextReview) {
+		return nil, problem.New(problem.BadValue, "a review can only be brought forward, and this one is due on %s", r.NextReview.Format(time.DateOnly)).
+			WithField("next_review")
+	}
+	if err := s.addNote(ctx, c, subject, n, action, idem); err != nil {
+		return nil, err
+	}
+	return s.Record(ctx, c, subject)
+}
+
+// WithdrawConsent records that a person has withdrawn their consent. That cancels their unfinished sessions and ends
+// re-authentication. It deletes nothing, and does not end screening, a hold, a blocklist entry or the duplicate search.
+func (s *Service) WithdrawConsent(ctx context.Context, c access.Caller, subject string, idem *proposal.Idempotency) error {
+	return s.addNote(ctx, c, subject, Note{Kind: WithdrawalNote}, audit.ConsentWithdraw, idem)
+}
+
+func (s *Service) addNote(ctx context.Context, c access.Caller, subject string, n Note, action audit.Action, idem *proposal.Idempotency) error {
+	if err := s.store.RequireCustomerRecords("ratings, reviews and withdrawals of consent cannot be recorded"); err != nil {
+		return err
+	}
+	u, err := s.store.SubjectKey(c.Tenant, subject)
+	if err != nil {
+		return err
+	}
+	p := &command.NoteSubject{Subject: subject, WithdrawsConsent: n.Kind == WithdrawalNote}
+	if p.Note, err = records.SealJSON(u, notePlace(subject), n); err != nil {
+		return err
+	}
+	e := proposal.Event(c, action, "subject", subject)
+	if e.Subject = subject; n.Text != "" { // the log outlives an erasure, so it gets only commitments
+		values := []audit.Opening{{Field: "note", Value: n.Text}}
+		if n.Kind == RatingNote {
+			values = append(values, audit.Opening{Field: "rating", Value: cmp.Or(n.Rating, "rules")})
+		}
+		if err := s.store.AddCommitments(e, u, c.Tenant, values...); err != nil {
+			return err
+		}
+	}
+	a, err := s.store.Propose(ctx, c, command.Type_NOTE_SUBJECT, p, idem, e)
+	for _, cancelled := range a.GetSessions() {
+		s.jobs.NotifyChanged(cancelled)
+	}
+	return err
+}

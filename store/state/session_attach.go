@@ -1,0 +1,89 @@
+package state
+
+import (
+	"slices"
+	"strings"
+
+	"gatehouse/store/command"
+)
+
+// Attachments are evidence in slots that no upload can name, so that retention, erasure, backups, the storage tier and
+// exports treat them like pictures.
+const attachmentPrefix = "attachment_"
+
+// MaxAttachments limits the attachments of a session. A thorough due diligence has about ten.
+const MaxAttachments = 100
+
+// AttachmentSlot returns the slot of the attachment with an id.
+func AttachmentSlot(id string) string { return attachmentPrefix + id }
+
+// IsAttachment reports whether evidence is a file of due diligence, which no verification reads.
+func IsAttachment(e *command.Evidence) bool { return strings.HasPrefix(e.Slot, attachmentPrefix) }
+
+// Attachments returns the attachments of a session, the oldest first.
+func Attachments(s *command.Session) []*command.Evidence {
+	return slices.DeleteFunc(slices.Clone(s.Evidence), func(e *command.Evidence) bool { return !IsAttachment(e) })
+}
+
+// AcceptsAttachments reports whether a session is decided or under review, or is a monitoring record.
+func AcceptsAttachments(s *command.Session) bool {
+	return s.State != Erased && (s.Outcome != "" || IsMonitoring(s))
+}
+
+// attach adds an attachment to a session, or removes one.
+func (a *applier) attach(p *command.Attach) error {
+	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, p.Session))
+	if err != nil {
+		return err
+	}
+	if s == nil {
+		return refuse(NoSession)
+	}
+	u, err := a.loadLivePerson(s.Subject)
+	switch {
+	case err != nil:
+	case !AcceptsAttachments(s):
+		err = refuse(SessionClosed)
+	case p.Remove != "":
+		err = a.removeAttachment(u, s, p.Remove)
+	default:
+		err = a.addAttachment(s, p.Evidence)
+	}
+	if err != nil {
+		return err
+	}
+	return a.saveSession(s)
+}
+
+func (a *applier) addAttachment(s *command.Session, e *command.Evidence) error {
+	t, err := a.loadTenant()
+	switch {
+	case err != nil:
+		return err
+	case !isValidName(e.GetId()) || !isValidName(e.Blob) || len(e.About) == 0 || t.Test != "": // a test tenant holds no real files
+		return refuse(Malformed)
+	case a.get(blobs, key(e.Blob)) != nil || EvidenceIn(s, AttachmentSlot(e.Id)) != nil:
+		return refuse(Exists)
+	case len(Attachments(s)) >= MaxAttachments:
+		return refuse(TooManyAttachments)
+	}
+	s.Evidence = append(s.Evidence, &command.Evidence{Id: e.Id, Slot: AttachmentSlot(e.Id), Class: e.Class, Blob: e.Blob, Stored: e.Stored, Size: e.Size,
+		AddedNs: a.ProposedAtNs, About: e.About, By: a.Actor})
+	a.put(blobs, key(e.Blob), key(a.Tenant, s.Id))
+	a.answer.Id, a.answer.Named = e.Id, append(a.answer.Named, e.Blob)
+	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, e.Stored))})
+	return a.countStoredBytes(a.Tenant, s.Id, e.Stored)
+}
+
+func (a *applier) removeAttachment(u *command.Subject, s *command.Session, id string) error {
+	e := EvidenceIn(s, AttachmentSlot(id))
+	switch {
+	case e == nil:
+		return refuse(NoAttachment)
+	case isSessionHeld(a, u, s.Id):
+		return refuse(OnHold)
+	}
+	a.answer.Id = id
+	s.Evidence = slices.DeleteFunc(s.Evidence, func(o *command.Evidence) bool { return o == e })
+	return a.deleteEvidence(e)
+}

@@ -1,0 +1,161 @@
+package state
+
+import (
+	"errors"
+	"slices"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// sinceCustomerRecords is the version from which customers have notes and attachments, and every decision and link
+// can be corrected.
+const sinceCustomerRecords = 6
+
+// SupportsCustomerRecords reports whether every node knows ratings, attachments, corrections and their webhook events.
+func (v *View) SupportsCustomerRecords() bool { return v.Version() >= sinceCustomerRecords }
+
+// MaxSubjectNotes limits the notes of a subject: a review and a rating a year for a lifetime.
+const MaxSubjectNotes = 200
+
+// loadLivePerson returns a subject of the command's tenant that is a person, and is not erased.
+func (a *applier) loadLivePerson(subject string) (*command.Subject, error) {
+	u, err := loadOptional[command.Subject](a, subjects, key(a.Tenant, subject))
+	switch {
+	case err != nil:
+		return nil, err
+	case u == nil || !IsPerson(u):
+		return nil, refuse(NoSubject)
+	case a.isErased(u):
+		return nil, refuse(SubjectErased)
+	}
+	return u, nil
+}
+
+// noteSubject adds a note to a subject. It stays with that subject, so that undoing a link takes it along.
+func (a *applier) noteSubject(p *command.NoteSubject) error {
+	u, err := a.loadLivePerson(p.Subject)
+	switch {
+	case err != nil:
+		return err
+	case len(p.Note) == 0:
+		return refuse(Malformed)
+	case len(u.Notes) >= MaxSubjectNotes:
+		return refuse(TooManyNotes)
+	}
+	a.answer.Id = u.Id
+	u.Notes = append(u.Notes, &command.Note{By: a.Actor, AtNs: a.ProposedAtNs, Sealed: p.Note})
+	if err := a.store(subjects, key(a.Tenant, u.Id), u); err != nil || !p.WithdrawsConsent {
+		return err
+	}
+	return a.withdrawConsent(u.Id)
+}
+
+// withdrawConsent ends what rests on a person's consent alone: collecting pictures, and re-authentication with the face
+// on file. Screening, holds, the blocklist and the duplicate search rest on the law, and go on.
+func (a *applier) withdrawConsent(subject string) error {
+	defer func(id string) { a.answer.Id = id }(a.answer.Id)
+	for _, id := range linkedSubjects(a, a.Tenant, subject) {
+		u, err := load[command.Subject](a, subjects, key(a.Tenant, id))
+		if err != nil {
+			return corruptRowError(subjects, key(a.Tenant, id), err)
+		}
+		u.ConsentWithdrawnNs = a.monotonicTime()
+		if err := a.store(subjects, key(a.Tenant, id), u); err != nil {
+			return err
+		}
+	}
+	for _, id := range recentSessionsOfPerson(a, a.Tenant, subject) {
+		s, err := load[command.Session](a, sessions, key(a.Tenant, id))
+		if err != nil {
+			return corruptRowError(sessions, key(a.Tenant, id), err)
+		}
+		if !IsCancellable(s) {
+			continue
+		}
+		a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(audit.SessionCancel), ObjectType: "session", ObjectId: id,
+			Subject: s.Subject, Result: string(audit.OK), Reason: "consent_withdrawn"})
+		if err := a.cancelSession(&command.CancelSession{Session: id}); err != nil {
+			return err
+		}
+	}
+	return a.notifyOfSubject(subject, EventConsentWithdrawn, nil)
+}
+
+// recentSessionsOfPerson returns as many of a person's sessions as one entry may change, the newest first.
+func recentSessionsOfPerson(r scanner, tenant, subject string) []string {
+	ids := sessionsOfPerson(r, tenant, subject)
+	slices.Sort(ids)
+	slices.Reverse(ids)
+	return ids[:min(len(ids), maxFollowers)]
+}
+
+// HasConsent reports whether the consent that was given for a session still stands.
+func (v *View) HasConsent(s *command.Session) (bool, error) { return hasConsent(v, s) }
+
+func hasConsent(r reader, s *command.Session) (bool, error) {
+	u, err := load[command.Subject](r, subjects, key(s.Tenant, s.Subject))
+	return u.GetConsentWithdrawnNs() == 0 || u.ConsentWithdrawnNs < s.CreatedNs, err
+}
+
+// announceDue tells the webhooks what is due for some customers. The dates are sealed, because they would reveal a
+// rating and a document's expiry.
+func (a *applier) announceDue(p *command.AnnounceDue) error {
+	if len(p.Subjects) > maxPerTick {
+		return refuse(Malformed)
+	}
+	for _, due := range p.Subjects {
+		u, err := a.loadLivePerson(due.GetId())
+		if errors.As(err, &refusalError{}) { // erased meanwhile
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		u.Due = due.Due
+		if err := errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.notifyOfSubject(u.Id, EventDue, u.Due)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// metaReviewsSince is the key of the time at which periodic reviews began, if there were sessions by then.
+var metaReviewsSince = []byte("reviews_since")
+
+// maxRiskPeriods limits the changes of the rules on risk that a tenant's row remembers.
+const maxRiskPeriods = 16
+
+// noteRiskPeriod records that newly activated rules rate customers differently.
+func (a *applier) noteRiskPeriod(kind string, s *command.Standing) error {
+	if kind != Rules || !a.isVersionActive(sinceCustomerRecords) {
+		return nil
+	}
+	p, err := loadOptional[command.Policy](a, policies, key(a.Tenant, kind, uint64Key(s.Number)))
+	var was []byte
+	if n := len(s.RiskPeriods); n > 0 {
+		was = s.RiskPeriods[n-1].Sum
+	}
+	if err == nil && !slices.Equal(was, p.GetRiskSum()) {
+		s.RiskPeriods = append(s.RiskPeriods, &command.RiskPeriod{Number: s.Number, Sum: p.GetRiskSum(), SinceNs: a.ProposedAtNs})
+		s.RiskPeriods = s.RiskPeriods[max(0, len(s.RiskPeriods)-maxRiskPeriods):]
+	}
+	return err
+}
+
+// RiskPeriods returns the versions of a tenant's rules that have rated its customers, the oldest first. The first is
+// the built-in one, from the time at which this cluster began to schedule the tenant's reviews.
+func (v *View) RiskPeriods(tenant string) ([]*command.RiskPeriod, error) {
+	t, err1 := v.Tenant(tenant)
+	s, err2 := loadOptional[command.Standing](v, policyStatuses, key(tenant, Rules))
+	first := &command.RiskPeriod{SinceNs: max(int64(metaUint64(v, metaReviewsSince)), t.GetImported().GetAtNs())}
+	if !v.SupportsCustomerRecords() { // it begins with the finalisation, so nothing is due yet
+		first.SinceNs = v.Time() - v.Time()%nsPerDay + nsPerDay
+	}
+	if later := s.GetRiskPeriods(); len(later) > 0 {
+		first.SinceNs = min(first.SinceNs, later[0].SinceNs)
+	}
+	return append([]*command.RiskPeriod{first}, s.GetRiskPeriods()...), errors.Join(err1, err2)
+}
+
+const nsPerDay = 24 * 60 * 60 * 1e9
