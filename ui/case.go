@@ -136,9 +136,15 @@ type EarlierMatch struct {
 // HitGroup holds screening hits that mean one party, and can be judged at once.
 type HitGroup struct {
 	ID        string
-	Hits      []Hit
+	Hits      []CaseHit
 	Alerts    int
 	Rationale string // the value of the form
+}
+
+// CaseHit is a hit that can be judged.
+type CaseHit struct {
+	Hit
+	ListName string // identifies the list in a form, whereas List is its title
 }
 
 // ScreeningHistory holds a customer's alerts and judgements.

@@ -89,12 +89,12 @@ func (d *Decision) Summary() []SignalRow {
 	return all[:min(len(all), max(summaryRows, d.Failures()))]
 }
 
-// Brief returns a check's value in a few characters, with its threshold if it is on a scale, or else its result.
+// Brief returns a check's value in a few characters, with its threshold if it is on a scale, or "" if it has none.
 func (s SignalRow) Brief() string {
 	value, _, _ := strings.Cut(s.Value, " (")
 	switch {
 	case value == "–":
-		return string(s.Result)
+		return ""
 	case s.Strip != nil:
 		return value + ", needs " + s.Needed
 	}

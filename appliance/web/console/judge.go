@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/ui"
 )
@@ -40,7 +41,8 @@ func (v *requestContext) addHits(p *ui.Case, c *review.Case, r *screening.Result
 	for _, hits := range r.Groups() {
 		g := ui.HitGroup{ID: hits[0].Group}
 		for _, h := range hits {
-			one := hitView(&h, who)
+			one := ui.CaseHit{Hit: hitView(&h, who), ListName: h.List}
+			one.List = wording.List(h.List)
 			if h.ReversalBy != "" {
 				one.ReversalBy = v.Staff.Name(v.who.Tenant, h.ReversalBy)
 			}
@@ -88,8 +90,8 @@ func (v *requestContext) screeningHistory(subject string) (ui.ScreeningHistory, 
 func (v *requestContext) historyView(h *review.ScreeningHistory) ui.ScreeningHistory {
 	out := ui.ScreeningHistory{KnownPEP: h.KnownPEP}
 	for _, e := range h.Events {
-		row := ui.ScreeningEvent{At: e.At, What: screening.DescribeEvent(e.Kind), Rationale: e.Note, List: e.List, Version: e.Version, Entry: e.Entry,
-			Name: e.Name}
+		row := ui.ScreeningEvent{At: e.At, What: screening.DescribeEvent(e.Kind), Rationale: e.Note, List: wording.List(e.List), Version: e.Version,
+			Entry: e.Entry, Name: e.Name}
 		if e.By != "" {
 			row.Who = v.Staff.Name(v.who.Tenant, e.By)
 		}

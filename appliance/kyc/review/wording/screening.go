@@ -27,3 +27,10 @@ func TrueMatches(history []screening.Event) (all []string) {
 	slices.Sort(all)
 	return slices.Compact(all)
 }
+
+// List returns the title of a publisher's list. A list that the bank has named keeps its name.
+func List(name string) string {
+	return lookup([]Label{{"ofac-sdn", "OFAC SDN List"}, {"ofac-consolidated", "OFAC Non-SDN Lists"}, {"us-csl", "US Consolidated Screening List"},
+		{"un", "UN Security Council List"}, {"eu", "EU Financial Sanctions List"}, {"uk", "UK Sanctions List"}, {"uk-ofsi", "UK OFSI List"},
+		{"seco", "Swiss SECO List"}, {"opensanctions", "OpenSanctions"}, {"opensanctions-peps", "OpenSanctions PEPs"}}, name)
+}

@@ -13,7 +13,7 @@ import (
 
 // Measurement returns a signal's value and what is required of it, with their unit. Each is a dash if there is none.
 func Measurement(s *engine.Signal) (value, required string) {
-	if s.Value == nil || s.Unit == "boolean" {
+	if s.Value == nil || s.Unit == ruleset.Fact || s.Unit == alerts { // the finding says it all
 		return "–", "–"
 	}
 	digits := 2
@@ -36,6 +36,9 @@ func Measurement(s *engine.Signal) (value, required string) {
 	}
 	return value, required
 }
+
+// Score returns a decision's score, which the rules count from 0 to 100, on the scale of all other scores: from 0 to 1.
+func Score(score float64) string { return strconv.FormatFloat(score/100, 'f', 2, 64) }
 
 // IsUnitScale reports whether a unit ranges from 0 to 1, with higher being better.
 func IsUnitScale(unit string) bool {
@@ -94,12 +97,12 @@ func Counterfactual(d *records.Decision) string {
 	for _, c := range d.Nearest.Changes {
 		i := slices.IndexFunc(d.Signals, func(s engine.Signal) bool { return s.Name == c.Signal })
 		if c.Value == nil || i < 0 || d.Signals[i].Value == nil {
-			all = append(all, "the check “"+ruleset.Label(c.Signal)+"” had passed")
+			all = append(all, "the check “"+checkOf(c.Signal).topic+"” had passed")
 			continue
 		}
 		s := &d.Signals[i]
 		digits := Digits(*c.Value, *s.Value)
-		all = append(all, fmt.Sprintf("the check “%s” had measured %s instead of %s", ruleset.Label(c.Signal),
+		all = append(all, fmt.Sprintf("the check “%s” had measured %s instead of %s", checkOf(c.Signal).topic,
 			formatQuantity(*c.Value, digits, s.Unit), formatQuantity(*s.Value, digits, s.Unit)))
 	}
 	return fmt.Sprintf("The outcome would be “%s” if %s.", State(d.Nearest.Outcome), strings.Join(all, " and "))

@@ -30,6 +30,24 @@ func TestMeasurement(t *testing.T) {
 	}
 }
 
+func TestFinding(t *testing.T) {
+	for want, s := range map[string]engine.Signal{
+		"Sanctions: 1 alert":            {Name: ruleset.Sanctions, Status: engine.Failed, Value: new(1.0), Unit: ruleset.Lookup(ruleset.Sanctions).Unit},
+		"PEP: no alert":                 {Name: ruleset.PEP, Status: engine.Passed},
+		"Blocklist: not checked":        {Name: ruleset.NotListed},
+		"Specimen marks: found, waived": {Name: ruleset.NotSpecimen, Status: engine.Passed, Note: "waived: specimens are accepted"},
+	} {
+		if got := wording.Finding(&s); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	for _, s := range ruleset.Signals() {
+		if got := wording.Finding(&engine.Signal{Name: s.Name, Status: engine.Failed}); strings.HasSuffix(got, ": failed") {
+			t.Errorf("%q does not say what was found: add %s to checkOf", got, s.Name)
+		}
+	}
+}
+
 func TestNote(t *testing.T) {
 	two := 2.0
 	for note, want := range map[string]string{"compared with 1 faces": "compared with 1 face", "compared with 11 faces": "compared with 11 faces",
@@ -47,7 +65,7 @@ func TestCounterfactual(t *testing.T) {
 	var d records.Decision
 	err := json.Unmarshal([]byte(`{"signals":[{"name":"selfie.liveness","value":0.6981,"unit":"P(live)"}],
 		"nearest":{"outcome":"approved","changes":[{"signal":"selfie.liveness","value":0.7},{"signal":"subject.expected_name"}]}}`), &d)
-	const want = "The outcome would be “approved” if the check “Live person” had measured 0.700 instead of 0.698 and the check “Name as expected” had passed."
+	const want = "The outcome would be “approved” if the check “Liveness” had measured 0.700 instead of 0.698 and the check “Name” had passed."
 	if got := wording.Counterfactual(&d); err != nil || got != want {
 		t.Errorf("got %q, %v", got, err)
 	}

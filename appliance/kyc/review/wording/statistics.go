@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/engine"
 )
 
 // FraudSignal says what it means that a signal has failed. The signal's own label will not do in a list of findings,
@@ -20,7 +21,7 @@ func FraudSignal(name string) string {
 		ruleset.SameFace: "Face changed",
 		ruleset.NoHit:    "Screening hit, any list", ruleset.Sanctions: "Sanctions hit", ruleset.PEP: "PEP hit", ruleset.AdverseMedia: "Adverse media hit",
 		ruleset.OwnList: "Hit on the bank's own list",
-	}[name], "Check failed: "+ruleset.Label(name))
+	}[name], Finding(&engine.Signal{Name: name, Status: engine.Failed}))
 }
 
 // RetakeReason returns a short label for the reason of a retake. Unlike the queue, it tells a selfie's faults apart,
