@@ -58,7 +58,7 @@ type Section struct {
 	Blocks  []Block
 }
 
-// Block is a Heading, a Paragraph, a Notice, Facts, a Table or Pictures.
+// Block is a Heading, a Paragraph, a Notice, Facts, a Grid, a Table or Pictures.
 type Block interface{ kind() string }
 
 // Tone colours a text by what it means. Colour never stands alone, so the words must say the same.
@@ -109,6 +109,14 @@ type Fact struct {
 	Text  Text
 }
 
+// Grid sets facts side by side, each below its label if it has one. It takes less room than Facts.
+type Grid struct {
+	Columns int // from 1 to 4
+	Facts   Facts
+	// Fine is small print without rules, for evidence that is looked up rather than read.
+	Fine bool
+}
+
 // Table is a table whose head is repeated on every page. The widths of its columns follow from their contents.
 type Table struct {
 	Columns []Column
@@ -144,11 +152,14 @@ type Picture struct {
 	// If Data is empty or damaged, an empty frame is shown, and Note should say why.
 	Data          []byte
 	Caption, Note string
+	// Small pictures stand five in a row, unless one of the others is large.
+	Small bool
 }
 
 func (Heading) kind() string   { return "heading" }
 func (Paragraph) kind() string { return "paragraph" }
 func (Notice) kind() string    { return "notice" }
 func (Facts) kind() string     { return "facts" }
+func (Grid) kind() string      { return "grid" }
 func (Table) kind() string     { return "table" }
 func (Pictures) kind() string  { return "pictures" }

@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// The page is A4 with margins of 20 mm at the sides. Vertical positions are measured from its top.
+// The page is A4 with margins of 15 mm at the sides. Vertical positions are measured from its top.
 const (
 	pageWidth, pageHeight = 595.28, 841.89
-	margin                = 56.7
+	margin                = 42.5
 	bodyWidth             = pageWidth - 2*margin
-	bodyTop, bodyBottom   = 76.0, pageHeight - 64
-	bodySize, tableSize   = 9.0, 8.0
-	blockGap              = 9.0
+	bodyTop, bodyBottom   = 60.0, pageHeight - 50
+	bodySize, tableSize   = 8.5, 7.5
+	fineSize              = 7.0
+	blockGap              = 6.0
 	cellPadding           = 5.0
 )
 
@@ -77,14 +78,14 @@ func (l *layout) wide(r row, inset float64, text ...[]shaped) {
 }
 
 func (l *layout) title(d *Document) {
-	l.wide(row{}, 0, l.text(d.Title, style{bold, 20, brand}), l.text(d.Subtitle, style{regular, 11, muted}))
+	l.wide(row{}, 0, l.text(d.Title, style{bold, 17, brand}), l.text(d.Subtitle, style{regular, 11, muted}))
 	l.rows = append(l.rows, row{gap: 3})
 }
 
 func (l *layout) section(number int, s Section) {
 	title := fmt.Sprintf("%d. %s", number, s.Title)
-	l.wide(row{gap: 18, padding: 2.5, rule: brand, keepWithNext: len(s.Blocks) > 0, newPage: s.NewPage, bookmark: title}, 0,
-		l.text(title, style{bold, 12, brand}))
+	l.wide(row{gap: 9, padding: 1, rule: brand, keepWithNext: len(s.Blocks) > 0, newPage: s.NewPage, bookmark: title}, 0,
+		l.text(title, style{bold, 10.5, brand}))
 }
 
 func (l *layout) block(b Block) {
@@ -92,16 +93,18 @@ func (l *layout) block(b Block) {
 	gap := blockGap
 	switch b := b.(type) {
 	case Heading:
-		gap = 12
-		l.wide(row{keepWithNext: true}, 0, l.text(string(b), style{bold, 10, ink}))
+		gap = 7
+		l.wide(row{keepWithNext: true}, 0, l.text(string(b), style{bold, 9, ink}))
 	case Paragraph:
 		l.wide(row{}, 0, l.text(string(b), style{regular, bodySize, ink}))
 	case Notice:
 		accent, background := b.Tone.colours()
-		l.wide(row{padding: 7, background: background, bar: accent}, 12,
+		l.wide(row{padding: 4, background: background, bar: accent}, 12,
 			l.text(b.Title, style{bold, 10.5, accent}), l.text(b.Text, style{regular, bodySize, ink}))
 	case Facts:
 		l.facts(b)
+	case Grid:
+		l.grid(b)
 	case Table:
 		l.table(b)
 	case Pictures:
@@ -128,12 +131,29 @@ func (l *layout) value(t Text, size float64) []shaped {
 }
 
 func (l *layout) facts(facts Facts) {
-	const labelWidth, valueX = 132.0, 142.0
+	const labelWidth, valueX = 112.0, 120.0
 	for i, f := range facts {
-		l.rows = append(l.rows, row{padding: 3, rule: hairline, keepWithNext: i == 0 && len(facts) > 1, cells: []cell{
+		l.rows = append(l.rows, row{padding: 2, rule: hairline, keepWithNext: i == 0 && len(facts) > 1, cells: []cell{
 			{width: labelWidth, lines: wrap(l.text(f.Label, style{regular, bodySize, muted}), labelWidth)},
 			{x: valueX, width: bodyWidth - valueX, lines: wrap(l.value(f.Text, bodySize), bodyWidth-valueX)},
 		}})
+	}
+}
+
+func (l *layout) grid(g Grid) {
+	const between = 8.0
+	n := max(g.Columns, 1)
+	width := (bodyWidth+between)/float64(n) - between
+	for some := range slices.Chunk(g.Facts, n) {
+		r, size := row{padding: 1.5, rule: hairline}, bodySize
+		if g.Fine {
+			r, size = row{}, fineSize
+		}
+		for i, f := range some {
+			text := append(l.text(f.Label, style{regular, fineSize, muted}), l.value(f.Text, size)...)
+			r.cells = append(r.cells, cell{x: float64(i) * (width + between), width: width, lines: wrap(text, width)})
+		}
+		l.rows = append(l.rows, r)
 	}
 }
 
@@ -156,7 +176,7 @@ func (l *layout) table(t Table) {
 	widths := columnWidths(texts, bodyWidth-2*padding*float64(len(columns)))
 	var head *row
 	for _, cells := range texts {
-		r, x := row{padding: 3.5, rule: hairline, head: head}, padding
+		r, x := row{padding: 1.5, rule: hairline, head: head}, padding
 		for i, text := range cells {
 			lines := wrap(text, widths[i])
 			for k := range lines {
@@ -216,7 +236,7 @@ func (l *layout) pictures(pictures Pictures) {
 	n := pictures.perRow()
 	width := (bodyWidth - between*float64(n-1)) / float64(n)
 	for some := range slices.Chunk(pictures, n) {
-		r := row{gap: blockGap, frame: min(width, 165)}
+		r := row{gap: blockGap, frame: min(0.7*width, 135)}
 		for i, p := range some {
 			caption := append(l.text(p.Caption, style{bold, tableSize, ink}), l.text(p.Note, style{regular, tableSize - 0.5, muted})...)
 			r.cells = append(r.cells, cell{x: float64(i) * (width + between), width: width, lines: wrap(caption, width), picture: p.Data})

@@ -181,7 +181,7 @@ func (s *shaper) running(d *Document) running {
 
 // decorate draws the header and the footer of every page.
 func (p *paginator) decorate(r running) {
-	const headerY, footerY, right = 42.0, pageHeight - 46, pageWidth - margin
+	const headerY, footerY, right = 34.0, pageHeight - 40, pageWidth - margin
 	titleX := margin
 	if len(r.issuer.glyphs) > 0 {
 		titleX += r.issuer.width() + 8

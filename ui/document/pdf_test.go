@@ -152,7 +152,7 @@ func TestPageBreaks(t *testing.T) {
 }
 
 func TestHeadingsStayWithTheirBlock(t *testing.T) {
-	for lines := 42; lines < 55; lines++ {
+	for lines := 48; lines < 61; lines++ {
 		data, _ := renderPDF(t, &Document{Summary: []Block{Paragraph(strings.Repeat("x\n", lines))},
 			Sections: []Section{{Title: "Section", Blocks: []Block{Heading("Heading"), events(1)}}}}, builtInFonts)
 		for _, page := range pageTexts(t, data) {
@@ -253,7 +253,8 @@ func FuzzText(f *testing.F) {
 		value := Text{Value: text, Note: text, Tone: Warning, Code: columns%2 == 0}
 		d := &Document{Title: text, Subtitle: text, Issuer: text, Reference: text, Footer: text, Language: text}
 		d.Sections = []Section{{Title: text, Blocks: []Block{
-			Heading(text), Paragraph(text), Notice{Bad, text, text}, Facts{{text, value}}, Pictures{{[]byte(text), text, text}}, Table{Empty: text}, nil,
+			Heading(text), Paragraph(text), Notice{Bad, text, text}, Facts{{text, value}}, Pictures{{[]byte(text), text, text, false}}, Table{Empty: text}, nil,
+			Grid{Columns: 2, Facts: Facts{{text, value}}},
 			Table{Columns: []Column{{Title: text}}, Rows: [][]Text{append(make([]Text, columns), value), nil}}, Paragraph("the end")}}}
 		data, result := renderPDF(t, d, builtInFonts)
 		if pages := pageTexts(t, data); len(pages) != result.Pages || !strings.Contains(pages[len(pages)-1], "the end") {

@@ -5,6 +5,7 @@ import (
 	"image"
 	"image/jpeg"
 	_ "image/png" // registers the format
+	"slices"
 
 	"golang.org/x/image/draw"
 )
@@ -54,6 +55,9 @@ func newPhoto(data []byte) *photo {
 
 // perRow returns how many of the pictures stand side by side.
 func (p Pictures) perRow() int {
+	if !slices.ContainsFunc(p, func(one Picture) bool { return !one.Small }) {
+		return 5
+	}
 	if len(p) == 3 || len(p) > 4 {
 		return 3
 	}

@@ -60,10 +60,10 @@ func sample(t testing.TB) *Document {
 				{"Face match", Text{Value: "0.62 ≥ 0.40 → match", Note: "False match rate of 1 in 1,000", Tone: Warning}},
 				{"With vowels", Plain("مُحَمَّد (أبو 25) and שָׂרָה")}, {"Typed", Plain("invoice\u202Efdp.exe <b>(x)</b>")}}}},
 			{Title: "Pictures", Blocks: []Block{Pictures{
-				{pngFile(t, 1500, 950), "Document", ""}, {portrait, "Selfie", "Taken at the branch"}, {nil, "Back", "Erased"}}}},
+				{pngFile(t, 1500, 950), "Document", "", false}, {portrait, "Selfie", "Taken at the branch", false}, {nil, "Back", "Erased", false}}}},
 			{Title: "Notes", Blocks: []Block{Paragraph(strings.Repeat("The customer came to the branch with the original. ", 8) + strings.Repeat("W", 250)),
 				Paragraph(strings.Repeat("حضر العميل إلى الفرع ومعه جواز السفر رقم AB123 الأصلي. ", 5)), Table{}}},
-			{Title: "Audit trail", Blocks: []Block{events(30)}},
+			{Title: "Audit trail", Blocks: []Block{Grid{Columns: 3, Facts: facts}, events(30)}},
 		}}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"gatehouse/appliance/kyc/review/wording"
@@ -39,16 +38,17 @@ func (r *KYC) layOut() *document.Document {
 		d.Summary = append(d.Summary, document.Notice{Tone: document.Warning, Title: "Not for the customer",
 			Text: "This report shows suspicions and screening alerts. The data copy is what answers a subject access request."})
 	}
-	d.Summary = append(d.Summary, r.facts())
-	add("Customer", r.customerFacts())
-	if r.Session == "" {
+	shown := r.identified()
+	d.Summary = append(append(d.Summary, r.identityGrid(shown)), shown.mainPictures()...)
+	d.Summary = append(d.Summary, r.customerGrid())
+	if len(r.Sessions) != 1 {
 		add("Sessions", r.overview()...)
 	}
 	brief := map[string]bool{}
 	for _, x := range r.Sessions {
 		brief[x.ID] = x.brief
-		parts := x.parts()
-		if r.Session != "" {
+		parts := x.parts(x == shown)
+		if len(r.Sessions) == 1 {
 			d.Sections = append(d.Sections, parts...)
 			continue
 		}
@@ -58,16 +58,14 @@ func (r *KYC) layOut() *document.Document {
 		}
 		add(x.kind()+" of "+formatDay(x.CreatedAt), blocks...)
 	}
-	add("Screening history of the customer", r.Screening.blocks()...)
-	add("Blocklist", blocklistTable(r.Blocklist))
-	add("Legal holds", holdsTable(r.Holds))
-	add("Audit log", trailBlocks(r.AuditLog, func(e Event) bool { return !brief[e.Session] })...)
+	add("Screening history, blocklist and legal holds", r.standingBlocks()...)
+	add("Audit log", append(trailBlocks(r.AuditLog, func(e Event) bool { return !brief[e.Session] }), r.colophon())...)
 	return d
 }
 
-// headline returns the outcome of the session that matters most: one in review, or else the newest decided one.
+// foremost returns the session that matters most: one in review, or else the newest decided one.
 // An abandoned attempt must not hide an approval.
-func (r *KYC) headline() document.Notice {
+func (r *KYC) foremost() *Session {
 	i := slices.IndexFunc(r.Sessions, func(x *Session) bool { return x.State == state.InReview })
 	isDecided := func(x *Session) bool { return x.State == state.Approved || x.State == state.Rejected }
 	if i < 0 { // other kinds say less about the customer
@@ -76,7 +74,11 @@ func (r *KYC) headline() document.Notice {
 	if i < 0 {
 		i = slices.IndexFunc(r.Sessions, isDecided)
 	}
-	x := r.Sessions[max(i, 0)]
+	return r.Sessions[max(i, 0)]
+}
+
+func (r *KYC) headline() document.Notice {
+	x := r.foremost()
 	n := x.outcome()
 	if len(r.Sessions) > 1 {
 		n.Title = fmt.Sprintf("%s of %s: %s", x.kind(), formatDay(x.CreatedAt), wording.State(x.State))
@@ -84,7 +86,38 @@ func (r *KYC) headline() document.Notice {
 	return n
 }
 
-func (r *KYC) customerFacts() document.Facts {
+// identified returns the session whose document and pictures the first page shows. It is empty if there is none.
+func (r *KYC) identified() *Session {
+	if i := slices.IndexFunc(r.Sessions, func(x *Session) bool { return x.ID == r.Customer.Source }); i >= 0 {
+		return r.Sessions[i]
+	}
+	if len(r.Sessions) == 0 {
+		return &Session{}
+	}
+	return r.foremost()
+}
+
+// identityGrid says who the customer is, and by which document. It shows a dash for what is not known.
+func (r *KYC) identityGrid(x *Session) document.Grid {
+	u, kind, read := r.Customer, "", map[string]string{}
+	if d := x.Document; d != nil {
+		kind = words(d.Type)
+		for _, f := range d.Fields {
+			read[f.Name] = cmp.Or(f.Chip, f.MRZ, f.Barcode, f.Printed)
+		}
+	}
+	if m := x.Monitored; m != nil {
+		read["nationality"] = strings.Join(m.Nationalities, ", ")
+	}
+	all := document.Facts{fact("Name", u.Name), fact("Date of birth", u.Birth), fact("Nationality", read["nationality"]), fact("Bank's reference", u.Reference),
+		fact("Document", kind), fact("Document number", u.Number), fact("Issued by", read["issuer"]), fact("Expires", read["expiry"])}
+	for i := range all {
+		all[i].Text.Value = cmp.Or(all[i].Text.Value, "–")
+	}
+	return grid(4, all...)
+}
+
+func (r *KYC) customerGrid() document.Grid {
 	u, source := r.Customer, ""
 	if i := slices.IndexFunc(r.Sessions, func(x *Session) bool { return x.ID == u.Source }); i >= 0 {
 		switch x := r.Sessions[i]; {
@@ -97,15 +130,14 @@ func (r *KYC) customerFacts() document.Facts {
 		}
 		source += " (session of " + formatDay(r.Sessions[i].CreatedAt) + ", " + wording.State(r.Sessions[i].State) + ")"
 	}
-	return facts(fact("Name", cmp.Or(u.Name, "No name has been read or entered")), fact("Date of birth", u.Birth), fact("Document number", u.Number),
-		fact("Identity", source), fact("Bank's reference", u.Reference), code("Customer ID", u.Subject), code("Also on file as", strings.Join(u.Linked, "\n")),
+	return grid(3, fact("Identity", source), code("Customer ID", u.Subject), code("Also on file as", strings.Join(u.Linked, "\n")),
 		fact("On file since", formatTime(u.CreatedAt)), fact("Relationship", join(" since ", words(u.Relationship), formatDay(u.RelationshipSince))))
 }
 
 func (r *KYC) overview() []document.Block {
-	t := table("The customer has no sessions.", "Started", "Session", "State")
+	t := table("The customer has no sessions.", "Started", "Kind", "Session", "State")
 	for _, x := range r.Sessions {
-		t.Rows = append(t.Rows, []document.Text{document.Plain(formatTime(x.CreatedAt)), document.Code(x.ID),
+		t.Rows = append(t.Rows, []document.Text{document.Plain(formatTime(x.CreatedAt)), document.Plain(x.kind()), document.Code(x.ID),
 			{Value: wording.Capitalise(wording.State(x.State)), Tone: x.outcome().Tone}})
 	}
 	if len(r.Sessions) <= maxFullSessions {
@@ -116,42 +148,90 @@ func (r *KYC) overview() []document.Block {
 		maxFullSessions, len(r.Sessions))), t}
 }
 
-func (s *Screening) blocks() []document.Block {
-	t := table("No alert has been raised.", "Event", "List entry", "Score", "Rationale")
-	for _, e := range s.History {
-		entry, score := document.Text{}, ""
+// standingBlocks lays out what concerns the customer rather than one session. It does not repeat what a session has shown.
+func (r *KYC) standingBlocks() (blocks []document.Block) {
+	var none []string
+	for _, t := range []document.Table{r.historyTable(), blocklistTable(r.Blocklist), holdsTable(r.Holds)} {
+		if len(t.Rows) == 0 {
+			none = append(none, t.Empty)
+		} else {
+			blocks = append(blocks, t)
+		}
+	}
+	s := &r.Screening
+	if len(s.Lists) > 0 && s.NotScreened != "" {
+		blocks = append(blocks, document.Notice{Tone: document.Warning, Title: "Screening is incomplete", Text: wording.Sentence(s.NotScreened)})
+	}
+	isSame := func(a, b screening.Source) bool { return a.List == b.List && a.Version == b.Version }
+	switch {
+	case len(s.Lists) == 0:
+		none = append(none, "No screening list is active.")
+	case len(r.Sessions) == 1 && r.Sessions[0].Screening != nil && slices.EqualFunc(s.Lists, r.Sessions[0].Screening.Lists, isSame):
+		none = append(none, "The list versions under Screening were still active when this report was produced.")
+	default:
+		blocks = append(blocks, document.Heading("Lists active when this report was produced"), listLines(s.Lists))
+	}
+	return append(blocks, finePrint(1, strings.Join(none, " ")))
+}
+
+func (r *KYC) historyTable() document.Table {
+	t := table("No alert has been raised.", "Screening event", "When and by whom", "List entry, score and rationale")
+	last := ""
+	for _, e := range r.Screening.History {
+		entry := ""
 		if e.List != "" {
 			entry = entryText(e.Name, e.Category, e.List, e.Entry, e.Version)
 		}
 		if e.Score != 0 {
-			score = fmt.Sprintf("%.2f", e.Score)
+			entry += fmt.Sprintf(", score %.2f", e.Score)
 		}
-		t.Rows = append(t.Rows, append([]document.Text{{Value: screening.DescribeEvent(e.Kind), Note: join(", ", formatTime(e.At), e.By.String())}, entry},
-			plain(score, e.Rationale)...))
-	}
-	blocks := []document.Block{t, document.Heading("Lists active when this report was produced")}
-	if len(s.Lists) > 0 && s.NotScreened != "" {
-		blocks = append(blocks, document.Notice{Tone: document.Warning, Title: "Screening is incomplete", Text: wording.Sentence(s.NotScreened)})
-	}
-	return append(blocks, listsTable(s.Lists))
-}
-
-func entryText(name string, category screening.Category, list, entry, version string) document.Text {
-	return document.Text{Value: name, Note: join(", ", wording.Capitalise(category.Label()), "list "+list, "entry "+entry, prefixed("version ", version))}
-}
-
-func listsTable(lists []screening.Source) document.Table {
-	t := table("No screening list is active.", "List", "Version", "Published", "Entries")
-	t.Columns[3].Numeric = true
-	for _, l := range lists {
-		t.Rows = append(t.Rows, append([]document.Text{document.Plain(l.List), document.Code(l.Version)},
-			plain(cmp.Or(formatDay(l.Published), "Not stated"), strconv.FormatUint(l.Entries, 10))...))
+		text := entry
+		if entry != "" && entry == last {
+			text = "The same entry"
+		}
+		if last = entry; r.showsDiligence(e.Rationale) {
+			e.Rationale = "See Manual review."
+		}
+		t.Rows = append(t.Rows, plain(screening.DescribeEvent(e.Kind), join(", ", formatTime(e.At), e.By.String()), join(". ", text, e.Rationale)))
 	}
 	return t
 }
 
+// showsDiligence reports whether a text is the due diligence of one of the report's cases.
+func (r *KYC) showsDiligence(text string) bool {
+	return text != "" && slices.ContainsFunc(r.Sessions, func(x *Session) bool {
+		return x.Case != nil && slices.ContainsFunc(x.Case.Steps, func(s Step) bool { return s.Diligence == text })
+	})
+}
+
+// colophon says in one line what Head.facts does in five.
+func (r *KYC) colophon() document.Grid {
+	var all []string
+	for _, f := range r.facts() {
+		all = append(all, f.Label+": "+f.Text.Value)
+	}
+	return finePrint(1, strings.Join(all, ". ")+".")
+}
+
+func entryText(name string, category screening.Category, list, entry, version string) string {
+	return fmt.Sprintf("%s (%s)", name, join(", ", category.Label(), wording.List(list), "entry "+entry, prefixed("version ", version)))
+}
+
+// listLines also gives the name by which the audit log knows a list.
+func listLines(lists []screening.Source) document.Grid {
+	var all []string
+	for _, l := range lists {
+		title := wording.List(l.List)
+		if title != l.List {
+			title += " (" + l.List + ")"
+		}
+		all = append(all, join(", ", title, "version "+l.Version, prefixed("published ", formatDay(l.Published)), fmt.Sprintf("entries: %d", l.Entries)))
+	}
+	return finePrint(1, all...)
+}
+
 func blocklistTable(entries []Blocked) document.Table {
-	t := table("No entry on the blocklist is from this customer's sessions.", "Added", "Reason", "Face from")
+	t := table("No entry on the blocklist is from this customer's sessions.", "Added to the blocklist", "Reason", "Face from")
 	for _, e := range entries {
 		t.Rows = append(t.Rows, []document.Text{{Value: formatTime(e.AddedAt), Note: e.AddedBy.String()},
 			{Value: cmp.Or(e.Reason, "The reason cannot be read"), Note: "Entry " + e.ID}, document.Code(e.Session)})
@@ -160,7 +240,7 @@ func blocklistTable(entries []Blocked) document.Table {
 }
 
 func holdsTable(holds []Hold) document.Table {
-	t := table("No legal hold has been placed.", "Covers", "Placed", "Reason", "Status")
+	t := table("No legal hold has been placed.", "Legal hold on", "Placed", "Reason", "Status")
 	for _, h := range holds {
 		status := document.Text{Value: "In force", Note: prefixed("until ", formatTime(h.Until)), Tone: document.Warning}
 		if h.End != "" {

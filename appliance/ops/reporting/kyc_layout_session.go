@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"gatehouse/appliance/kyc/review"
@@ -103,10 +102,14 @@ func (x *Session) votes() (all []string) {
 	return all
 }
 
-// parts lays out a session. It leaves out the parts for which there is nothing to say.
-func (x *Session) parts() (all []document.Section) {
+// parts lays out a session. It leaves out the parts for which there is nothing to say, and the main pictures if the first page has them.
+func (x *Session) parts(onFirstPage bool) (all []document.Section) {
+	var pictures []document.Block
+	if !onFirstPage {
+		pictures = x.mainPictures()
+	}
 	for _, p := range []document.Section{{Title: "Session and consent", Blocks: []document.Block{x.facts()}},
-		{Title: "Pictures", Blocks: slices.Concat(x.discardBlocks(), x.pictureBlocks(), x.retakeBlocks())},
+		{Title: "Pictures", Blocks: slices.Concat(pictures, x.pictureBlocks(isFurther), x.pictureBlocks(isFrame), x.retakeBlocks())},
 		{Title: "Identity data", Blocks: x.identityBlocks()},
 		{Title: "Decision of the rules", Blocks: x.decisionBlocks()}, {Title: "Manual review", Blocks: x.Case.blocks()},
 		{Title: "Screening", Blocks: x.screeningBlocks()}, {Title: "Checks", Blocks: x.checkBlocks()}} {
@@ -117,38 +120,46 @@ func (x *Session) parts() (all []document.Section) {
 	return all
 }
 
-func (x *Session) facts() document.Facts {
-	consent := "None recorded"
+func (x *Session) facts() document.Grid {
+	consent, text := "None recorded", ""
 	if c := x.Consent; c != nil {
-		consent = fmt.Sprintf("Given %s, channel %s, text version %s", formatTime(c.GivenAt), c.Channel, c.TextVersion)
+		consent, text = "Given "+formatTime(c.GivenAt), fmt.Sprintf("Version %s, channel %s", c.TextVersion, c.Channel)
 	}
-	all := facts(code("Session ID", x.ID), fact("Started", join(" by ", formatTime(x.CreatedAt), x.CreatedBy.String())),
+	all := facts(code(x.kind()+" ID", x.ID), fact("Started", join(" by ", formatTime(x.CreatedAt), x.CreatedBy.String())),
 		fact("Submitted", formatTime(x.SubmittedAt)), fact("Finished", formatTime(x.FinishedAt)), fact("In review since", formatTime(x.InReviewSince)),
 		code("Compared with the face of", x.FaceSession), fact("Monitoring ended", formatTime(x.MonitoringEndedAt)),
-		fact("Consent", consent), fact("Expected name", x.Expected.Name), fact("Expected date of birth", x.Expected.Birth))
+		fact("Consent", consent), fact("Consent text", text), fact("Expected name", x.Expected.Name), fact("Expected date of birth", x.Expected.Birth))
 	for _, key := range slices.Sorted(maps.Keys(x.Metadata)) {
 		all = append(all, fact("Metadata: "+key, x.Metadata[key]))
 	}
-	return all
+	return document.Grid{Columns: 3, Facts: all}
 }
 
-func (x *Session) discardBlocks() []document.Block {
-	if !x.SelfieDiscarded {
-		return nil
-	}
-	return []document.Block{document.Paragraph("The selfie was discarded after the decision, as the organisation’s settings require.")}
-}
-
-func (x *Session) pictureBlocks() []document.Block {
+// mainPictures shows the document and the selfie, or says why they are gone.
+func (x *Session) mainPictures() []document.Block {
+	blocks := x.pictureBlocks(func(p Picture) bool { return !isFurther(p) && !isFrame(p) })
 	if x.PicturesDeleted {
-		return []document.Block{document.Paragraph("The pictures were deleted at the end of their retention period.")}
+		blocks = append(blocks, document.Paragraph("The pictures were deleted at the end of their retention period."))
 	}
-	if len(x.Pictures) == 0 || x.brief {
+	if x.SelfieDiscarded {
+		blocks = append(blocks, document.Paragraph("The selfie was discarded after the decision, as the organisation’s settings require."))
+	}
+	return blocks
+}
+
+func isFrame(p Picture) bool   { return state.LookupSlot(p.Slot).Kind == state.FrameSlot }
+func isFurther(p Picture) bool { return !isFrame(p) && (p.Replaced || p.Slot == state.SlotChip) }
+
+func (x *Session) pictureBlocks(show func(Picture) bool) []document.Block {
+	if x.PicturesDeleted || x.brief || !slices.ContainsFunc(x.Pictures, show) {
 		return nil
 	}
 	var all document.Pictures
 	for _, p := range x.Pictures {
-		one := document.Picture{Data: p.JPEG, Caption: wording.Slot(p.Slot), Note: formatTime(p.AddedAt)}
+		if !show(p) {
+			continue
+		}
+		one := document.Picture{Data: p.JPEG, Caption: wording.Slot(p.Slot), Note: formatTime(p.AddedAt), Small: isFrame(p) || p.Slot == state.SlotChip}
 		if p.Slot == state.SlotChip {
 			one.Caption = "Chip portrait"
 		}
@@ -183,7 +194,7 @@ func (x *Session) identityBlocks() (blocks []document.Block) {
 	}
 	if d := x.Document; d != nil {
 		t := fieldTable(d.Fields)
-		blocks = append(blocks, facts(fact("Document type", words(d.Type)), code("Machine-readable zone", strings.Join(d.MRZ, "\n"))), t)
+		blocks = append(blocks, grid(2, fact("Document type", words(d.Type)), code("Machine-readable zone", strings.Join(d.MRZ, "\n"))), t)
 	}
 	addFindings := func(heading string, all []wording.Fact) {
 		t := table("", heading, "Finding")
@@ -213,19 +224,19 @@ func (x *Session) decisionBlocks() []document.Block {
 	}
 	score, models := "", []string{}
 	if d.Score != nil {
-		score = fmt.Sprintf("%.0f of 100", *d.Score)
+		score = wording.Score(*d.Score)
 	}
 	for _, m := range d.Models {
-		models = append(models, fmt.Sprintf("%.16s  %s", m.SHA256, m.Name))
+		models = append(models, fmt.Sprintf("%s\u00a0%.16s", m.Name, m.SHA256))
 	}
-	all := facts(fact("Outcome", wording.Capitalise(wording.State(d.Outcome))), fact("Time", formatTime(d.At)),
-		fact("Decided on", d.Location.String()), fact("Reasons", d.reasonsText()), fact("Score", score),
-		fact("Assurance", wording.Capitalise(d.Assurance.String())), code("Rules", d.Rules), fact("Settings", cmp.Or(d.Settings, "Built-in")),
-		code("Models (SHA-256)", strings.Join(models, "\n")))
+	all := facts(fact("Outcome", join(" on ", wording.Capitalise(wording.State(d.Outcome)), formatTime(d.At))+prefixed(", with the score ", score)),
+		fact("Reasons", d.reasonsText()), fact("Assurance", wording.Capitalise(d.Assurance.String())))
 	for i, e := range x.Earlier {
 		all = append(all, fact(fmt.Sprintf("Attempt %d, before a retake", i+1), join("\n", wording.Capitalise(wording.State(e.Outcome)), e.reasonsText())))
 	}
-	return []document.Block{all}
+	return []document.Block{all, finePrint(1, "Rules: "+d.Rules,
+		join(". ", "Settings: "+cmp.Or(d.Settings, "built-in"), prefixed("Decided on ", d.Location.String())),
+		prefixed("Models (SHA-256): ", strings.Join(models, ", ")))}
 }
 
 func (d *Decision) reasonsText() string {
@@ -240,14 +251,22 @@ func (x *Session) checkBlocks() []document.Block {
 	if x.Decision == nil {
 		return nil
 	}
-	t, counts := table("", "Check", "Value", "Required", "Result"), map[string]int{}
+	t, counts := table("", "Finding", "Value", "Required", "Result"), map[string]int{}
+	var passed []string
 	for _, c := range x.Decision.Checks {
-		result := c.result()
-		if counts[result.Value]++; x.brief && result.Tone == document.Good {
+		result, finding, note := c.result(), wording.Finding(&c.Signal), wording.Note(&c.Signal)
+		value, required := wording.Measurement(&c.Signal)
+		if counts[result.Value]++; result.Tone != document.Good {
+			t.Rows = append(t.Rows, []document.Text{{Value: finding, Note: note}, document.Plain(value), document.Plain(required), result})
 			continue
 		}
-		value, required := wording.Measurement(&c.Signal)
-		t.Rows = append(t.Rows, []document.Text{{Value: c.Label, Note: wording.Note(&c.Signal)}, document.Plain(value), document.Plain(required), result})
+		if value != "–" {
+			finding += ", " + value
+		}
+		if required != "–" && required != value {
+			finding += " (limit: " + required + ")"
+		}
+		passed = append(passed, join(". ", finding, wording.Sentence(note)))
 	}
 	summary := fmt.Sprintf("%d of %d checks passed", counts["Passed"], len(x.Decision.Checks))
 	for _, result := range []string{"Failed", "Waived", "Not measured"} {
@@ -259,8 +278,24 @@ func (x *Session) checkBlocks() []document.Block {
 	if len(t.Rows) > 0 {
 		blocks = append(blocks, t)
 	}
+	if !x.brief {
+		blocks = append(blocks, byLength(passed)...)
+	}
 	if x.FaceSearch != nil {
-		blocks = append(blocks, faceSearchTable(x.FaceSearch))
+		blocks = append(blocks, faceSearchLines(x.FaceSearch))
+	}
+	return blocks
+}
+
+// byLength sets each text in the narrowest column that takes it on one line, of about 130 characters in all.
+func byLength(texts []string) (blocks []document.Block) {
+	var byColumns [5][]string
+	for _, text := range texts {
+		n := min(max(130/len(text), 1), 4)
+		byColumns[n] = append(byColumns[n], text)
+	}
+	for n := 4; n > 0; n-- {
+		blocks = append(blocks, finePrint(n, byColumns[n]...))
 	}
 	return blocks
 }
@@ -277,8 +312,8 @@ func (c *Check) result() document.Text {
 	return document.Text{Value: "Not measured", Tone: document.Muted}
 }
 
-func faceSearchTable(found *measurement.SearchResult) document.Table {
-	t := table("", "Face search", "Faces compared", "Threshold", "Similar faces still on file")
+func faceSearchLines(found *measurement.SearchResult) document.Grid {
+	var lines []string
 	add := func(name string, l *measurement.ListResult) {
 		var similar []string
 		digits := 2
@@ -288,32 +323,37 @@ func faceSearchTable(found *measurement.SearchResult) document.Table {
 		for _, c := range l.Candidates {
 			similar = append(similar, fmt.Sprintf("%s (%.*f)", c.ID, digits, c.Similarity))
 		}
-		t.Rows = append(t.Rows, plain(name, strconv.Itoa(l.Compared), fmt.Sprintf("%.*f", digits, l.Threshold), cmp.Or(strings.Join(similar, "\n"), "None")))
+		lines = append(lines, fmt.Sprintf("among %s (%d compared, threshold %.*f) %s",
+			name, l.Compared, digits, l.Threshold, cmp.Or(strings.Join(similar, ", "), "none")))
 	}
-	add("Customers", &found.Subjects)
-	add("Blocklist", &found.Blocklist)
+	add("customers", &found.Subjects)
+	add("blocklist entries", &found.Blocklist)
 	if found.Applicants != nil {
-		add("Recent applicants", found.Applicants)
+		add("recent applicants", found.Applicants)
 	}
-	return t
+	return finePrint(1, "Similar faces still on file: "+strings.Join(lines, "; ")+".")
 }
 
 func (c *Case) blocks() []document.Block {
 	if c == nil {
 		return nil
 	}
-	blocks := []document.Block{facts(code("Case ID", c.ID), fact("Queue", words(c.Queue)),
+	blocks := []document.Block{grid(3, code("Case ID", c.ID), fact("Queue", words(c.Queue)),
 		fact("Reasons", strings.Join(review.ShortReasons(c.Reasons), "; ")), code("Decided together with", c.DecidedWith))}
 	if c.SecretVote {
 		blocks = append(blocks, document.Paragraph("The first of two reviewers has voted. That vote stays secret until the second one is cast."))
 	}
-	t := table("No step of a reviewer is on record.", "Who", "What and why", "Note")
+	t := table("No step of a reviewer is on record.", "Who", "What and why")
+	var diligence []document.Block
 	for _, s := range c.Steps {
-		t.Rows = append(t.Rows, append([]document.Text{{Value: cmp.Or(s.By.Name, s.By.ID, "Gatehouse"), Note: formatTime(s.At)}},
-			plain(join("\n", wording.Capitalise(s.Text), prefixed("Recorded on ", s.Location.String())),
-				join("\n", s.Note, prefixed("Enhanced due diligence: ", s.Diligence)))...))
+		t.Rows = append(t.Rows, []document.Text{{Value: cmp.Or(s.By.Name, s.By.ID, "Gatehouse"), Note: formatTime(s.At)},
+			{Value: join("\n", wording.Capitalise(s.Text), prefixed("Note: ", s.Note)), Note: prefixed("Recorded on ", s.Location.String())}})
+		if s.Diligence != "" {
+			diligence = append(diligence, document.Heading(fmt.Sprintf("Enhanced due diligence by %s, %s", s.By, formatTime(s.At))),
+				document.Paragraph(s.Diligence))
+		}
 	}
-	return append(blocks, t)
+	return slices.Concat(blocks, []document.Block{t}, diligence)
 }
 
 func (x *Session) screeningBlocks() (blocks []document.Block) {
@@ -325,10 +365,10 @@ func (x *Session) screeningBlocks() (blocks []document.Block) {
 		blocks = append(blocks, document.Notice{Tone: document.Warning, Title: "Screening is incomplete", Text: wording.Sentence(r.Missing)})
 	}
 	if len(r.Names) > 0 {
-		blocks = append(blocks, facts(fact("Names screened", strings.Join(r.Names, "\n"))))
+		blocks = append(blocks, document.Paragraph("Names screened: "+strings.Join(r.Names, "; ")))
 	}
 	if len(r.Lists) > 0 {
-		blocks = append(blocks, listsTable(r.Lists))
+		blocks = append(blocks, listLines(r.Lists))
 	}
 	if len(x.Screenings) > 1 || len(x.Screenings) == 1 && x.Screenings[0].Cause != causeVerification {
 		blocks = append(blocks, screeningsTable(x.Screenings))
@@ -337,7 +377,7 @@ func (x *Session) screeningBlocks() (blocks []document.Block) {
 	for _, h := range r.Hits {
 		status := hitStatus(&h)
 		status.Note = prefixed("Found by ongoing monitoring on ", formatDay(h.MonitoredAt))
-		t.Rows = append(t.Rows, []document.Text{entryText(h.Name, h.Category, h.List, h.Entry, h.Version),
+		t.Rows = append(t.Rows, []document.Text{document.Plain(entryText(h.Name, h.Category, h.List, h.Entry, h.Version)),
 			document.Plain(fmt.Sprintf("%.2f", h.Score)), status})
 	}
 	return append(blocks, t)
@@ -350,7 +390,7 @@ func screeningsTable(all []Screened) document.Table {
 	for _, one := range all {
 		var lists []string
 		for _, list := range slices.Sorted(maps.Keys(one.Lists)) {
-			lists = append(lists, list+": "+one.Lists[list])
+			lists = append(lists, wording.List(list)+": "+one.Lists[list])
 		}
 		t.Rows = append(t.Rows, append([]document.Text{{Value: causes[one.Cause], Note: formatTime(one.At)}},
 			plain(strings.Join(one.Names, "\n"), strings.Join(lists, "\n"))...))

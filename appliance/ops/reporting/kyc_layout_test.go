@@ -27,13 +27,14 @@ func TestLayoutOfRescreenedCustomer(t *testing.T) {
 	if len(x.Screenings) != 1 || strings.Join(x.Screenings[0].Names, ", ") != "ANNA READ, Anna Typed" {
 		t.Errorf("the screenings are %v", x.Screenings)
 	}
-	r := &KYC{Sessions: []*Session{x}, Screening: Screening{TrueMatches: []string{"Confirmed sanctions match"}}}
+	r := &KYC{Sessions: []*Session{x, {Kind: state.KindReauthentication}}, Screening: Screening{TrueMatches: []string{"Confirmed sanctions match"}}}
 	var page strings.Builder
 	if err := document.HTML(t.Context(), &page, r.layOut()); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"Approved automatically by the rules on 2026-03-01 09:00:00 UTC. Back in review since 2026-03-01 10:00:00 UTC.",
-		"1 of 3 checks passed, 1 waived, 1 not measured.", "Waived", "watch: v-2", "Confirmed sanctions match"} {
+		"1 of 3 checks passed, 1 waived, 1 not measured.", "Waived", "watch: v-2", "Confirmed sanctions match",
+		`<td><span dir="ltr">Re-authentication<`} {
 		if !strings.Contains(page.String(), want) {
 			t.Errorf("the report lacks %q", want)
 		}

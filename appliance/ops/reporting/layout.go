@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/store/audit"
 	"gatehouse/ui/document"
 )
 
@@ -32,31 +33,31 @@ func (a Actor) String() string { return cmp.Or(a.Name, a.ID) }
 
 // trailBlocks lays out the events that show accepts, and the checkpoints.
 func trailBlocks(all []Epoch, show func(Event) bool) []document.Block {
-	blocks := []document.Block{document.Paragraph("The numbers are positions in the organisation's audit log. An auditor verifies an export of " +
-		"the log with 'gatehouse audit verify', and finds the same events under the same numbers. The signed checkpoint fixes the log up to this " +
+	blocks := []document.Block{finePrint(1, "The numbers are positions in the organisation's audit log. An auditor verifies an export of "+
+		"the log with 'gatehouse audit verify', and finds the same events under the same numbers. The signed checkpoint fixes the log up to this "+
 		"report, whose own event is included. The report itself is not signed.")}
 	for _, epoch := range all {
 		if len(all) > 1 {
 			blocks = append(blocks, document.Heading(epochHeading(epoch, all[len(all)-1])))
 		}
-		t := table("", "Number", "Time", "Event")
-		t.Columns[0].Numeric = true
 		var numbers []int64
+		var lines []string // one for each second
 		for _, e := range epoch.Events {
 			if numbers = append(numbers, e.Seq); !show(e) {
 				continue
 			}
-			what := document.Plain(cmp.Or(wording.Capitalise(e.Action.Description()), "Event of a later release") + " (" + string(e.Action) + ")")
-			if e.Result != "ok" {
-				what.Note = "Result: " + string(e.Result)
+			what := fmt.Sprintf("[%d] %s (%s)", e.Seq, cmp.Or(e.Action.Description(), "event of a later release"), e.Action)
+			if e.Result != audit.OK {
+				what += ", result: " + string(e.Result)
 			}
-			t.Rows = append(t.Rows, append(plain(strconv.FormatInt(e.Seq, 10), formatTime(e.At)), what))
+			if at, last := formatTime(e.At), len(lines)-1; last >= 0 && strings.HasPrefix(lines[last], at) {
+				lines[last] += "; " + what
+			} else {
+				lines = append(lines, at+": "+what)
+			}
 		}
-		blocks = append(blocks, facts(code("Log", epoch.Origin), fact("Event numbers", formatRanges(numbers)),
-			code("Signed checkpoint", strings.TrimSpace(epoch.Checkpoint))))
-		if len(t.Rows) > 0 {
-			blocks = append(blocks, t)
-		}
+		blocks = append(blocks, finePrint(1, append([]string{"Event numbers: " + formatRanges(numbers)}, lines...)...),
+			document.Grid{Columns: 1, Fine: true, Facts: facts(code("Signed checkpoint", strings.TrimSpace(epoch.Checkpoint)))})
 	}
 	return blocks
 }
@@ -117,6 +118,20 @@ func code(label, value string) document.Fact {
 // facts leaves out the facts without a value.
 func facts(all ...document.Fact) document.Facts {
 	return slices.DeleteFunc(all, func(f document.Fact) bool { return f.Text.Value == "" })
+}
+
+// grid leaves out the facts without a value.
+func grid(columns int, all ...document.Fact) document.Grid {
+	return document.Grid{Columns: columns, Facts: facts(all...)}
+}
+
+// finePrint leaves out the empty texts.
+func finePrint(columns int, texts ...string) document.Grid {
+	g := document.Grid{Columns: columns, Fine: true}
+	for _, text := range texts {
+		g.Facts = append(g.Facts, facts(fact("", text))...)
+	}
+	return g
 }
 
 func plain(values ...string) (row []document.Text) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"image/jpeg"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -58,6 +59,53 @@ func TestKYCReport(t *testing.T) {
 	a := officer.Do(t, "GET", "/v1/subjects/"+r.Customer.Subject+"/report?format=pdf", nil, "Purpose: legal").Want(t, 200)
 	if !bytes.HasPrefix(a.Body, []byte("%PDF")) || a.Header.Get("Gatehouse-Missing-Glyphs") != "U+13000" {
 		t.Errorf("%.8q with %v", a.Body, a.Header)
+	}
+}
+
+// An ordinary report has at most three pages, and the first says who, which document, what result and who decided.
+func TestKYCReportPages(t *testing.T) {
+	t.Parallel()
+	home := appliancetest.NodeOf(t).Tenant(t)
+	officer := home.Key(t, access.Compliance)
+	activateWatchList(t, officer, "w-1,organisation,Utopia Trading")
+	officer.AwaitRescreening(t, "watch")
+	session := doubtful(t, home, 1)[0]
+	of := officer.Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "case")
+	step(t, officer, of, "claim", nil).Want(t, 200)
+	step(t, officer, of, "decision", approve).Want(t, 200)
+	var r reporting.KYC
+	officer.Do(t, "GET", "/v1/sessions/"+session+"/report", nil, "Purpose: audit").Want(t, 200).JSON(t, &r)
+	u, x := r.Customer, r.Sessions[0]
+	for path, want := range map[string][]string{
+		"/v1/sessions/" + session:                                     {"customer 1", x.Case.Steps[0].By.Name + " approved"},
+		"/v1/subjects/" + x.FaceSearch.Subjects.Candidates[0].Subject: {"customer 0", "Decided automatically"},
+	} {
+		pdf := officer.Do(t, "GET", path+"/report?format=pdf", nil, "Purpose: audit").Want(t, 200).Body
+		read := func(program string, args ...string) string {
+			cmd := exec.CommandContext(t.Context(), program, args...)
+			cmd.Stdin = bytes.NewReader(pdf)
+			out, err := cmd.Output()
+			if err != nil {
+				t.Fatalf("%v: run 'sh cmd/deps.sh test'", err)
+			}
+			return string(out)
+		}
+		pages := strings.Split(strings.TrimSuffix(read("pdftotext", "-layout", "-", "-"), "\f"), "\f")
+		if pictures := strings.Count(read("pdfimages", "-list", "-l", "1", "-"), "jpeg"); len(pages) > 3 || pictures != 2 {
+			t.Errorf("%s has %d pages, and %d pictures on the first", path, len(pages), pictures)
+		}
+		top, _, _ := strings.Cut(pages[0], "\n1. ")
+		want = append(want, "Approved", u.Name, u.Birth, "Passport", u.Number)
+		for _, f := range x.Document.Fields {
+			if f.Name == "nationality" || f.Name == "issuer" || f.Name == "expiry" {
+				want = append(want, f.MRZ)
+			}
+		}
+		for _, text := range want {
+			if !strings.Contains(top, text) {
+				t.Errorf("the summary lacks %q:\n%s", text, top)
+			}
+		}
 	}
 }
 
