@@ -334,12 +334,13 @@ func (n *Node) openOperations() (err error) {
 	if err := disk.MkdirAll(audited); err != nil {
 		return err
 	}
+	n.staff = staff.New(staff.Config{Backend: n.backend, Allow: n.ProviderNetworks, Dialer: n.EgressDialer, DemoSecret: n.demoSecret})
 	n.auditLog, err = auditlog.Open(auditlog.Config{Backend: n.backend, Dir: audited, KeyRotator: n.distributor, IsLeader: n.raft.IsLeader,
-		Witness: func() (*trust.Witness, error) { return n.identity.Witness(n.proposer.Node) }, Others: n.rpc, Tick: n.anchorLogs, Version: n.Version})
+		Witness: func() (*trust.Witness, error) { return n.identity.Witness(n.proposer.Node) }, Others: n.rpc, Tick: n.anchorLogs, Version: n.Version,
+		ActorName: n.staff.ActorName})
 	if err != nil {
 		return err
 	}
-	n.staff = staff.New(staff.Config{Backend: n.backend, Allow: n.ProviderNetworks, Dialer: n.EgressDialer, DemoSecret: n.demoSecret})
 	n.archive = archiver.New(archiver.Config{Proposer: n.proposer, Cluster: n.cluster, State: n.state, Keys: n.seal, Blobs: n.blobs, Raft: n.raft,
 		Voters: n.voters, Checkpoint: n.auditLog.Checkpoint, Peers: n.rpc, Name: n.directory.Name, Dir: filepath.Join(n.Data, "backup"),
 		Every: n.BackupEvery, Log: n.Log, HasSpace: n.hasSpace,

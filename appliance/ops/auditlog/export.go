@@ -32,6 +32,7 @@ type Range struct {
 	After, Before time.Time
 	Nonce         string
 	Recipient     *bundle.Recipient // who may read the personal values; nil discloses none
+	Names         bool              // include the names of the caller's tenant's staff and API clients that act in the range
 }
 
 // Export prepares a bundle. It records the export in the audit log before it returns.
@@ -48,6 +49,9 @@ func (s *Service) Export(ctx context.Context, c access.Caller, name string, r Ra
 		"disclosures": strconv.FormatBool(r.Recipient != nil)}
 	if r.Nonce != "" {
 		done.Facts["nonce"] = r.Nonce
+	}
+	if r.Names {
+		done.Facts["names"] = "true"
 	}
 	if r.Recipient != nil {
 		done.Facts["recipient"] = fmt.Sprintf("%x", sha256.Sum256([]byte(r.Recipient.String())))
@@ -87,6 +91,9 @@ func (s *Service) buildExport(ctx context.Context, c access.Caller, name string,
 	}
 	if r.Recipient != nil {
 		e.Openings = func(leaf *audit.Leaf) ([]audit.Opening, error) { return s.decryptOpenings(c.Tenant, name, leaf) }
+	}
+	if r.Names {
+		e.ActorName = func(actor string) string { return s.ActorName(c.Tenant, actor) }
 	}
 	end, err := s.signCheckpointAt(name, h.Origin, to)
 	if err != nil {

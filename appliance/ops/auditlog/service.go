@@ -46,6 +46,8 @@ type Config struct {
 	// Tick advances the state's clock, which anchors the logs that have grown.
 	Tick    func(context.Context) error
 	Version string
+	// ActorName returns the name of a tenant's user or API client, or "" if there is none.
+	ActorName func(tenant, actor string) string
 }
 
 // Service reads, signs and exports the audit logs. It is safe for concurrent use.

@@ -1,12 +1,17 @@
 package console_test
 
 import (
+	"fmt"
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/ops/auditlog/auditor"
+	"gatehouse/store/audit/bundle"
+	"gatehouse/store/audit/trust"
 )
 
 // The audit log shows users and API clients by name, and finds their events by it.
@@ -32,6 +37,31 @@ func TestAuditLogByActorName(t *testing.T) {
 		page := p.get(t, "/console/audit?actor="+url.QueryEscape(c.actor)).want(t, 200).page
 		if !strings.Contains(page, c.shows) || strings.Contains(page, c.omits) {
 			t.Errorf("%q: want %q without %q in\n%s", c.actor, c.shows, c.omits, page)
+		}
+	}
+}
+
+// A bundle has names only on request, and the auditor's verifier shows them.
+func TestBundleWithNames(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	p := employ(t, n, n.Tenant(t), "Carl <Meyer>", access.Auditor)
+	p.get(t, "/console/audit").want(t, 200).has(t, `name="names"`, `value="review.decide">Review: a reviewer decided a case`)
+	policy, err := trust.ParsePolicy([]byte(p.get(t, "/console/audit/trust").want(t, 200).page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, form := range []url.Values{{"names": {"on"}}, {}} {
+		file := p.post(t, "/console/audit/export", form).want(t, 200).page
+		out, err := auditor.Verify(t.Context(), strings.NewReader(file), auditor.Options{Options: bundle.Options{Policy: policy, Now: time.Now()}, Report: true})
+		if err != nil || !out.Good {
+			t.Fatal(err, out)
+		}
+		for text, name := range map[string]string{file: "names.jsonl", fmt.Sprint(out.Facts()): ": Carl <Meyer>",
+			string(out.Report): "Carl &lt;Meyer&gt;</bdi></b> <bdi>user usr_"} {
+			if strings.Contains(text, name) != form.Has("names") {
+				t.Errorf("with %v, %q is wrongly present or missing", form, name)
+			}
 		}
 	}
 }

@@ -24,7 +24,8 @@ func (v *requestContext) showAudit() error {
 		Actor: strings.TrimSpace(in.Get("actor")), After: in.Get("after"), Before: in.Get("before"), Log: in.Get("log"), MayExport: v.mayOpen("exportLog")}
 	p.Actions = []ui.Option{{Text: "Any"}}
 	for _, a := range audit.Actions() {
-		p.Actions = append(p.Actions, ui.Option{Value: string(a)})
+		group, _, _ := strings.Cut(string(a), ".") // keeps related actions together, and lets the keyboard find them
+		p.Actions = append(p.Actions, ui.Option{Value: string(a), Text: capitalise(group) + ": " + a.Description()})
 	}
 	p.Actions = selectOption(in.Get("action"), p.Actions...)
 	if v.who.HasRole(access.PlatformAdmin) {
@@ -173,7 +174,7 @@ func (v *requestContext) exportAudit() error {
 	if err != nil {
 		return err
 	}
-	want := auditlog.Range{Nonce: in.Get("nonce")}
+	want := auditlog.Range{Nonce: in.Get("nonce"), Names: in.Has("names")}
 	if want.After, want.Before, err = parseDays(in.Get("after"), in.Get("before")); err != nil {
 		return err
 	}

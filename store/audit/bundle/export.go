@@ -31,6 +31,8 @@ type Export struct {
 	// nil to disclose nothing; otherwise Recipient is required.
 	Openings  func(l *audit.Leaf) ([]audit.Opening, error)
 	Recipient *Recipient
+	// ActorName returns the name behind an actor's id, or "" if there is none. Leave it nil for a bundle without names.
+	ActorName func(id string) string
 	Report    Report // nil for a bundle without report.html
 
 	// Sign returns text as a note signed with the log's key.

@@ -98,3 +98,24 @@ func FuzzParseKeys(f *testing.F) {
 		}
 	})
 }
+
+// Names count only as they were signed, and in one encoding.
+func FuzzNames(f *testing.F) {
+	const name, signed = `Zoë "Z" <b>`, `{"id":"cli_1","name":"Zoë \"Z\" <b>"}` + "\n"
+	w := newWorld(f).grow(f, 8, 8)
+	e := w.export(f, 0, 8)
+	e.ActorName = func(string) string { return name }
+	b := write(f, e)
+	if v := verify(f, bytes.Replace(b, []byte("Zoë"), []byte("Noë"), 1), w.options()); v.Code != bundle.CodeManifest || v.Names != nil {
+		f.Errorf("with a changed name: %+v", v)
+	}
+	for _, body := range []string{signed, signed + signed, strings.TrimSpace(signed), " " + signed, `{"id":"cli_1","name":""}` + "\n"} {
+		f.Add(body)
+	}
+	f.Fuzz(func(t *testing.T, body string) {
+		v := verify(t, edit(t, b, only("names.jsonl", func([]byte) []byte { return []byte(body) }), w.log), w.options())
+		if body == signed && v.Names["cli_1"] != name || v.Good && len(v.Names) != strings.Count(body, "\n") {
+			t.Fatalf("%+v", v)
+		}
+	})
+}

@@ -24,6 +24,7 @@ const (
 	keysName        = "keys.jsonl"
 	erasuresName    = "erasures.jsonl"
 	disclosuresName = "disclosures.jsonl"
+	namesName       = "names.jsonl"
 	reportName      = "report.html"
 )
 
@@ -79,7 +80,8 @@ func (m *manifest) layout() []memberSpec {
 		first = end
 	}
 	add(erasuresName, maxBuffered)
-	return append(all, memberSpec{name: disclosuresName, max: maxBuffered, optional: true}, memberSpec{name: reportName, max: maxReport, optional: true})
+	return append(all, memberSpec{name: disclosuresName, max: maxBuffered, optional: true}, memberSpec{name: namesName, max: maxNames, optional: true},
+		memberSpec{name: reportName, max: maxReport, optional: true})
 }
 
 func entriesName(first int64) string { return fmt.Sprintf("entries/%012d.jsonl", first) }

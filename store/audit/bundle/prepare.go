@@ -194,7 +194,7 @@ func (p *PreparedBundle) addEntries(ctx context.Context, m *manifest) error {
 			return err
 		}
 	}
-	commitments := 0
+	commitments, actors := 0, map[string]bool{}
 	entries := chunker{to: e.To}
 	err = e.forEachLeaf(ctx, 0, func(seq int64, b []byte) error {
 		if done := entries.add(seq, b); done != nil {
@@ -208,6 +208,7 @@ func (p *PreparedBundle) addEntries(ctx context.Context, m *manifest) error {
 		if m.Challenge != nil && seq == *m.Challenge && !recordsNonce(l, m.Nonce) {
 			return fmt.Errorf("%w: leaf %d does not have the auditor's nonce", ErrExport, seq)
 		}
+		actors[l.Actor.ID] = true
 		if isErasure(l.Action) {
 			if err := erasures.add(erasureLine(l)); err != nil {
 				return err
@@ -241,6 +242,11 @@ func (p *PreparedBundle) addEntries(ctx context.Context, m *manifest) error {
 	p.add(erasuresName, erasures.b)
 	if sealed != nil {
 		p.add(disclosuresName, sealed.out.b)
+	}
+	if e.ActorName != nil {
+		if err := p.addNames(actors); err != nil {
+			return err
+		}
 	}
 	if e.Report != nil {
 		page := memberBuffer{name: reportName, max: maxReport}

@@ -67,6 +67,8 @@ type Verdict struct {
 	LinkedSubjects int64           `json:"linked_subjects,omitempty"`
 	LinkedErasures []LinkedErasure `json:"linked_erasures,omitempty"`
 
+	// Names holds the actors' names by id, if the bundle is good and has them.
+	Names map[string]string `json:"names,omitempty"`
 	// Unverified counts the events before the range that the auditor is known to have skipped.
 	Unverified int64 `json:"-"`
 	// Packed names the archive format of a file that must be unpacked first.

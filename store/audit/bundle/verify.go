@@ -99,7 +99,7 @@ func Verify(ctx context.Context, r io.Reader, o Options) (*Verdict, error) {
 			c.v.Start = c.start.VerifiedCheckpoint
 		}
 	} else {
-		c.v.Code = c.v.Finding.Code
+		c.v.Code, c.v.Names = c.v.Finding.Code, nil
 	}
 	return &c.v, nil
 }
@@ -234,6 +234,8 @@ func (v *verifier) checkMember(s memberSpec, f manifestEntry, r io.Reader) error
 		err = v.loadRange(b)
 	case systemConsistencyName:
 		err = v.checkSystemConsistency(b)
+	case namesName:
+		v.v.Names, err = parseNames(b)
 	case beyondName:
 		err = v.checkLastAnchorProof(b)
 	}

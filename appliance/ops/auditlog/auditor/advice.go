@@ -86,6 +86,9 @@ func caveats(v *bundle.Verdict, o *bundle.Options) (all []string) {
 	if len(v.End.Cosigned) == 0 {
 		all = append(all, "no witness in your policy has cosigned: the log may show a different history to others")
 	}
+	if len(v.Names) > 0 {
+		all = append(all, "the actors' names are signed, but not logged: they are those that the bank had on file at the export")
+	}
 	if len(v.End.Unknown) > 0 {
 		all = append(all, fmt.Sprintf("it is also signed by %s, which is not in your policy: if that is a new key of the log, add it once you have "+
 			"received it over another channel", strings.Join(v.End.Unknown, ", ")))

@@ -3,6 +3,8 @@ package auditor
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -57,8 +59,8 @@ func (o *Outcome) Headline() string {
 	return fmt.Sprintf("NOT GOOD: code %d, at step %s", o.Code, o.Finding.Step)
 }
 
-// maxShownErasures limits the erasures of linked subjects in Facts, so that a verdict fits on a screen.
-const maxShownErasures = 10
+// These limit the erasures of linked subjects and the names in Facts, so that a verdict fits on a screen.
+const maxShownErasures, maxShownNames = 10, 10
 
 // Fact is a labelled detail of a verdict. Its value may contain text from the bundle.
 type Fact struct {
@@ -115,6 +117,13 @@ func (o *Outcome) Facts() (all []Fact) {
 	}
 	if o.Disclosed > 0 {
 		add("disclosed", "%s", plural(int64(o.Disclosed), "value"))
+	}
+	for i, id := range slices.Sorted(maps.Keys(o.Names)) {
+		if i == maxShownNames {
+			add("actor", "%d more, which the report lists", len(o.Names)-i)
+			break
+		}
+		add("actor", "%s: %s", id, o.Names[id])
 	}
 	return all
 }

@@ -40,7 +40,7 @@ func (c *reportCounter) render(v *bundle.Verdict, version string) ([]byte, error
 		limits.Lost = v.Loss.Seen - v.Loss.Kept
 	}
 	c.report.SetVerified(report.Meta{Origin: v.Origin, Tenant: tenant, Cluster: cluster, From: v.From, To: v.To,
-		Start: reportHead(v.Start), End: reportHead(v.End), Nonce: v.Nonce, Anchors: v.Anchors, Version: version}, limits)
+		Start: reportHead(v.Start), End: reportHead(v.End), Nonce: v.Nonce, Anchors: v.Anchors, Version: version, Names: v.Names}, limits)
 	var b bytes.Buffer
 	err = c.report.Render(&b)
 	return b.Bytes(), err

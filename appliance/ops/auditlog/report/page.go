@@ -60,6 +60,7 @@ const (
 )
 
 type cell struct {
+	Name string // of the actor in Text
 	Text string
 	How  columnStyle
 	Bar  int64 // thousandths

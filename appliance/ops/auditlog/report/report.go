@@ -30,6 +30,8 @@ type Meta struct {
 	Version                 string // version of the program that made the bundle
 	// ExportedAt holds the site and country in which the bundle was made.
 	ExportedAt audit.Location
+	// Names holds the names of actors by ID.
+	Names map[string]string
 }
 
 // Head describes a checkpoint and its signers.

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -46,10 +47,31 @@ func (r *Report) buildPage() *page {
 		r.rangeSection(&run), r.kindSection(), r.decisionSection(), r.contentSection(), r.reviewSection(), r.accessSection(), r.duplicateSection(),
 		r.deletionSection(), r.changeSection(), r.denialSection(), r.refusalSection(), r.clockSection(&run), r.checkpointSection(), r.logAccessSection(),
 	}
+	if len(m.Names) > 0 {
+		p.addNames(m.Names)
+	}
 	if r.verified {
 		p.Sections = slices.Insert(p.Sections, 0, r.limits.section())
 	}
 	return p
+}
+
+// addNames puts each name before its ID in the columns "Who", and lists them all. A verifier learns the names only after the leaves.
+func (p *page) addNames(names map[string]string) {
+	for _, s := range p.Sections {
+		for _, t := range s.Tables {
+			who := slices.Index(t.Columns, column{"Who", code})
+			for i := 0; who >= 0 && i < len(t.Rows); i++ {
+				_, id, _ := strings.Cut(t.Rows[i][who].Text, " ")
+				t.Rows[i][who].Name = sanitise(names[id], maxText)
+			}
+		}
+	}
+	t := newTable("actors", "Staff and API clients, as named at the export", "", column{"ID", code}, column{"Name", words})
+	for _, id := range slices.Sorted(maps.Keys(names)) {
+		t.addRow(sanitise(id, maxText), sanitise(names[id], maxText))
+	}
+	p.Sections = append(p.Sections, section{ID: "names", Title: "Names of actors", Tables: []table{t}})
 }
 
 func (r *Report) rangeSection(run *coverage) section {
