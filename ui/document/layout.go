@@ -14,7 +14,7 @@ const (
 	bodyTop, bodyBottom   = 60.0, pageHeight - 50
 	bodySize, tableSize   = 8.5, 7.5
 	fineSize              = 7.0
-	blockGap              = 6.0
+	blockGap              = 5.0
 	cellPadding           = 5.0
 )
 

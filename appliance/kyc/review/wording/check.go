@@ -102,7 +102,7 @@ func checkOf(signal string) check {
 		ruleset.SameFace:           {"Face on file", "match", "too different"},
 		ruleset.FaceOnFile:         {"Earlier face", "available", "not available"},
 		ruleset.Lists:              {"Screening lists", "active", "none active"},
-		ruleset.NoHit:              {"All lists", "no alert", "alert"},
+		ruleset.NoHit:              {"Screening", "no alert", "alert"},
 		ruleset.Sanctions:          {"Sanctions", "no alert", "alert"},
 		ruleset.PEP:                {"PEP", "no alert", "alert"},
 		ruleset.AdverseMedia:       {"Adverse media", "no alert", "alert"},
