@@ -26,7 +26,8 @@ type Session struct {
 	Report            *KYCReportForm // nil until a purpose is chosen
 
 	StartedBy string
-	MayUpload bool // it waits for pictures that the user may upload
+	Branch    string // under which it is counted, if any
+	MayUpload bool   // it waits for pictures that the user may upload
 	MayBlock  bool
 	Erased    bool
 

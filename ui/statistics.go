@@ -25,6 +25,7 @@ type Link struct {
 type Overview struct {
 	ReportFilter
 	Alarms   []Alarm
+	Backlog  []Stat // the open cases, which do not depend on the range
 	Stats    []Stat
 	Volume   *Chart
 	Glances  []Glance
@@ -61,6 +62,8 @@ type Stat struct {
 	Trend             string // see Sparkline
 	Change            *Badge // against the previous period; its icon is "up" or "down"
 	Note              string
+	Address           string // of the page with the details; optional
+	Alarming          bool
 }
 
 // Glance is one line about a topic that has its own page.

@@ -10,6 +10,7 @@ type FileField struct {
 	FormValue
 	Label, Icon, Hint  string
 	Required, Multiple bool
+	Camera             string // the fields with the same value start with the same camera; empty if the file is no photo
 	Retake             string // why the previous file was refused, if it was
 	TriesLeft          int
 }
@@ -18,7 +19,18 @@ type FileField struct {
 type ConsentForm struct {
 	Consent, Version, Channel, When, Day FormValue
 	Channels                             []Option
+	Versions                             []ConsentVersion
+	Other                                FormValue // a version that is not among them; has no name if the tenant refuses those
 }
+
+// ConsentVersion is a version of the consent text. It has no texts if the bank keeps them elsewhere.
+type ConsentVersion struct {
+	Name  string
+	Texts []ConsentText
+}
+
+// ConsentText is a consent text in one language.
+type ConsentText struct{ Language, Text string }
 
 // NewVerification is the form with which staff upload a customer's pictures, or send the customer a link.
 type NewVerification struct {
@@ -40,6 +52,7 @@ func (*NewVerification) template() string { return "verification" }
 type Progress struct {
 	Form
 	ID                   string
+	Name, Reference      string
 	Status               Status
 	Text                 string // what the status means, and what to do
 	Waiting, Collecting  bool

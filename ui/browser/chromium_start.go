@@ -21,7 +21,7 @@ var ErrMissing = errors.New("chromium is missing: install Debian's package chrom
 
 // StartChromium starts a browser without a profile. It trusts only the given certificate and can reach only this
 // machine. Open tabs by calling chromedp.NewContext on the returned context.
-func StartChromium(trusted *x509.Certificate) (browser context.Context, stop func(), err error) {
+func StartChromium(trusted *x509.Certificate, more ...chromedp.ExecAllocatorOption) (browser context.Context, stop func(), err error) {
 	path, err := exec.LookPath("chromium")
 	if err != nil {
 		return nil, nil, ErrMissing
@@ -39,6 +39,7 @@ func StartChromium(trusted *x509.Certificate) (browser context.Context, stop fun
 	} {
 		options = append(options, chromedp.Flag(name, value))
 	}
+	options = append(options, more...)
 	if os.Geteuid() == 0 { // Chromium refuses to start as root otherwise
 		options = append(options, chromedp.NoSandbox)
 	}

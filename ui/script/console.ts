@@ -2,6 +2,7 @@
 // keeps what was typed where no node answers.
 import "./keys";
 import { begin } from "./clock";
+import "./camera";
 import "./carry";
 import "./copy";
 import "./draft";

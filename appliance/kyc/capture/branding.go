@@ -10,8 +10,8 @@ import (
 
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
-
 	"gatehouse/store/state"
+	"gatehouse/ui/capture/language"
 )
 
 // Branding is what a tenant's pages show, in one language. Whatever the tenant has not set is empty, except the name and the consent.
@@ -85,6 +85,16 @@ func (b *Branding) retakeText(code string) string {
 		general = own[policy.ReasonPrefix+string(ruleset.Retake)]
 	}
 	return cmp.Or(own[policy.ReasonPrefix+code], general, b.texts.Text(code, string(ruleset.Retake)))
+}
+
+// ConsentTexts returns a tenant's own consent texts, or else the built-in ones, with the default language first.
+func ConsentTexts(own map[string]policy.ConsentText) (all []Consent) {
+	for _, code := range slices.Concat(language.Codes(), slices.Sorted(maps.Keys(own))) {
+		if c := consentIn(own, code); !slices.Contains(all, c) {
+			all = append(all, c)
+		}
+	}
+	return all
 }
 
 // consentIn selects a consent text. A tenant that has its own never gets the built-in one, whose terms it has not chosen.

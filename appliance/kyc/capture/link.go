@@ -172,6 +172,11 @@ func (s *Service) RecordConsent(ctx context.Context, c access.Caller, id string,
 	if err != nil || x.Ticket == nil || x.Consent != nil && !isOpen(x.Session) {
 		return err
 	}
+	if x.Consent == nil {
+		if err := s.policies.CheckConsentVersion(c.Tenant, consent.TextVersion, "text_version"); err != nil {
+			return err
+		}
+	}
 	_, err = s.store.Propose(ctx, c, command.Type_CHANGE_TICKET, &command.ChangeTicket{Session: id, Consent: consent}, idem,
 		session.ConsentEvent(c, id, consent))
 	return err

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"reflect"
+	"slices"
 	"strconv"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/id"
@@ -20,8 +23,8 @@ import (
 // one access in the audit log before it returns, unless it returns nothing. list is a code that names the list
 // there, such as "queue".
 //
-// Only reviewers and compliance get labels. An erased person has none, nor has one whose data is damaged: one such
-// row must not hide the list.
+// Reviewers and compliance get all labels, operators those of tellerLabel, and other roles none. An erased person has
+// none, nor has one whose data is damaged: one such row must not hide the list.
 func (s *Service) Labels(ctx context.Context, c access.Caller, list string, ids ...string) (map[string]records.Label, error) {
 	return s.labels(ctx, c, list, ids, false)
 }
@@ -33,10 +36,13 @@ func (s *Service) RefreshLabels(ctx context.Context, c access.Caller, list strin
 }
 
 func (s *Service) labels(ctx context.Context, c access.Caller, list string, ids []string, refresh bool) (map[string]records.Label, error) {
-	if !maySeeNames(c) {
-		return nil, nil
+	var all map[string]records.Label
+	var err error
+	if maySeeNames(c) {
+		all, err = s.readLabels(c.Tenant, ids)
+	} else if c.HasRole(access.Operator) {
+		all, err = collectLabels(ids, func(session string) (records.Label, error) { return s.tellerLabel(c, session) })
 	}
-	all, err := s.readLabels(c.Tenant, ids)
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}
@@ -55,9 +61,13 @@ func maySeeNames(c access.Caller) bool {
 }
 
 func (s *Service) readLabels(tenant string, ids []string) (map[string]records.Label, error) {
+	return collectLabels(ids, func(object string) (records.Label, error) { return s.label(tenant, object) })
+}
+
+func collectLabels(ids []string, read func(string) (records.Label, error)) (map[string]records.Label, error) {
 	all := map[string]records.Label{}
 	for _, one := range ids {
-		switch l, err := s.label(tenant, one); {
+		switch l, err := read(one); {
 		case err == nil:
 			all[one] = l
 		case !isUnreadable(err):
@@ -90,6 +100,35 @@ func (s *Service) label(tenant, object string) (records.Label, error) {
 		return records.Label{}, err
 	}
 	return s.store.Label(tenant, row.Subject, row.Id)
+}
+
+// tellerLabel returns the reference of a session within the caller's reach, and the name on that session's own document.
+// Any name on file, such as that of a re-authentication, would tell whose a mistyped reference is.
+func (s *Service) tellerLabel(c access.Caller, session string) (records.Label, error) {
+	row, err := s.store.Session(c.Tenant, session)
+	if err != nil {
+		return records.Label{}, err
+	}
+	if !c.Reaches(row) || state.IsMonitoring(row) {
+		return records.Label{}, proposal.Refusal(state.NoSession)
+	}
+	u, subject, err := s.store.Subject(c.Tenant, row.Subject)
+	if err != nil {
+		return records.Label{}, err
+	}
+	l := records.Label{Subject: row.Subject}
+	if l.Reference, err = records.OpenReference(u, subject); err != nil || !state.NeedsDocument(row.Kind) {
+		return l, err
+	}
+	h, err := s.store.History(u, c.Tenant, row.Id)
+	if err != nil {
+		return records.Label{}, err
+	}
+	read := slices.DeleteFunc(h.Queries, func(q match.Query) bool { // a reviewer may have typed what only reviewers know
+		return slices.ContainsFunc(h.Entered, func(e records.EnteredIdentity) bool { return reflect.DeepEqual(e.Query(), q) })
+	})
+	l.Name = (&records.History{Queries: read}).Current().Name
+	return l, nil
 }
 
 // isUnreadable reports whether err concerns only one person's data, which is missing, erased or damaged.

@@ -13,6 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
 )
 
@@ -42,6 +43,10 @@ type Capture struct {
 	Texts map[string]map[string]string `json:"texts"`
 	// Consent replaces the built-in consent text, by language.
 	Consent map[string]ConsentText `json:"consent"`
+	// OtherConsentVersions names the texts that the bank keeps elsewhere, such as paper forms and earlier texts.
+	OtherConsentVersions []string `json:"other_consent_versions"`
+	// RefuseUnknownConsent refuses a consent whose version is in neither.
+	RefuseUnknownConsent bool `json:"refuse_unknown_consent"`
 }
 
 // ConsentText is a text that a customer consents to, and the version that is recorded.
@@ -54,6 +59,28 @@ var consentVersionPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}
 
 // IsConsentVersion reports whether s can name the version of a consent text.
 func IsConsentVersion(s string) bool { return consentVersionPattern.MatchString(s) }
+
+// consentVersions returns the versions of the tenant's own texts, sorted.
+func (c *Capture) consentVersions() []string {
+	all := slices.Clone(c.OtherConsentVersions)
+	for _, one := range c.Consent {
+		all = append(all, one.Version)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// CheckConsentVersion returns a problem with the request's field if the tenant refuses a consent to this version.
+func (m *Manager) CheckConsentVersion(tenant, version, field string) error {
+	s, err := m.Settings(tenant)
+	if err != nil || !s.Capture.RefuseUnknownConsent {
+		return err
+	}
+	if known := s.Capture.consentVersions(); !slices.Contains(known, version) {
+		return problem.New(problem.BadValue, "no consent text has the version %.64q: use one of %s", version, strings.Join(known, ", ")).WithField(field)
+	}
+	return nil
+}
 
 // Settings returns a tenant's active settings, which the caller must not change.
 func (m *Manager) Settings(tenant string) (*Settings, error) {
@@ -78,6 +105,14 @@ func (c *Capture) check(d *strictyaml.Document) {
 	}
 	c.checkSites(d)
 	c.checkTexts(d)
+	for i, version := range c.OtherConsentVersions {
+		if !IsConsentVersion(version) {
+			d.AddMistake(fmt.Sprintf("capture/other_consent_versions/%d", i), "a version must have 1 to 64 letters, digits, dots, hyphens or underscores")
+		}
+	}
+	if c.RefuseUnknownConsent && len(c.Consent) == 0 { // the capture page would go on recording the built-in version
+		d.AddMistake("capture/refuse_unknown_consent", "unknown versions can be refused only if there is a consent text of your own: add one")
+	}
 	for _, language := range slices.Sorted(maps.Keys(c.Consent)) {
 		at, one := "capture/consent/"+language, c.Consent[language]
 		switch {

@@ -170,6 +170,7 @@ func (m *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 			{"screening.closed_to_operators", 6, false}, {"the kinds of a webhook", 6, bytes.Contains(members["webhooks"], []byte(`"kinds":`))},
 			{"capture.return_urls", 6, false}, {"capture.embed_origins", 6, false}, {"capture.texts", 6, false},
 			{"capture.require_camera", 6, false}, {"capture.require_challenge", 6, false},
+			{"review.monitoring_hours", 6, false}, {"capture.other_consent_versions", 6, false}, {"capture.refuse_unknown_consent", 6, false},
 			{"the pictures of a connector", 6, s != nil && slices.ContainsFunc(s.Connectors, connector.Definition.ReceivesPictures)},
 		} {
 			if n.since > v.Version() && (n.used || has(n.name)) {

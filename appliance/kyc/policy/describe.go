@@ -81,8 +81,9 @@ func allowedValues(models *pack.Calibration) map[string]string {
 		"minimum_age":                   between(0, maxMinimumAge) + "; an unknown year of birth counts as too young",
 		"reauthentication/max_attempts": between(1, maxReauthentications) + orZero,
 
-		"review/minutes": fmt.Sprintf("%d numbers from 1 to %d, in ascending order", ruleset.Priorities, maxMinutes),
-		"review/reasons": fmt.Sprintf("by reason: `priority` (1 to %d%s) and `second_person`", ruleset.Priorities, orZero),
+		"review/minutes":          fmt.Sprintf("%d numbers from 1 to %d, in ascending order", ruleset.Priorities, maxMinutes),
+		"review/monitoring_hours": between(1, maxMinutes/60) + orZero,
+		"review/reasons":          fmt.Sprintf("by reason: `priority` (1 to %d%s) and `second_person`", ruleset.Priorities, orZero),
 
 		"screening/alert_rate":             between(match.MinRate, maxAlerts) + "; the default is about 0.03 on synthetic lists of 50,000 persons",
 		"screening/pep_alert_rate":         between(match.MinRate, maxAlerts) + "; the default is about 0.007 on such lists",
@@ -103,6 +104,8 @@ func allowedValues(models *pack.Calibration) map[string]string {
 		"capture/embed_origins": "https origins, or `http://localhost:PORT`",
 		"capture/texts":         fmt.Sprintf("by language and [key](../integrate/examples/capture-texts.json.txt): at most %d characters", maxPageText),
 		"capture/consent":       fmt.Sprintf("by language: `version`, and `text` of at most %d characters", maxConsent),
+
+		"capture/other_consent_versions": "each of 1 to 64 letters, digits, dots, hyphens or underscores",
 
 		"webhooks": fmt.Sprintf("at most %d, each with `url`, `events` (some of %s) and `kinds` (some of %s)", state.MaxWebhooks,
 			listValues(state.WebhookEventTypes()), listValues(state.WebhookKinds())),

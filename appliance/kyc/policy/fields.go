@@ -109,6 +109,8 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 
 		{Section: "Review", Path: "review/minutes", Label: "Deadlines", Layout: Tuple, Inputs: deadlines,
 			Help: "The time to decide a case, by its priority. After that it is overdue."},
+		{Path: "review/monitoring_hours", Label: "Deadline in monitoring", Inputs: period(int(screening.DefaultDeadline/time.Hour), "hours"),
+			Help: "The time to decide an alert from rescreening or a customer file, unless its priority allows longer."},
 		{Path: "review/reasons", Label: "Priority by reason", Layout: Keyed, Keys: 1, Otherwise: "the built-in priorities",
 			Help: "Enter a reason, such as match.doubtful, or its first word for the whole family. A built-in second review cannot be turned off.",
 			Inputs: []Input{{Label: "Reason", Kind: Text, Choices: slices.Sorted(maps.Keys(rules.Texts()))},
@@ -174,6 +176,10 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Help: "The version is recorded with each consent, so change it with the text. A language without a text gets the English one.",
 			Inputs: []Input{{Label: "Language", Kind: Text, Choices: texts.Tags()}, {Key: "version", Label: "Version", Kind: Text},
 				{Key: "text", Label: "Text", Kind: Prose}}},
+		{Path: "capture/other_consent_versions", Label: "Other consent versions", Inputs: []Input{{Kind: Addresses}}, Otherwise: "none",
+			Help: "Versions of texts that are not above, such as paper forms and earlier texts. Staff can choose them too."},
+		{Path: "capture/refuse_unknown_consent", Label: "Refuse unknown consent versions", Inputs: toggle,
+			Help: "The console and the API then record a consent only with one of the versions above."},
 
 		{Section: "Integrations", Path: "webhooks", Label: "Fixed webhooks", Layout: Listed, Otherwise: "those that were added separately",
 			Help: "If you list webhooks here, every change of the settings turns these on and all others off. A webhook with no event ticked receives all.",

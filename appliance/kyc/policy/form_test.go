@@ -73,7 +73,8 @@ func TestFormHoldsEveryValue(t *testing.T) {
 reauthentication: {max_attempts: 3}
 api: {minimum_version: 2}
 minimum_presence: {capture_link: attended, branch: attended, paper: photo, phone: challenge, web: challenge, app: challenge}
-capture: {logo: AAAA, help: Call us, return_url: "https://bank.example/", consent: {de: {version: "3", text: "Ja.\nGern: #1"}}}
+capture: {logo: AAAA, help: Call us, return_url: "https://bank.example/", consent: {de: {version: "3", text: "Ja.\nGern: #1"}},
+  other_consent_versions: [Paper-7, "2"], refuse_unknown_consent: true}
 require_chip: [{type: passport, issuers: [AUT]}]
 four_eyes: {cooling_off_hours: 48, refuse_same_creator: true}
 connectors: [{name: registry, url: "https://r.bank.example/?a=1#b", send: [birth_date, surname], timeout_seconds: 9}]

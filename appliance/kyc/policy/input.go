@@ -41,7 +41,7 @@ const (
 	Choice    InputKind = "choice"
 	Several   InputKind = "several"   // some of the choices, separated by commas
 	Codes     InputKind = "codes"     // upper-case words, separated by commas or spaces
-	Addresses InputKind = "addresses" // URLs, separated by commas or spaces
+	Addresses InputKind = "addresses" // URLs or other words whose case is kept, separated by commas or spaces
 	Prose     InputKind = "prose"     // paragraphs
 	Picture   InputKind = "picture"   // a file in base64
 	YAML      InputKind = "yaml"      // an object, written on several lines

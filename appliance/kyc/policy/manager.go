@@ -259,6 +259,7 @@ func (m *Manager) Screening(tenant string) (screening.Settings, error) {
 	}
 	s := &p.Settings.Screening
 	out := screening.Settings{Limit: time.Duration(s.Days) * 24 * time.Hour, Required: s.Required}
+	out.Deadline = time.Duration(p.Settings.Review.MonitoringHours) * time.Hour
 	out.RequireRationale, out.ClosedToOperators = s.RequireRationale, s.ClosedToOperators
 	if s.AlertRate != nil {
 		out.AlertRate = *s.AlertRate
@@ -365,6 +366,7 @@ format: 1
 # discard: {frames: true}       # deleted once a session is approved or rejected; also selfie
 # review:
 #   minutes: [5, 30, 240, 1440] # to decide a case, by its priority
+#   monitoring_hours: 24        # to decide an alert from rescreening or a customer file
 #   reasons:
 #     match.doubtful: {priority: 2, second_person: true}
 # screening:
@@ -393,4 +395,6 @@ format: 1
 #   help: Call 0800 123 456.
 #   return_url: https://bank.example/welcome
 #   consent: {en: {version: "2026-03", text: I agree that ...}}
+#   other_consent_versions: [paper-7] # of paper forms and earlier texts
+#   refuse_unknown_consent: true # in the console and the API
 `

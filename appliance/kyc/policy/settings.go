@@ -62,6 +62,8 @@ type Settings struct {
 	Review struct {
 		// Minutes is the deadline for a case, per priority. If empty, the defaults apply.
 		Minutes []int `json:"minutes"`
+		// MonitoringHours is the deadline for an alert from rescreening or a customer file; 0 means the default.
+		MonitoringHours int `json:"monitoring_hours"`
 		// Reasons sets the triage per reason code, or per prefix before its first dot.
 		Reasons map[string]struct {
 			Priority int  `json:"priority"`
@@ -345,6 +347,9 @@ func (s *Settings) checkReview(d *strictyaml.Document) {
 		if m < 1 || m > maxMinutes || i > 0 && m < s.Review.Minutes[i-1] {
 			d.AddMistake(fmt.Sprintf("review/minutes/%d", i), "minutes must be 1 to %d, and never fewer than those of a more urgent priority", maxMinutes)
 		}
+	}
+	if h := s.Review.MonitoringHours; h < 0 || h > maxMinutes/60 {
+		d.AddMistake("review/monitoring_hours", "monitoring_hours must be 1 to %d", maxMinutes/60)
 	}
 	for _, code := range slices.Sorted(maps.Keys(s.Review.Reasons)) {
 		if p := s.Review.Reasons[code].Priority; p < 0 || p > ruleset.Priorities {

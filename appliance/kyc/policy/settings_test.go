@@ -28,6 +28,7 @@ documents:
   - {type: identity_card, issuers: [AUT, DEU]}
 review:
   minutes: [5, 10, 60, 600]
+  monitoring_hours: 48
   reasons: {match.doubtful: {priority: 2, second_person: true}}
 screening: {unavailable_after_days: 7, required: [un], without: [debtors], alert_rate: 0.005, pep_alert_rate: 0.001}
 webhooks:
@@ -102,7 +103,7 @@ func TestWrongSettings(t *testing.T) {
 	_, _, err := policy.ReadSettings([]byte(strings.NewReplacer("0.0003", "1", "search_fpir", "search", "AUT", "AU", "#14507a", "#fff").Replace(everything)),
 		around())
 	var all strictyaml.Mistakes
-	if !errors.As(err, &all) || len(all) != 4 || all[2].Line != 5 || all[3].Line != 16 {
+	if !errors.As(err, &all) || len(all) != 4 || all[2].Line != 5 || all[3].Line != 17 {
 		t.Errorf("%v", all)
 	}
 	_, _, err = policy.ReadSettings([]byte(strings.Repeat(" ", 65<<10)), around())

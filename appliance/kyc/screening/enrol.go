@@ -29,7 +29,7 @@ func (s *Service) SealNewAlerts(c access.Caller, u *keys.Subject, subject, sessi
 		return nil, err
 	}
 	for _, h := range alerts {
-		triage, err := s.Policies.HitTriage(c.Tenant, h.Category.Reason())
+		triage, err := s.monitoringTriage(c.Tenant, h.Category.Reason())
 		if err != nil {
 			return nil, err
 		}

@@ -353,7 +353,7 @@ func (s *Service) newAlerts(ctx context.Context, tenant string, u *keys.Subject,
 			return k.List == h.List && k.Entry == h.Entry && hex.EncodeToString(k.Sum) == h.Sum
 		})
 		if h.IsOpenAlert() && (!raised || f.approved) {
-			triage, err := s.Policies.HitTriage(tenant, h.Category.Reason())
+			triage, err := s.monitoringTriage(tenant, h.Category.Reason())
 			if err != nil {
 				return nil, err
 			}

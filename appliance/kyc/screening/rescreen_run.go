@@ -76,7 +76,7 @@ func (r *rescreenRun) screenPage(ctx context.Context, w *match.Subindex, page []
 
 // propose proposes p with the progress of the run.
 func (r *rescreenRun) propose(ctx context.Context, p *command.RepeatScreening, events ...*command.Event) (err error) {
-	if p.Triage, err = r.s.Policies.HitTriage(r.caller.Tenant, HitReason); err != nil {
+	if p.Triage, err = r.s.monitoringTriage(r.caller.Tenant, HitReason); err != nil {
 		return err
 	}
 	p.List, p.Version, p.Reason, p.After, p.Compared = r.list.Name, r.list.Repeat.Version, HitReason, r.after, r.pending

@@ -59,6 +59,9 @@ func TestCustomersAreScreenedAgain(t *testing.T) {
 	if got := w.states("anna", "early", "other1"); got != "review review approved " {
 		t.Errorf("%s", got)
 	}
+	if c := w.caseOf("anna"); time.Duration(c.DueNs-c.OpenedNs) != screening.DefaultDeadline {
+		t.Errorf("the alert is due after %v", time.Duration(c.DueNs-c.OpenedNs))
+	}
 	if r := w.repeat("own"); r.Compared != 32 || r.Raised != 2 || r.FinishedNs == 0 {
 		t.Errorf("%v", r)
 	}

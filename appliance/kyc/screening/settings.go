@@ -1,22 +1,43 @@
 package screening
 
 import (
+	"cmp"
 	"time"
 
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/store/command"
 )
 
 // Settings holds a tenant's screening settings. Zero values mean the defaults.
 type Settings struct {
 	Limit    time.Duration // maximum age of a list
 	Required []string      // lists that must be active for a screening to be complete
+	Deadline time.Duration // to decide an alert from monitoring
 	// RequireRationale refuses a judgement without a rationale. The console always asks for one.
 	RequireRationale bool
 	// ClosedToOperators refuses a manual search by anybody but reviewers and compliance.
 	ClosedToOperators bool
 	// PEPRate and AlertRate are the false alert rates per customer, for PEP lists and all other lists.
 	PEPRate, AlertRate float64
+}
+
+// DefaultDeadline is the time to decide an alert from monitoring. Lists are published daily, and no customer waits at a counter.
+const DefaultDeadline = 24 * time.Hour
+
+// monitoringTriage returns the triage of an alert about a customer on file. Its deadline is that of monitoring, unless
+// its priority allows even longer.
+func (s *Service) monitoringTriage(tenant, reason string) (*command.Triage, error) {
+	settings, err := s.Policies.Screening(tenant)
+	if err != nil {
+		return nil, err
+	}
+	t, err := s.Policies.HitTriage(tenant, reason)
+	if err != nil {
+		return nil, err
+	}
+	t.WithinNs = max(t.WithinNs, int64(cmp.Or(settings.Deadline, DefaultDeadline)))
+	return t, nil
 }
 
 // thresholds holds the scores from which a hit is an alert.

@@ -32,14 +32,21 @@ func parseLinkLife(seconds string) (time.Duration, error) {
 	return time.Duration(n) * time.Second, nil
 }
 
-func sendLinkPage(u *upload, kind string) *ui.NewVerification {
-	p := newVerificationPage(u, kind)
+func (v *requestContext) sendLinkPage(u *upload) (*ui.NewVerification, error) {
+	p, err := v.newVerificationPage(u)
+	if err != nil {
+		return nil, err
+	}
 	p.Lives = linkLives(u.text("expires_in"))
-	return p
+	return p, nil
 }
 
 func (v *requestContext) showSendLink() error {
-	return v.render(newVerificationTitle, sendLinkPage(&upload{}, v.chosenKind()))
+	p, err := v.sendLinkPage(&upload{})
+	if err != nil {
+		return err
+	}
+	return v.render(newVerificationTitle, p)
 }
 
 // startWithLink creates a session whose customer consents and takes the pictures on their own device.
@@ -48,7 +55,7 @@ func (v *requestContext) startWithLink() error {
 	defer u.release()
 	started, err := v.createWithLink(u)
 	if err != nil {
-		return &formError{newVerificationTitle, sendLinkPage(u, v.chosenKind()), err}
+		return refuseForm(newVerificationTitle, func() (*ui.NewVerification, error) { return v.sendLinkPage(u) }, err)
 	}
 	return v.redirect(progressPath(started))
 }

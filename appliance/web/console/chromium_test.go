@@ -31,7 +31,8 @@ func browserOf(t testing.TB, n *appliancetest.Node) context.Context {
 	if running, ok := browsers.Load(n); ok {
 		return running.(context.Context)
 	}
-	ctx := tabtest.Browser(t, n.Certificate(t))
+	ctx := tabtest.Browser(t, n.Certificate(t),
+		chromedp.Flag("use-fake-device-for-media-stream", "device-count=2"), chromedp.Flag("use-fake-ui-for-media-stream", true))
 	browsers.Store(n, ctx)
 	t.Cleanup(func() { browsers.Delete(n) })
 	return ctx

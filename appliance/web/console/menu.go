@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
@@ -54,7 +55,10 @@ func (v *requestContext) menu() (all []ui.MenuItem) {
 		}
 		item := ui.MenuItem{Name: m.name, Path: v.pages[m.operation].Path, Icon: m.icon, Key: m.key}
 		item.Here = slices.ContainsFunc(append(m.also, item.Path), func(prefix string) bool { return strings.HasPrefix(v.r.URL.Path, prefix) })
-		if m.operation == "openApprovals" {
+		switch m.operation {
+		case "openQueue":
+			item.Count = v.queueSize()
+		case "openApprovals":
 			item.Count = v.approvalCount()
 		}
 		if m.group != group {
@@ -63,6 +67,28 @@ func (v *requestContext) menu() (all []ui.MenuItem) {
 		all = append(all, item)
 	}
 	return all
+}
+
+// queueSize returns the number of open cases in the user's queues, or "" if there are none. It asks no other node,
+// because every page must also be shown without a leader.
+func (v *requestContext) queueSize() string {
+	queues, open := []string{state.QueueReview}, 0
+	if v.who.HasRole(access.Compliance) {
+		queues = append(queues, state.QueueCompliance)
+	}
+	for _, queue := range queues {
+		n, err := state.Read(v.State, func(s *state.View) (state.QueueCounts, error) {
+			return s.CountCases(v.who.Tenant, queue, v.who.Client, s.Time())
+		})
+		if err != nil { // the page must still be shown
+			return ""
+		}
+		open += n.Open
+	}
+	if open == 0 {
+		return ""
+	}
+	return ui.Counts.Format(float64(open))
 }
 
 // redirectHome redirects to the page on which the user's work begins.

@@ -3,10 +3,13 @@ package console
 import (
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 
 	"gatehouse/appliance/base/manual"
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/ui"
 )
 
@@ -22,6 +25,7 @@ func (v *requestContext) showOverview() error {
 	if p.Alarms, err = v.alarmViews(); err != nil {
 		return err
 	}
+	p.Backlog = v.backlogTiles(f)
 	m := metrics()
 	p.Stats = f.stats(m.verifications, m.approvalRate, m.reviewRate, m.median, m.deadlineRate)
 	volume := f.volumeChart()
@@ -51,6 +55,34 @@ func (v *requestContext) showOverview() error {
 		p.Glances = append(p.Glances, costGlance(f))
 	}
 	return v.render("Overview", p)
+}
+
+// backlogTiles shows the open cases, with links for those who may see the queue.
+func (v *requestContext) backlogTiles(f *figures) []ui.Stat {
+	if f.Restricted {
+		return nil
+	}
+	tile := func(name string, m ui.Measure, of func(statistics.OpenCases) float64, query url.Values) ui.Stat {
+		s := ui.Stat{Name: name, Note: "None with compliance"}
+		s.Value, s.Unit, _ = strings.Cut(m.Format(of(f.Backlog.All)), " ")
+		if part := of(f.Backlog.Compliance); part > 0 {
+			s.Note = "With compliance: " + m.Format(part)
+		}
+		if f.Query.Branch != "" {
+			query.Set("branch", f.Query.Branch)
+		}
+		if v.mayOpen("openQueue") {
+			s.Address = (&url.URL{Path: v.pages["openQueue"].Path, RawQuery: query.Encode()}).String()
+		}
+		return s
+	}
+	open := tile("Open cases", ui.Counts, func(o statistics.OpenCases) float64 { return float64(o.Open) }, url.Values{})
+	overdue := tile("Overdue cases", ui.Counts, func(o statistics.OpenCases) float64 { return float64(o.Overdue) },
+		url.Values{"view": {string(review.Overdue)}})
+	overdue.Alarming = f.Backlog.All.Overdue > 0
+	oldest := tile("Oldest open case", ui.Seconds, func(o statistics.OpenCases) float64 { return orMissing(o.LongestWait.Seconds(), o.Open > 0) },
+		url.Values{"order": {review.ByAge}})
+	return []ui.Stat{open, overdue, oldest}
 }
 
 func (v *requestContext) clusterGlance() ([]ui.Glance, error) {

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -23,7 +24,7 @@ func TestOverviewAndCost(t *testing.T) {
 	b := open(t, n, p)
 	b.goTo("/console")
 	b.until(`location.pathname === "/console/overview" && document.querySelector(".figure-table a")`)
-	got := ask[string](b, `document.querySelector(".stat-value").textContent + " in " + document.querySelector(".figure-table a").textContent`)
+	got := ask[string](b, `document.querySelector(".range ~ .stats .stat-value").textContent + " in " + document.querySelector(".figure-table a").textContent`)
 	if got != "1 in "+branch {
 		t.Errorf("verifications: %s", got)
 	}
@@ -89,4 +90,32 @@ func TestReportRangesAndMistakes(t *testing.T) {
 	p.post(t, "/console/reports/tariff", form).want(t, 303)
 	employ(t, n, home, "Ada Meyer", access.Auditor).get(t, "/console/reports/tariff").want(t, 200).has(t, `value="0.023"`).has(t, "readonly")
 	employ(t, n, n.Tenant(t), "Otto Meyer", access.TenantAdmin).get(t, "/console/reports?view=cost").want(t, 200).has(t, "There is no tariff yet.")
+}
+
+// An alert from a customer file has the deadline of monitoring. Once that has passed, the overview and the API say so.
+func TestOverviewShowsTheBacklog(t *testing.T) {
+	t.Parallel()
+	const name = "Viktor Drazenovic Kolobanov"
+	n := appliancetest.NodeOf(t)
+	home := n.Tenant(t)
+	configure(t, home, "review: {monitoring_hours: 2}")
+	officer := home.Key(t, access.Compliance)
+	watch := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,"+name)).Want(t, 201)
+	officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": watch.Text(t, "waiting.id")})).Want(t, 200)
+	officer.Do(t, "POST", "/v1/screenings/file", appliancetest.CustomersForm(t, "c-1,"+name)).Want(t, 200)
+	for _, want := range []bool{false, true} {
+		n.Clock.Advance(70 * time.Minute)
+		if body := string(officer.Do(t, "GET", "/v1/reports/statistics", nil).Want(t, 200).Body); strings.Contains(body, `"deadline_rate":0`) != want {
+			t.Errorf("a missed deadline is expected: %v, in %s", want, body)
+		}
+	}
+	const one, inMenu = `</a></dt><dd class="stat-value"><bdi>1</bdi>`, `Case queue</span><span class="count">1<`
+	p := employ(t, n, home, "Clara Meyer", access.Compliance)
+	p.get(t, "/console/overview").want(t, 200).has(t, `/console/queue">Open cases`+one, `?view=overdue">Overdue cases`+one,
+		`?order=oldest">Oldest open case`, `Deadlines met</dt><dd class="stat-value"><bdi>0%`, inMenu)
+	for role, hidden := range map[access.Role]string{access.Reviewer: inMenu, access.TenantAdmin: "/console/queue", access.Operator: "Open cases"} {
+		if strings.Contains(employ(t, n, home, "Olga Meyer", role).get(t, "/console/overview").want(t, 200).page, hidden) {
+			t.Errorf("the role %s sees %s", role, hidden)
+		}
+	}
 }

@@ -35,7 +35,10 @@ func (v *requestContext) showProgress() error {
 	if s.State == state.Submitted {
 		v.w.Header().Set("Refresh", "2") // needs no script
 	}
-	p := v.progressPage(s, &upload{})
+	p, err := v.progressPage(s, &upload{})
+	if err != nil {
+		return err
+	}
 	if s.Ticket != nil && isCollecting(s) && v.r.URL.Query().Get("upload") == "" {
 		if p.Capture, err = v.captureView(s); err != nil {
 			return err
@@ -44,10 +47,15 @@ func (v *requestContext) showProgress() error {
 	return v.render(p.Status.Text, p)
 }
 
-func (v *requestContext) progressPage(s *session.Session, u *upload) *ui.Progress {
+func (v *requestContext) progressPage(s *session.Session, u *upload) (*ui.Progress, error) {
+	labels, err := v.Subjects.RefreshLabels(v.ctx(), v.who, "progress", s.Id) // the page reloads itself
+	if err != nil {
+		return nil, err
+	}
 	p := &ui.Progress{Form: u.form(), ID: s.Id, Status: statusOf(s.Session), Waiting: s.State == state.Submitted, Collecting: isCollecting(s),
 		MayCancel: state.IsCancellable(s.Session) && v.mayOpen("cancelSession"),
 		MayUpload: v.mayOpen("retakePictures"), Expires: timeFromNs(s.ExpiresNs), Seen: evidenceRevision(s), Formats: format.Names()}
+	p.Name, p.Reference = labels[s.Id].Name, labels[s.Id].Reference
 	p.Text = map[string]string{
 		state.Submitted: "This usually takes a few seconds. The page reloads by itself, and you may leave it.",
 		state.Approved:  "The customer’s identity is verified.",
@@ -64,7 +72,11 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) *ui.Progres
 		p.Lives, p.HadLink = linkLives(""), s.Ticket != nil
 	}
 	if state.AwaitsConsent(s.Session) {
-		p.Consent = new(consentForm(u))
+		consent, err := v.consentForm(u)
+		if err != nil {
+			return nil, err
+		}
+		p.Consent = &consent
 	}
 	p.MayWaive = state.AwaitsStaff(s.Session) && len(session.Retakes(s.Session)) > 0 && len(unsentSlots(s)) == 0
 	if session.IsStaff(v.who) {
@@ -88,7 +100,7 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) *ui.Progres
 		}
 		p.Files = append(p.Files, f)
 	}
-	return p
+	return p, nil
 }
 
 // wantedSlots returns the slots that must be filled before the session can be submitted.
@@ -146,8 +158,7 @@ func (v *requestContext) retakePictures() error {
 		err = v.Sessions.Complete(v.ctx(), v.who, s.Id, files)
 	}
 	if err != nil {
-		p := v.progressPage(s, u)
-		return &formError{p.Status.Text, p, err}
+		return refuseForm(statusOf(s.Session).Text, func() (*ui.Progress, error) { return v.progressPage(s, u) }, err)
 	}
 	return v.redirect(progressPath(s.Id))
 }

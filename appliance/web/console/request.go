@@ -79,6 +79,10 @@ func (v *requestContext) renderStatus(code int, title string, p ui.Page) error {
 		return err
 	}
 	v.w.Header().Set("Content-Security-Policy", contentSecurityPolicy(s.Nonce))
+	switch p.(type) {
+	case *ui.NewVerification, *ui.Progress: // only these take pictures
+		v.w.Header().Set("Permissions-Policy", "camera=(self), microphone=(), geolocation=()")
+	}
 	return v.send(code, "text/html; charset=utf-8", b.Bytes())
 }
 

@@ -41,6 +41,9 @@ func (v *requestContext) showSession() error {
 		p.Doubt, p.Key = state.CaseID(s.Id), rand.Text()
 	}
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
+	if s.Branch != state.BranchStaff {
+		p.Branch = s.Branch
+	}
 	p.Erased, p.HasLink = s.State == state.Erased, s.Ticket != nil
 	p.MayBlock = v.mayOpen("addBlocked") && s.Decision != nil && (hasEvidence(s.Session, state.SlotSelfie) || s.Session.DiscardSelfie)
 	for _, one := range s.Votes {
@@ -52,17 +55,20 @@ func (v *requestContext) showSession() error {
 		}
 		p.Steps = append(p.Steps, step)
 	}
-	if p.Erased || !v.who.HasRole(access.Reviewer) && !v.who.HasRole(access.Compliance) {
-		return v.render("Session", p)
-	}
-	if p.Purpose, err = v.parsePurpose(); err != nil {
-		return err
-	}
 	labels, err := v.Subjects.Labels(v.ctx(), v.who, "session", s.Id)
 	if err != nil {
 		return err
 	}
 	p.Name, p.Reference = labels[s.Id].Name, labels[s.Id].Reference
+	if !session.IsStaff(v.who) {
+		trimForTeller(p)
+	}
+	if p.Erased || !session.IsStaff(v.who) {
+		return v.render("Session", p)
+	}
+	if p.Purpose, err = v.parsePurpose(); err != nil {
+		return err
+	}
 	if p.Purposes = purposeOptions(p.Purpose); p.Purpose == "" {
 		return v.render("Session", p)
 	}
@@ -86,6 +92,23 @@ func (v *requestContext) showSession() error {
 		seen.captionFrames(p.Pictures, s.Session, p.Purpose)
 	}
 	return v.render("Session", p)
+}
+
+// trimForTeller leaves out what is of no use at the counter: hashes, nodes, and measurements with their error rates. It also
+// leaves out the link to the face on file, which leads to the name behind a mistyped reference.
+func trimForTeller(p *ui.Session) {
+	p.FaceSession = ""
+	for i := range p.Steps {
+		p.Steps[i].Location = ""
+	}
+	if d := p.Decision; d != nil {
+		d.Rules, d.Settings, d.Location = "", "", ""
+		for _, rows := range [][]ui.SignalRow{d.Worth, d.Passed} {
+			for i, row := range rows {
+				rows[i] = ui.SignalRow{Name: row.Name, Result: row.Result}
+			}
+		}
+	}
 }
 
 // resultDetail holds the parts of a verification result that the console shows.

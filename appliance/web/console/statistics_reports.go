@@ -97,7 +97,8 @@ func fillReviewTimes(p *ui.Reports, f *figures) error {
 	p.Stats = f.stats(m.review, m.decided, m.median, m.slowest, m.deadlineRate)
 	p.Charts = []ui.Chart{f.chart("Time to decide", noDecisions, m.median.named("Median"), m.slowest), f.chart("Decisions", noDecisions, m.inTime, m.late)}
 	p.Tables = []ui.Table{f.branchTable(reportsPage, "review", m.review, m.decided, m.median, m.slowest, m.deadlineRate)}
-	p.Method = "The time runs from the start of the review to the first decision. A case counts when it is decided, so open cases are not included."
+	p.Method = "The time runs from the start of the review to the first decision. A verification counts when it is decided. " +
+		"“Deadlines met” and “Decisions” include alerts from monitoring, and an open case that is overdue counts as a missed deadline."
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/capture"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/chip"
@@ -20,7 +21,8 @@ import (
 const (
 	newVerificationPath  = "/console/sessions/new"
 	newVerificationTitle = "New verification"
-	chipField            = state.SlotChip + "[]" // takes several files
+	chipField            = state.SlotChip + "[]"   // takes several files
+	otherVersionField    = "consent.other_version" // typed, if the option without a value is chosen
 	attendedField        = "attended"
 )
 
@@ -44,7 +46,7 @@ func slotNames() (all []string) {
 }
 
 func (s evidenceSlot) view(u *upload, required bool) ui.FileField {
-	return ui.FileField{FormValue: u.file(s.slot), Label: s.label, Icon: s.icon, Hint: s.hint, Required: required}
+	return ui.FileField{FormValue: u.file(s.slot), Label: s.label, Icon: s.icon, Hint: s.hint, Required: required, Camera: s.icon}
 }
 
 // consentChannels returns the ways in which consent is given, with the API's values.
@@ -56,17 +58,45 @@ func consentChannels(chosen string) []ui.Option {
 func customerFields() []string { return []string{"reference", "expected.name", "expected.birth_date"} }
 
 func consentFields() []string {
-	return []string{"consent", "consent.text_version", "consent.channel", "consent.when", "consent.given_at"}
+	return []string{"consent", "consent.text_version", otherVersionField, "consent.channel", "consent.when", "consent.given_at"}
 }
 
-func consentForm(u *upload) ui.ConsentForm {
-	return ui.ConsentForm{Consent: u.value("consent"), Version: u.value("consent.text_version"), Channel: u.value("consent.channel"),
+// consentForm offers the versions that the tenant knows, with their texts. Unless it refuses others, one can also be typed.
+func (v *requestContext) consentForm(u *upload) (ui.ConsentForm, error) {
+	f := ui.ConsentForm{Consent: u.value("consent"), Version: u.value("consent.text_version"), Channel: u.value("consent.channel"),
 		Channels: consentChannels(u.text("consent.channel")), When: u.value("consent.when"), Day: u.value("consent.given_at")}
+	settings, err := v.Policies.Settings(v.who.Tenant)
+	if err != nil {
+		return f, err
+	}
+	offer := func(version string) *ui.ConsentVersion {
+		i := slices.IndexFunc(f.Versions, func(o ui.ConsentVersion) bool { return o.Name == version })
+		if i < 0 {
+			i, f.Versions = len(f.Versions), append(f.Versions, ui.ConsentVersion{Name: version})
+		}
+		return &f.Versions[i]
+	}
+	for _, c := range capture.ConsentTexts(settings.Capture.Consent) {
+		version := offer(c.Version)
+		version.Texts = append(version.Texts, ui.ConsentText{Language: c.Language, Text: c.Text})
+	}
+	for _, version := range settings.Capture.OtherConsentVersions {
+		offer(version)
+	}
+	if !settings.Capture.RefuseUnknownConsent {
+		f.Other = u.value(otherVersionField)
+	}
+	return f, nil
 }
 
-func newVerificationPage(u *upload, kind string) *ui.NewVerification {
+func (v *requestContext) newVerificationPage(u *upload) (*ui.NewVerification, error) {
+	consent, err := v.consentForm(u)
+	if err != nil {
+		return nil, err
+	}
+	kind := v.chosenKind()
 	p := &ui.NewVerification{Form: u.form(), Formats: format.Names(), Reference: u.value("reference"), ExpectedName: u.value("expected.name"),
-		ExpectedBirth: u.value("expected.birth_date"), ConsentForm: consentForm(u)}
+		ExpectedBirth: u.value("expected.birth_date"), ConsentForm: consent}
 	p.Kind, p.Kinds = kindView(kind), selectOption(kind, labelOptions("", wording.Kinds())[1:]...)
 	if state.NeedsSelfie(kind) {
 		p.Attended = u.value(attendedField)
@@ -78,11 +108,15 @@ func newVerificationPage(u *upload, kind string) *ui.NewVerification {
 	}
 	p.Chip = ui.FileField{FormValue: u.file(chipField), Label: "Chip files", Icon: "id", Multiple: true,
 		Hint: "Choose EF.SOD, DG1, DG2 and any other data groups together. Leave out fingerprints and irises (DG3, DG4)."}
-	return p
+	return p, nil
 }
 
 func (v *requestContext) showNewVerification() error {
-	return v.render(newVerificationTitle, newVerificationPage(&upload{}, v.chosenKind()))
+	p, err := v.newVerificationPage(&upload{})
+	if err != nil {
+		return err
+	}
+	return v.render(newVerificationTitle, p)
 }
 
 // startVerification checks the whole form before it creates the session.
@@ -91,7 +125,7 @@ func (v *requestContext) startVerification() error {
 	defer u.release()
 	started, err := v.startFrom(u)
 	if err != nil {
-		return &formError{newVerificationTitle, newVerificationPage(u, v.chosenKind()), err}
+		return refuseForm(newVerificationTitle, func() (*ui.NewVerification, error) { return v.newVerificationPage(u) }, err)
 	}
 	return v.redirect(progressPath(started))
 }
@@ -133,7 +167,7 @@ func (v *requestContext) sessionRequest(u *upload, in api.SessionRequest) sessio
 		field := map[string]string{"subject_ref": "reference"}[p.Field]
 		u.require(false, cmp.Or(field, p.Field), cmp.Or(map[string]string{ // the API's messages name its JSON fields
 			"subject_ref":          "A reference has at most 256 characters.",
-			"consent.text_version": "Enter the version of the consent text: up to 64 letters, digits, dots, hyphens or underscores, without spaces.",
+			"consent.text_version": "A version has up to 64 letters, digits, dots, hyphens or underscores, and no spaces.",
 			"consent.given_at":     "This day is in the future (in UTC), or before the year 2000.",
 		}[p.Field], toSentence(p.Detail)))
 	} else {
@@ -146,6 +180,10 @@ func (v *requestContext) sessionRequest(u *upload, in api.SessionRequest) sessio
 // consentFrom returns the consent that the form records, and notes its mistakes in u.
 func (v *requestContext) consentFrom(u *upload) (c api.Consent) {
 	c.TextVersion, c.Channel, c.GivenAt = u.text("consent.text_version"), api.ConsentChannel(u.text("consent.channel")), v.Now()
+	u.require(c.TextVersion == "" || u.text(otherVersionField) == "", "consent.text_version", "Clear the typed version, or choose “Another version”.")
+	c.TextVersion = cmp.Or(c.TextVersion, u.text(otherVersionField))
+	u.require(c.TextVersion != "", "consent.text_version", "Choose the text to which the customer has agreed.")
+	u.blame("consent.text_version", v.Policies.CheckConsentVersion(v.who.Tenant, c.TextVersion, "consent.text_version"))
 	u.require(u.text("consent") == "given", "consent", "A verification needs the customer’s consent.")
 	u.require(c.Channel.Valid(), "consent.channel", "Choose how the consent was given.")
 	switch u.text("consent.when") {

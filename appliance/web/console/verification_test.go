@@ -72,6 +72,8 @@ func TestUploadMistakes(t *testing.T) {
 		{[]string{"consent.given_at", "2200-01-01"}, []string{"consent.given_at"}},
 		{[]string{"consent.when", "now"}, []string{"consent.given_at"}},
 		{[]string{"consent.text_version", "March 2026"}, []string{"consent.text_version"}},
+		{[]string{"consent.text_version", ""}, []string{"consent.text_version"}},
+		{[]string{"consent.other_version", "v2"}, []string{"consent.text_version"}},
 		{[]string{"expected.birth_date", "yesterday"}, []string{"expected.birth_date"}},
 	} {
 		a := p.upload(t, "POST", newVerification, verificationForm(t, e.Document, e.Selfie, c.change...)).want(t, 400).has(t, `value="=K-1 &lt;b&gt;"`)
@@ -83,7 +85,7 @@ func TestUploadMistakes(t *testing.T) {
 		}
 	}
 	p.upload(t, "POST", newVerification, verificationForm(t, e.Document[:len(e.Document)/2], e.Selfie)).want(t, 400).
-		has(t, ">The picture is incomplete. Copy the file again", "Without spaces")
+		has(t, ">The picture is incomplete. Copy the file again")
 	p.get(t, "/console/sessions").want(t, 200).has(t, "No verifications to show")
 }
 
@@ -184,22 +186,22 @@ func TestUploadAndBlock(t *testing.T) {
 	b.goTo("/console/sessions")
 	b.click(`.page-head a[href$="/new"]`)
 	b.reach("new verification", `document.getElementById("verification")`)
-	b.do(sendKeys("[name=reference]", "K-2041"), sendKeys(`[name="consent.text_version"]`, "2026-03"))
-	for _, choice := range []string{"branch", "now", "given"} {
+	b.do(sendKeys("[name=reference]", "K-2041"))
+	for _, choice := range []string{"branch", "now", "built-in-1", "given"} {
 		b.click("[value=" + choice + "]")
 	}
 	b.choose("document_front", e.Document)
 	b.choose("document_back", nil)
 	b.choose("selfie", []byte("a letter"))
 	b.forgive("400")
-	b.click("#verification button")
+	b.click("#verification button.large")
 	b.reach("bad files", `document.getElementById("error-selfie") && document.getElementById("error-document_back")`)
 	b.choose("document_front", e.Document)
 	b.choose("selfie", e.Document)
-	b.click("#verification button")
+	b.click("#verification button.large")
 	b.reach("retake", `document.getElementById("retake")`)
 	b.choose("selfie", e.Selfie)
-	b.click("#retake button")
+	b.click("#retake button.large")
 	b.reach("result", `document.querySelector("#result h2")?.textContent === "Approved"`)
 
 	b.click("#result a")

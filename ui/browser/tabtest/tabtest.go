@@ -24,9 +24,9 @@ import (
 )
 
 // Browser starts a browser that trusts the certificate and ends with the test.
-func Browser(t testing.TB, trusted *x509.Certificate) context.Context {
+func Browser(t testing.TB, trusted *x509.Certificate, more ...chromedp.ExecAllocatorOption) context.Context {
 	t.Helper()
-	browser, stop, err := browser.StartChromium(trusted)
+	browser, stop, err := browser.StartChromium(trusted, more...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -63,6 +63,11 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 			return nil, err
 		}
 	}
+	if again == nil && r.Consent != nil {
+		if err := s.policies.CheckConsentVersion(c.Tenant, r.Consent.TextVersion, "consent.text_version"); err != nil {
+			return nil, err
+		}
+	}
 	now, err := s.ClusterTime()
 	if err != nil {
 		return nil, err

@@ -123,7 +123,7 @@ func (t Totals) figures(restricted bool) []figure {
 	if !restricted {
 		all = append(all, count("suspected", t.Suspected), count("attacks", t.Attacks))
 	}
-	return all
+	return append(all, count("overdue", t.Overdue), count("other_in_time", t.OtherInTime), count("other_late", t.OtherLate))
 }
 
 func formatCount(n uint64) string { return strconv.FormatUint(n, 10) }

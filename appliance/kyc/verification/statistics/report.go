@@ -24,6 +24,8 @@ type Report struct {
 	Branches []Branch
 	// BranchNames lists the values for Query.Branch: every branch that was ever counted or that a client has.
 	BranchNames []string
+	// Backlog is empty if the report is Restricted.
+	Backlog Backlog
 	// StoredBytes is the size of the tenant's pictures now, in all branches.
 	StoredBytes uint64
 	// Restricted is set if the caller may not see suspicions. Suspected, Attacks, FraudSignals, Scores and the
@@ -97,6 +99,10 @@ type Totals struct {
 	ReviewRejected uint64
 	DeadlinesMet   uint64 // those of both that were decided by their deadline
 	OtherDecisions uint64 // decisions on reopened cases and on cases that rescreening raised
+	// These are the parts of OtherDecisions that were made by their deadline, and after it.
+	OtherInTime, OtherLate uint64
+	// Overdue counts the cases that were overdue at the end of the interval and are still open. It does not add up over intervals.
+	Overdue uint64
 
 	Suspected uint64 // verifications with at least one fraud signal
 	Attacks   uint64 // verifications whose selfie was a print, screen or mask
@@ -139,8 +145,14 @@ func (t Totals) RejectionRate() Rate { return Rate{t.Rejected, t.Verifications} 
 // RetakeRate returns the share of started sessions that were asked for a new picture.
 func (t Totals) RetakeRate() Rate { return Rate{t.Retaken, t.Started} }
 
-// DeadlineRate returns the share of first decisions that met their deadline.
-func (t Totals) DeadlineRate() Rate { return Rate{t.DeadlinesMet, t.Decided()} }
+// InTime returns the number of cases, alerts included, that were decided by their deadline.
+func (t Totals) InTime() uint64 { return t.DeadlinesMet + t.OtherInTime }
+
+// Late returns the number of cases, alerts included, that were decided after their deadline.
+func (t Totals) Late() uint64 { return t.Decided() - t.DeadlinesMet + t.OtherLate }
+
+// DeadlineRate returns the share of deadlines that were met. An open case that is overdue has missed its deadline.
+func (t Totals) DeadlineRate() Rate { return Rate{t.InTime(), t.InTime() + t.Late() + t.Overdue} }
 
 // ErrorRate returns the share of processed sessions that ended in an error.
 func (t Totals) ErrorRate() Rate { return Rate{t.Errors, t.Verifications + t.Failed} }

@@ -73,6 +73,10 @@ func (s *Service) Report(ctx context.Context, c access.Caller, q Query) (*Report
 	if r.Branches, err = s.branches(ctx, c.Tenant, names, start, end); err != nil {
 		return nil, err
 	}
+	if err := s.addBacklog(ctx, r, c.Tenant); err != nil {
+		return nil, err
+	}
+	r.Branches = slices.DeleteFunc(r.Branches, func(b Branch) bool { return b.Totals == Totals{} })
 	if !seesSuspicions(c) {
 		r.restrict()
 	}
@@ -164,18 +168,16 @@ func (s *Service) series(ctx context.Context, tenant, branch string, boundaries 
 	return series, nil
 }
 
-func (s *Service) branches(ctx context.Context, tenant string, names []string, from, to time.Time) (active []Branch, err error) {
+func (s *Service) branches(ctx context.Context, tenant string, names []string, from, to time.Time) (list []Branch, err error) {
 	for _, name := range names {
 		var all sum
 		if err := s.read(ctx, &all, tenant, name, from, to); err != nil {
 			return nil, err
 		}
-		if t := all.totals(); t != (Totals{}) {
-			active = append(active, Branch{name, t})
-		}
+		list = append(list, Branch{name, all.totals()})
 	}
-	slices.SortStableFunc(active, func(a, b Branch) int { return cmp.Compare(b.Verifications, a.Verifications) })
-	return active, nil
+	slices.SortStableFunc(list, func(a, b Branch) int { return cmp.Compare(b.Verifications, a.Verifications) })
+	return list, nil
 }
 
 // seesSuspicions reports whether a caller may see fraud signals. At a quiet branch an hour's figures are those
@@ -191,7 +193,7 @@ func seesTariff(c access.Caller) bool {
 
 // restrict removes whatever would tell which suspicions there were.
 func (r *Report) restrict() {
-	r.Restricted = true
+	r.Restricted, r.Backlog = true, Backlog{}
 	for _, p := range []*Period{&r.Current, &r.Previous} {
 		p.Suspected, p.Attacks = 0, 0
 		p.ReviewReasons, p.RejectionReasons, p.ReviewerReasons, p.FraudSignals, p.Scores = nil, nil, nil, nil, nil

@@ -233,3 +233,44 @@ func TestCSVKeepsLabelsAsText(t *testing.T) {
 		}
 	}
 }
+
+func TestOverdueOpenCasesMissTheirDeadline(t *testing.T) {
+	c := kyctest.New(t)
+	open := func(queue string, within time.Duration) {
+		c.NewDecidedSession(state.InReview, &command.Triage{Priority: 1, WithinNs: int64(within), Desk: queue})
+	}
+	open(state.QueueReview, 90*24*time.Hour) // the oldest, although the last in its queue
+	c.Advance(time.Hour)
+	setBranch(c, "Harbour", true)
+	open(state.QueueCompliance, time.Minute)
+	open(state.QueueReview, time.Minute)
+	c.Advance(40 * 24 * time.Hour) // both deadlines are now before the range
+	err := c.Store.State.SeedStatistics(kyctest.Bank, "", c.Now().UnixNano(),
+		state.Tally{Counter: state.CountOtherDecisions, Label: state.DecidedInTime, N: 4},
+		state.Tally{Counter: state.CountOtherDecisions, Label: state.DecidedLate, N: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	r := report(t, c, access.TenantAdmin, statistics.Query{})
+	if b := r.Backlog; b.All.Open != 3 || b.All.Overdue != 2 || b.All.LongestWait.Round(time.Hour) != (40*24+1)*time.Hour || b.Compliance.Overdue != 1 {
+		t.Errorf("the backlog is %+v", b)
+	}
+	if got := r.Current.DeadlineRate(); got != (statistics.Rate{Part: 4, Whole: 7}) || r.Current.OtherDecisions != 5 {
+		t.Errorf("deadlines met: %v, with %d other decisions", got, r.Current.OtherDecisions)
+	}
+	if r.Previous.Overdue != 2 || r.Series[0].Overdue != 2 || len(r.Branches) != 2 || r.Branches[0].Overdue != 0 || r.Branches[1].Overdue != 2 {
+		t.Errorf("previous %+v, first day %+v, branches %+v", r.Previous.Totals, r.Series[0], r.Branches)
+	}
+	if r := report(t, c, access.TenantAdmin, statistics.Query{Branch: state.BranchNone}); r.Backlog.All.Open != 1 || r.Current.Overdue != 0 {
+		t.Errorf("without a branch: %+v, %+v", r.Backlog, r.Current.Totals)
+	}
+	for _, day := range []string{"2026-11-19", "2030-01-01"} {
+		if n := report(t, c, access.TenantAdmin, statistics.Query{To: day, From: day}).Current.Overdue; n != 0 {
+			t.Errorf("%d cases are overdue on %s", n, day)
+		}
+	}
+	if b := report(t, c, access.Operator, statistics.Query{}).Backlog; b != (statistics.Backlog{}) {
+		t.Errorf("an operator sees %+v", b)
+	}
+}

@@ -14,6 +14,7 @@ import (
 // sum adds up rows of the state. It skips the breakdowns unless codes is set.
 type sum struct {
 	plain                      [state.CountTimeToDecide]uint64
+	otherInTime, otherLate     uint64
 	timeToDecide, timeToResult durations
 	codes                      map[state.Counter]map[string]*uint64
 }
@@ -23,6 +24,12 @@ func (s *sum) add(row state.StatisticsRow) {
 		switch {
 		case c < state.CountTimeToDecide:
 			s.plain[c] += n
+			switch string(label) { // only CountOtherDecisions has one
+			case state.DecidedInTime:
+				s.otherInTime += n
+			case state.DecidedLate:
+				s.otherLate += n
+			}
 		case c == state.CountTimeToDecide:
 			s.timeToDecide.add(state.DurationBin(label), n)
 		case c == state.CountTimeToResult:
@@ -57,7 +64,7 @@ func (s *sum) totals() Totals {
 		Reauthentications: p[state.CountReauthentications], ReauthenticationsApproved: p[state.CountReauthenticationsApproved],
 		DocumentChecks: p[state.CountDocumentChecks], DocumentChecksApproved: p[state.CountDocumentChecksApproved], Cancelled: p[state.CountCancelled],
 		ReviewApproved: p[state.CountReviewApproved], ReviewRejected: p[state.CountReviewRejected],
-		DeadlinesMet: p[state.CountDeadlinesMet], OtherDecisions: p[state.CountOtherDecisions],
+		DeadlinesMet: p[state.CountDeadlinesMet], OtherDecisions: p[state.CountOtherDecisions], OtherInTime: s.otherInTime, OtherLate: s.otherLate,
 		Suspected: p[state.CountSuspected], Attacks: p[state.CountAttacks],
 		TimeToDecide: s.timeToDecide.quantiles(), TimeToResult: s.timeToResult.quantiles(),
 		ComputeTime: time.Duration(p[state.CountComputeMS]) * time.Millisecond, ReviewTime: time.Duration(p[state.CountReviewMS]) * time.Millisecond,

@@ -1,0 +1,127 @@
+package console_test
+
+import (
+	"html"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+)
+
+// configure replaces a tenant's settings.
+func configure(t *testing.T, home *appliancetest.Tenant, settings string) {
+	t.Helper()
+	home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(object{"document": "format: 1\n" + settings})).Want(t, 200)
+}
+
+// A teller sees the reference and the document's name, but neither the name on file nor what only experts need.
+func TestTellerSeesWhomTheyVerified(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home, e := n.Tenant(t), appliancetest.Evidence(t)
+	p := employ(t, n, home, "Otto", access.Operator)
+	user := find(t, string(home.Admin.Do(t, "GET", "/v1/users", nil).Want(t, 200).Body), `(usr_\w+)`)
+	admin := employ(t, n, home, "Olga", access.TenantAdmin)
+	admin.post(t, "/console/staff/"+user+"/branch", url.Values{"branch": {"Harbour"}, "own_branch": {"on"}}).want(t, 303)
+	n.Clock.Advance(codeTime) // the change has signed the teller out
+	p.post(t, "/console/sign-in", url.Values{"login": {"p" + user[20:]}, "password": {password}, "code": {p.code(t)}, "tenant": {p.tenant}}).want(t, 303)
+	verify := func(query string, form *appliancetest.Body) (result, details string) {
+		at := p.upload(t, "POST", newVerification+query, form).want(t, 303).header.Get("Location")
+		session := find(t, at, `(ses_\w+)`)
+		home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+session+"?wait=30s", nil).Want(t, 200)
+		return at, "/console/sessions/" + session
+	}
+	const reference = "Reference <bdi>=K-1 &lt;b&gt;</bdi>"
+	result, details := verify("", verificationForm(t, e.Document, e.Selfie))
+	name := html.EscapeString(find(t, p.get(t, result).want(t, 200).has(t, reference).page, `<h1><bdi>(.+?)</bdi>`))
+	if !slices.ContainsFunc(home.Leaves(t), func(l appliancetest.Leaf) bool { return l.Action == "access.names" }) {
+		t.Error("the name was shown without an audit event")
+	}
+	page := p.get(t, details).want(t, 200).has(t, reference, name, "<dt>Branch</dt><dd><bdi>Harbour").page
+	if found := regexp.MustCompile(`[0-9a-f]{64}|nod_\w{20}|<dt>Rules|Decided on|FMR |FPIR |false match`).FindString(page); found != "" {
+		t.Errorf("the teller sees %q", found)
+	}
+	employ(t, n, home, "Rita", access.Reviewer).get(t, details).want(t, 200).has(t, name, "<dt>Rules", "Decided on", "FMR ")
+	admin.get(t, "/console/overview?branch=Harbour").want(t, 200).has(t, `Verifications</dt><dd class="stat-value"><bdi>1<`)
+
+	again, againDetails := verify("?kind=reauthentication", uploadForm(t, map[string]string{"key": "again", "reference": "=K-1 <b>", "consent": "given",
+		"consent.text_version": "1", "consent.channel": "branch", "consent.when": "now", "selfie": string(e.Selfie)}))
+	for _, path := range []string{again, againDetails} {
+		if page := p.get(t, path).want(t, 200).has(t, reference).page; strings.Contains(page, name) || strings.Contains(page, details) {
+			t.Errorf("%s tells whose the reference is:\n%s", path, page)
+		}
+	}
+}
+
+func TestConsentVersions(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home, e := n.Tenant(t), appliancetest.Evidence(t)
+	p, key := employ(t, n, home, "Otto", access.Operator), home.Key(t, access.Operator)
+	p.get(t, newVerification).want(t, 200).has(t, `value="built-in-1"`, "I agree that the pictures", "Ich willige ein", "Another version")
+	p.upload(t, "POST", newVerification, verificationForm(t, e.Document, e.Selfie, "consent.text_version", "", "consent.other_version", "v9")).want(t, 303)
+
+	configure(t, home, `capture: {consent: {en: {version: v2, text: "Yes <b>"}}, other_consent_versions: [paper-7], refuse_unknown_consent: true}`)
+	page := p.upload(t, "POST", newVerification, verificationForm(t, e.Document, e.Selfie)).want(t, 400).
+		has(t, `id="error-consent.text_version"`, `value="v2"`, "Yes &lt;b&gt;", `value="paper-7"`).page
+	if strings.Contains(page, "built-in-1") || strings.Contains(page, "Another version") {
+		t.Errorf("the form offers a version that is refused:\n%s", page)
+	}
+	for version, want := range map[string][2]int{"v2": {201, 200}, "paper-7": {201, 200}, "v999": {400, 400}} {
+		consent := `{"text_version":"` + version + `","channel":"web","given_at":"2025-01-01T00:00:00Z"}`
+		key.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","consent":`+consent+`}`)).Want(t, want[0])
+		linked := key.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Want(t, 201).Text(t, "id")
+		key.Do(t, "POST", "/v1/sessions/"+linked+"/consent", appliancetest.JSON(consent)).Want(t, want[1])
+	}
+}
+
+// A teller takes pictures with two cameras, retakes and removes one, and sends the form.
+func TestCounterCamera(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	p := employ(t, n, n.Tenant(t), "Otto", access.Operator)
+	if policy := p.get(t, "/console/sessions").header.Get("Permissions-Policy"); !strings.Contains(policy, "camera=()") {
+		t.Errorf("a page without pictures to take has the policy %q", policy)
+	}
+	b := open(t, n, p)
+	const live, track = `!document.getElementById("shutter").disabled`, `document.querySelector("video").srcObject.getTracks()[0]`
+	aim := func(field string) (camera string) {
+		b.click("[name=" + field + "] ~ .photo .take")
+		b.until(live)
+		return ask[string](b, track+".label")
+	}
+	shoot := func(field string) {
+		ask[*string](b, `void (window.track = `+track+`)`)
+		b.click("#shutter")
+		b.until(`track.readyState === "ended" && document.querySelector("[name=` + field + `] ~ .photo canvas").checkVisibility()`)
+	}
+	b.goTo(newVerification)
+	first := aim("document_front")
+	ask[bool](b, `((s) => { s.selectedIndex = 1 - s.selectedIndex; return s.dispatchEvent(new Event("change")) })(document.querySelector("#camera select"))`)
+	b.reach("camera", live)
+	shoot("document_front")
+	if aim("document_back") == first {
+		t.Error("the camera for documents is not remembered")
+	}
+	shoot("document_back")
+	b.click("[name=document_back] ~ .photo .remove")
+	for range 2 {
+		aim("selfie")
+		shoot("selfie")
+	}
+	if got := ask[string](b, `[...document.querySelectorAll(".uploads input")].map((e) => e.files[0]?.type).join()`); got != "image/jpeg,,image/jpeg" {
+		t.Errorf("the form has the files %q", got)
+	}
+	for _, choice := range []string{"branch", "now", "built-in-1", "given"} {
+		b.click("[value=" + choice + "]")
+	}
+	b.reach("photos", "true")
+	b.click("#verification button.large")
+	b.until(`document.getElementById("retake")`) // the fake camera shows neither a document nor a face
+	aim("selfie")
+	shoot("selfie")
+}
