@@ -137,7 +137,7 @@ func audited() (all []access.Route) {
 		case "controlRescreening": // needs data of an earlier release
 			continue
 		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings", "approveRetention",
-			"approveTrust":
+			"approveTrust", "addListEntry", "changeListEntry", "removeListEntry":
 			continue // each depends on an earlier action; see TestEveryActIsInTheLog
 		}
 		if r.Audit != "" && !appliancetest.ChangesModels(r) {

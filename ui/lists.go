@@ -9,6 +9,7 @@ type Lists struct {
 	Form
 	Lists     []List
 	MayImport bool
+	BadRows   *BadRows
 	Name      string      // list name, as typed
 	Ask       *NameSearch // nil if the user may not screen names
 
@@ -60,15 +61,16 @@ type ListVersion struct {
 type ListDetail struct {
 	Form
 	List
-	MayChange   bool
-	HasBefore   bool // an undo would reactivate a version
-	Changes     []ListChange
-	More        int // number of changes not shown
-	Forecast    *Forecast
-	Repeat      *Rescreening
-	Reading     *ListReading
-	UnreadDates []string // the first of the pending version
-	FourEyes    string   // why the pending version needs a second approver
+	MayChange          bool
+	MayBrowse, MayEdit bool // its entries
+	HasBefore          bool // an undo would reactivate a version
+	Changes            []ListChange
+	More               int // number of changes not shown
+	Forecast           *Forecast
+	Repeat             *Rescreening
+	Reading            *ListReading
+	UnreadDates        []string // the first of the pending version
+	FourEyes           string   // why the pending version needs a second approver
 }
 
 // ListReading says how the file of a bank's own list was understood.
@@ -119,9 +121,90 @@ type MatchFactor struct {
 }
 
 // FileScreening is the page for screening a file of customers.
-type FileScreening struct{ Form }
+type FileScreening struct {
+	Form
+	BadRows *BadRows
+}
 
 func (*FileScreening) template() string { return "batch" }
+
+// BadRows lists the mistakes in a refused file.
+type BadRows struct {
+	Rows []BadRow
+	More int // number of mistakes not shown
+}
+
+// BadRow is a mistake in a file.
+type BadRow struct {
+	Line int
+	Text string
+}
+
+// Columns is the page that maps the columns of a list or a file of customers.
+type Columns struct {
+	Form
+	Action, Submit string
+	Kept           []Pair // the other fields of the upload's form
+	Carried        string // the encrypted file; if empty, it must be chosen again
+	Columns        []ColumnChoice
+	BadRows        *BadRows
+}
+
+func (*Columns) template() string { return "columns" }
+
+// ColumnChoice offers the fields that a column can be read as.
+type ColumnChoice struct {
+	Header  string
+	Options []Option
+}
+
+// FileSummary is the page that ends the screening of a file.
+type FileSummary struct {
+	Rows, Clear, Alerts, NotScreened, NameDiffers int
+	Monitored                                     bool
+	Warnings                                      []string
+	Columns                                       []ListColumn
+	Findings                                      []FileFinding
+	More                                          int    // number of rows with an alert that are not shown
+	Result                                        string // the encrypted CSV file
+}
+
+func (*FileSummary) template() string { return "batch-summary" }
+
+// FileFinding is a row of a file with its strongest alert.
+type FileFinding struct {
+	Line                        int
+	Reference, Name, ListedName string
+	Case                        string // empty if none is open
+	Hit                         Hit
+}
+
+// Entries is a page of the entries of a list's active version.
+type Entries struct {
+	List, Text       string
+	Pending, MayEdit bool
+	Entries          []Entry
+	Total            int
+	Next             string // URL of the next page
+}
+
+func (*Entries) template() string { return "entries" }
+
+// Entry is an entry of a list.
+type Entry struct{ ID, Name, Aliases, Births, Nationalities, Documents, Programs, Remarks, Until string }
+
+// EntryPage shows either an entry, or the form that adds or changes one.
+type EntryPage struct {
+	Form
+	List, ID string // ID is empty for a new entry
+	Entry    *Entry
+	Cells    []EntryCell
+}
+
+func (*EntryPage) template() string { return "entry" }
+
+// EntryCell is a field of an entry's form.
+type EntryCell struct{ Name, Label, Hint, Value string }
 
 // MonitoredCustomer holds what the bank's file says about a customer.
 type MonitoredCustomer struct {

@@ -19,6 +19,7 @@ func every() []Page {
 		&Session{}, &Customer{}, &Cluster{}, &Galleries{}, &Lists{}, &ListDetail{}, &SealedPage{}, &Audit{}, &Retention{}, &Policy{}, &Approvals{},
 		&NewVerification{}, &Progress{}, &Export{}, &Relationship{}, &Blocklist{}, &Blocking{}, &Unblocking{},
 		&Backups{}, &BackupSetup{}, &BackupSecret{}, &RestorePoints{}, &StorageTier{},
+		&Columns{}, &FileSummary{}, &Entries{}, &EntryPage{},
 		&FullRescreening{}, &FileScreening{}, &Models{}, &Promotion{}, &DemoSignIn{}, &Erasure{}}
 }
 

@@ -2115,7 +2115,9 @@ type Cosigned struct {
 
 // CustomerFileForm defines model for CustomerFileForm.
 type CustomerFileForm struct {
-	File []byte `json:"file"`
+	// Columns What the columns of the file hold, as a URL query of `header=field`: `cust_name=name&birth_dt=birth_date`. An empty field ignores a column
+	Columns *string `json:"columns,omitempty"`
+	File    []byte  `json:"file"`
 
 	// Monitor Keep the customers under monitoring
 	Monitor *bool `json:"monitor,omitempty"`
@@ -2740,6 +2742,15 @@ type ListColumn struct {
 	Header string `json:"header"`
 }
 
+// ListEntries defines model for ListEntries.
+type ListEntries struct {
+	Entries []ListEntry `json:"entries"`
+
+	// Next The cursor of the next page; absent after the last
+	Next  *string `json:"next,omitempty"`
+	Total int     `json:"total"`
+}
+
 // ListEntry defines model for ListEntry.
 type ListEntry struct {
 	Births *[]string `json:"births,omitempty"`
@@ -2764,6 +2775,22 @@ type ListEntry struct {
 	ValidUntil *string `json:"valid_until,omitempty"`
 }
 
+// ListEntryCells The cells of a row, written as in a file of your own, with semicolons between several values
+type ListEntryCells struct {
+	Aliases       *string `json:"aliases,omitempty"`
+	BirthDate     *string `json:"birth_date,omitempty"`
+	Category      *string `json:"category,omitempty"`
+	Documents     *string `json:"documents,omitempty"`
+	Id            *string `json:"id,omitempty"`
+	Name          *string `json:"name,omitempty"`
+	Nationalities *string `json:"nationalities,omitempty"`
+	Position      *string `json:"position,omitempty"`
+	Reason        *string `json:"reason,omitempty"`
+	Source        *string `json:"source,omitempty"`
+	Type          *string `json:"type,omitempty"`
+	ValidUntil    *string `json:"valid_until,omitempty"`
+}
+
 // ListForecast The customers for whom the waiting version would raise new alerts; only for one list
 type ListForecast struct {
 	Alerts int `json:"alerts"`
@@ -2781,7 +2808,9 @@ type ListForecast struct {
 
 // ListForm defines model for ListForm.
 type ListForm struct {
-	File [][]byte `json:"file"`
+	// Columns What the columns of a list of your own hold, as a URL query of `header=field`: `cust_name=name&birth_dt=birth_date`. An empty field ignores a column
+	Columns *string  `json:"columns,omitempty"`
+	File    [][]byte `json:"file"`
 
 	// List Its name, if it does not follow from the files: `ofac-sdn`, `un`, `pep`
 	List *string `json:"list,omitempty"`
@@ -5676,6 +5705,28 @@ type ActivateListParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// GetListEntriesParams defines parameters for GetListEntries.
+type GetListEntriesParams struct {
+	// Cursor `next` from the previous page
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+	Limit  *Limit  `form:"limit,omitempty" json:"limit,omitempty"`
+}
+
+// AddListEntryParams defines parameters for AddListEntry.
+type AddListEntryParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
+// RemoveListEntryParams defines parameters for RemoveListEntry.
+type RemoveListEntryParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
+// ChangeListEntryParams defines parameters for ChangeListEntry.
+type ChangeListEntryParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // UndoListParams defines parameters for UndoList.
 type UndoListParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
@@ -6178,6 +6229,12 @@ type ImportListMultipartRequestBody = ListForm
 
 // ActivateListJSONRequestBody defines body for ActivateList for application/json ContentType.
 type ActivateListJSONRequestBody = ListChoice
+
+// AddListEntryJSONRequestBody defines body for AddListEntry for application/json ContentType.
+type AddListEntryJSONRequestBody = ListEntryCells
+
+// ChangeListEntryJSONRequestBody defines body for ChangeListEntry for application/json ContentType.
+type ChangeListEntryJSONRequestBody = ListEntryCells
 
 // UndoListJSONRequestBody defines body for UndoList for application/json ContentType.
 type UndoListJSONRequestBody = ListChoice

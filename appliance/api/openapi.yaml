@@ -4291,7 +4291,8 @@ paths:
       description: |
         The file is CSV or .xlsx with a header, of at most 1,000,000 rows and 256 MiB. Only `name` is
         required; `reference`, `type`, `birth_date`, `nationalities`, `documents` and `aliases` are used
-        if they are there. A file with a damaged row is refused before anything is stored.
+        if they are there; `columns` maps other headers. A file with damaged rows is refused before anything is
+        stored, and the problem's `mistakes` lists them.
 
         The response is streamed, with one row for each customer, whose `result` is `clear`, `alert`
         or `not screened`. It is complete if the last row has `0` in the column `remaining`.
@@ -4368,9 +4369,9 @@ paths:
         their content: the CSV or XML files of the US Treasury, the EU and the UK, the XML of the UN
         and of SECO, the CSV or JSON of the US Consolidated Screening List and of OpenSanctions,
         or a CSV or .xlsx file of your own with the header
-        `id,type,name,aliases,birth_date,nationalities,documents,category,position,source,valid_until`,
-        of which the first three are required. In a field with several values a semicolon stands
-        between them.
+        `id,type,name,aliases,birth_date,nationalities,documents,category,position,source,valid_until,reason`,
+        of which only `name` is required; `columns` maps other headers. In a field with several values a
+        semicolon stands between them. The problem's `mistakes` lists the bad rows.
 
         The list then waits to be activated. If it says the same as the one in force, that one is
         confirmed instead. What cannot be read is refused with its file, line and cause.
@@ -4490,6 +4491,53 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/lists/{list}/entries:
+    parameters: [{$ref: "#/components/parameters/Version"}, {name: list, in: path, required: true, schema: {type: string, maxLength: 64}}]
+    get:
+      operationId: getListEntries
+      x-roles: [reviewer, compliance]
+      x-client: {name: ListEntries, args: [list, cursor, limit], note: "A limit of 0 selects the node's default."}
+      tags: [screening]
+      summary: The entries of the version in force, in the order of their ids
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/Limit"}
+      responses:
+        "200": {description: Entries, content: {application/json: {schema: {$ref: "#/components/schemas/ListEntries"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: addListEntry
+      x-roles: [compliance]
+      x-audit: list.import
+      x-traits: [bulk]
+      x-client: {name: AddListEntry, long: true}
+      tags: [screening]
+      summary: Add an entry to a list of your own
+      description: The change is added to the waiting version, or makes one, and takes effect when that is activated. Only `name` is required.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ListEntryCells"}
+            example: {name: Anna Lindt, birth_date: "1974-08-12", reason: Forged payslips}
+      responses:
+        "200": {description: The list with its waiting version, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningList"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/lists/{list}/entries/{entry}:
     parameters: [{$ref: "#/components/parameters/Version"}, {name: list, in: path, required: true, schema: {type: string, maxLength: 64}}, {name: entry, in: path, required: true, schema: {type: string, maxLength: 256}}]
     get:
@@ -4504,6 +4552,54 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: changeListEntry
+      x-roles: [compliance]
+      x-audit: list.import
+      x-traits: [bulk]
+      x-client: {name: ChangeListEntry, long: true}
+      tags: [screening]
+      summary: Change an entry of a list of your own
+      description: Absent cells and the id stay as they are, and an empty text clears a cell. The change takes effect when the waiting version is activated.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ListEntryCells"}
+            example: {reason: Forged payslips}
+      responses:
+        "200": {description: The list with its waiting version, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningList"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: removeListEntry
+      x-roles: [compliance]
+      x-audit: list.import
+      x-traits: [bulk]
+      x-client: {name: RemoveListEntry, long: true}
+      tags: [screening]
+      summary: Remove an entry from a list of your own
+      description: The change takes effect when the waiting version is activated.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      responses:
+        "200": {description: The list with its waiting version, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningList"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/rescreening:
@@ -7073,6 +7169,30 @@ components:
         valid_until: {type: string, description: "The last day on which it applies, as `2027-12-31`; absent if it does not expire"}
         category: {type: string, description: "What follows from that: `sanctions`, `pep`, `adverse_media` or `own`"}
         remarks: {type: string}
+    ListEntries:
+      type: object
+      required: [entries, total]
+      properties:
+        entries: {type: array, items: {$ref: "#/components/schemas/ListEntry"}}
+        total: {type: integer}
+        next: {type: string, description: The cursor of the next page; absent after the last}
+    ListEntryCells:
+      type: object
+      additionalProperties: false
+      description: The cells of a row, written as in a file of your own, with semicolons between several values
+      properties:
+        id: {type: string}
+        type: {type: string}
+        name: {type: string}
+        aliases: {type: string}
+        birth_date: {type: string}
+        nationalities: {type: string}
+        documents: {type: string}
+        category: {type: string}
+        position: {type: string}
+        source: {type: string}
+        valid_until: {type: string}
+        reason: {type: string}
     ScreeningHistory:
       type: object
       required: [subject, known_pep, events]
@@ -7114,6 +7234,7 @@ components:
       properties:
         file: {type: string, format: binary}
         monitor: {type: boolean, description: Keep the customers under monitoring}
+        columns: {type: string, maxLength: 65536, description: "What the columns of the file hold, as a URL query of `header=field`: `cust_name=name&birth_dt=birth_date`. An empty field ignores a column"}
         separator: {type: string, pattern: "^(comma|semicolon)$", description: "Between the columns of the result: `comma`, the default, or `semicolon`"}
     MonitoredCustomer:
       type: object
@@ -7150,6 +7271,7 @@ components:
       properties:
         list: {type: string, maxLength: 64, pattern: "^[a-z0-9-]+$", description: "Its name, if it does not follow from the files: `ofac-sdn`, `un`, `pep`"}
         sha256: {type: string, maxLength: 1024, description: "Published SHA-256 of the files, in hexadecimal, with spaces between them: each file must have one"}
+        columns: {type: string, maxLength: 65536, description: "What the columns of a list of your own hold, as a URL query of `header=field`: `cust_name=name&birth_dt=birth_date`. An empty field ignores a column"}
         file: {type: array, maxItems: 8, items: {type: string, format: binary}}
     WaitUntil: {type: string, enum: [decided, final]}
     ListUndo:

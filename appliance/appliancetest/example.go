@@ -34,6 +34,9 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 	if strings.HasPrefix(r.Path, "/v1/tenant-imports/") {
 		return importExample(t, r)
 	}
+	if strings.HasPrefix(r.Path, "/v1/lists/") {
+		path = strings.Replace(path, "{entry}", "w-1", 1)
+	}
 	if r.Operation == "endMonitoring" && have["monitored"] != "" {
 		path = strings.Replace(path, "{subject}", have["monitored"], 1)
 	}
@@ -247,9 +250,10 @@ func (c *Client) AwaitRescreening(t testing.TB, list string) {
 // PrepareList creates the list versions that a route needs, and returns the one to use.
 func (c *Client) PrepareList(t testing.TB, r access.Route) (version string) {
 	t.Helper()
-	text := "id,type,name,position\nw-1,organisation,Utopia Trading,a" // versions differ in a remark, which needs no four-eyes approval
+	// The versions differ in a remark, which needs no four-eyes approval.
+	text := "id,type,name,position\nw-2,vessel,Utopia Star,\nw-1,organisation,Utopia Trading,a"
 	for _, step := range map[string][]string{"activateList": {"import"}, "undoList": {"import", "activate", "import", "activate"},
-		"removeList": {"import"}}[r.Operation] {
+		"removeList": {"import"}, "addListEntry": {"import"}, "changeListEntry": {"import"}, "removeListEntry": {"import"}}[r.Operation] {
 		if step == "import" {
 			form := Form(t, Part{Name: "file", Kind: "text/csv", Bytes: []byte(text + "\n")}, Part{Name: "list", Bytes: []byte(strings.ToLower(r.Operation))})
 			version = c.Do(t, "POST", "/v1/lists", form).Want(t, 201).Text(t, "waiting.id")

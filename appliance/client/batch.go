@@ -23,6 +23,9 @@ type FileScreening struct {
 	Progress func(done, total int)
 }
 
+// maxSummaryCases limits FileSummary.Cases. The result has all.
+const maxSummaryCases = 100
+
 // FileSummary counts the rows of a screened file by their result.
 type FileSummary struct {
 	Rows        int `json:"rows"`
@@ -31,6 +34,8 @@ type FileSummary struct {
 	NotScreened int `json:"not_screened"`
 	// NameDiffers counts the rows whose name is wholly different from the one on file under their reference.
 	NameDiffers int `json:"name_differs"`
+	// Cases holds the open cases of the first 100 rows that have one.
+	Cases []string `json:"cases,omitempty"`
 	// Columns says how the file's columns were read, and Warnings what suggests that this was not as meant.
 	Columns  []api.ListColumn `json:"columns"`
 	Warnings []string         `json:"warnings,omitempty"`
@@ -43,8 +48,8 @@ func (c *Client) ScreenFile(ctx context.Context, file *File, o FileScreening, w 
 	if o.Semicolon {
 		separator, comma = "semicolon", ';'
 	}
-	r := newPost("v1", "screenings", "file").withForm(formPart{name: "monitor", text: strconv.FormatBool(o.Monitor)},
-		formPart{name: "separator", text: separator}, formPart{name: "file", file: file})
+	parts := append([]formPart{{name: "monitor", text: strconv.FormatBool(o.Monitor)}, {name: "separator", text: separator}}, file.parts()...)
+	r := newPost("v1", "screenings", "file").withForm(parts...)
 	resp, err := c.send(ctx, r.withoutTimeout())
 	if err != nil {
 		return nil, err
@@ -92,6 +97,7 @@ func summarise(rows *csv.Reader, total int, progress func(done, total int)) (*Fi
 	sum := &FileSummary{}
 	row, err := rows.Read()
 	column, differs := slices.Index(row, "result"), slices.Index(row, "name_differs")
+	opened := slices.Index(row, "case")
 	for err == nil && column >= 0 {
 		if row, err = rows.Read(); err != nil {
 			break
@@ -106,6 +112,9 @@ func summarise(rows *csv.Reader, total int, progress func(done, total int)) (*Fi
 		}
 		if differs >= 0 && row[differs] != "" {
 			sum.NameDiffers++
+		}
+		if opened >= 0 && row[opened] != "" && len(sum.Cases) < maxSummaryCases && !slices.Contains(sum.Cases, row[opened]) {
+			sum.Cases = append(sum.Cases, row[opened])
 		}
 		if progress != nil {
 			progress(sum.Rows, total)

@@ -709,9 +709,30 @@ func (c *Client) UndoList(ctx context.Context, key string, list string, version 
 	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPost, path: []string{"v1", "lists", list, "undo"}, long: true}.withKey(key).withJSON(api.ListChoice{Version: version}))
 }
 
+// ListEntries calls GET /v1/lists/{list}/entries: The entries of the version in force, in the order of their ids.
+// A limit of 0 selects the node's default.
+func (c *Client) ListEntries(ctx context.Context, list string, cursor string, limit int) (*api.ListEntries, error) {
+	return doJSON[api.ListEntries](ctx, c, request{method: http.MethodGet, path: []string{"v1", "lists", list, "entries"}}.withQuery("cursor", queryValue(cursor)).withQuery("limit", queryValue(limit)))
+}
+
+// AddListEntry calls POST /v1/lists/{list}/entries: Add an entry to a list of your own.
+func (c *Client) AddListEntry(ctx context.Context, key string, list string, body api.ListEntryCells) (*api.ScreeningList, error) {
+	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPost, path: []string{"v1", "lists", list, "entries"}, long: true}.withKey(key).withJSON(body))
+}
+
 // ListEntry calls GET /v1/lists/{list}/entries/{entry}: An entry of the version in force, by its publisher's id.
 func (c *Client) ListEntry(ctx context.Context, list string, entry string) (*api.ListEntry, error) {
 	return doJSON[api.ListEntry](ctx, c, request{method: http.MethodGet, path: []string{"v1", "lists", list, "entries", entry}})
+}
+
+// ChangeListEntry calls PUT /v1/lists/{list}/entries/{entry}: Change an entry of a list of your own.
+func (c *Client) ChangeListEntry(ctx context.Context, key string, list string, entry string, body api.ListEntryCells) (*api.ScreeningList, error) {
+	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodPut, path: []string{"v1", "lists", list, "entries", entry}, long: true}.withKey(key).withJSON(body))
+}
+
+// RemoveListEntry calls DELETE /v1/lists/{list}/entries/{entry}: Remove an entry from a list of your own.
+func (c *Client) RemoveListEntry(ctx context.Context, key string, list string, entry string) (*api.ScreeningList, error) {
+	return doJSON[api.ScreeningList](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "lists", list, "entries", entry}, long: true}.withKey(key))
 }
 
 // Rescreening calls GET /v1/rescreening: The rescreening of all customers after an upgrade, with its preview.

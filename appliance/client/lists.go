@@ -13,6 +13,17 @@ import (
 type File struct {
 	Name string
 	Body *io.SectionReader
+	// Columns says what the columns of a file of customers or of a list of your own hold, if their headers are unusual.
+	// It is a URL query such as "cust_name=name&birth_dt=birth_date".
+	Columns string
+}
+
+// parts returns the file as parts of a form. Nodes of 0.4.0 refuse the part columns, even if it is empty.
+func (f *File) parts() []formPart {
+	if f == nil || f.Columns == "" {
+		return []formPart{{name: "file", file: f}}
+	}
+	return []formPart{{name: "columns", text: f.Columns}, {name: "file", file: f}}
 }
 
 // ImportList uploads all files of a list. If name is empty, the node chooses one. sums optionally holds the
@@ -20,7 +31,7 @@ type File struct {
 func (c *Client) ImportList(ctx context.Context, key, name string, sums []string, files ...*File) (*api.ScreeningList, error) {
 	parts := []formPart{{name: "list", text: name}, {name: "sha256", text: strings.Join(sums, " ")}}
 	for _, f := range files {
-		parts = append(parts, formPart{name: "file", file: f})
+		parts = append(parts, f.parts()...)
 	}
 	return doJSON[api.ScreeningList](ctx, c, newPost("v1", "lists").withKey(key).withForm(parts...).withoutTimeout())
 }

@@ -105,6 +105,9 @@ func (s *Service) hashStored(ctx context.Context, tenant string, v *command.List
 	}
 	var sums [][sha256.Size]byte
 	for _, f := range files {
+		if f.Name == mappingFile { // an auditor has only the bank's file
+			continue
+		}
 		r, err := f.Open(ctx)
 		if err != nil {
 			return err

@@ -165,7 +165,12 @@ func (s *Service) readVersion(ctx context.Context, tenant string, v *command.Lis
 	if err := s.hashStored(ctx, tenant, v, files); err != nil {
 		return nil, err
 	}
-	if !v.Tidied {
+	switch m, err := readMapping(ctx, files); {
+	case err != nil:
+		return nil, err
+	case m != nil:
+		return list.ReadMapped(ctx, s.cache.longest(tenant), m, files[0])
+	case !v.Tidied:
 		return list.ReadVerbatim(ctx, s.cache.longest(tenant), files...)
 	}
 	return list.ReadUpdate(ctx, s.cache.longest(tenant), files...)

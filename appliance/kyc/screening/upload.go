@@ -50,6 +50,8 @@ type Upload struct {
 	sums    [][sha256.Size]byte // SHA-256 of each file
 	kept    bool
 	reading *list.Reading
+	mapping list.Mapping
+	edited  *command.List // the list as it was when its entry was changed; nil for a file
 }
 
 // NewUpload starts an upload. The caller must call Drop when done.
@@ -81,10 +83,14 @@ func (u *Upload) Add(ctx context.Context, name string, body io.Reader) error {
 		return problem.New(problem.BadValue, "a file's name must have at most %d characters", maxFileName).WithField("file")
 	}
 	name = usertext.OneLine(name) // it goes into the audit log
-	n := len(u.version.Files)
-	if n == MaxFiles {
+	if len(u.version.Files) == MaxFiles {
 		return problem.New(problem.BadValue, "a list has at most %d files", MaxFiles).WithField("file")
 	}
+	return u.store(ctx, name, body)
+}
+
+func (u *Upload) store(ctx context.Context, name string, body io.Reader) error {
+	n := len(u.version.Files)
 	hash := sha256.New()
 	ref, err := u.s.Copies.Put(ctx, u.key, blobHeader(u.caller.Tenant, u.version, n), io.TeeReader(body, hash), MaxFile)
 	switch {
@@ -104,7 +110,9 @@ func (u *Upload) Add(ctx context.Context, name string, body io.Reader) error {
 		return err
 	}
 	u.version.Files = append(u.version.Files, &command.ListFile{Name: name, Blob: ref.Name, Stored: ref.Stored, Size: ref.Size})
-	u.sums = append(u.sums, [sha256.Size]byte(hash.Sum(nil)))
+	if name != mappingFile {
+		u.sums = append(u.sums, [sha256.Size]byte(hash.Sum(nil)))
+	}
 	return nil
 }
 
@@ -146,17 +154,7 @@ func (u *Upload) Import(ctx context.Context, name string, sums [][sha256.Size]by
 				u.sums[i]).WithField("sha256").WithAdvice("download the file again")
 		}
 	}
-	l, err := list.ReadUpdate(ctx, s.cache.longest(u.caller.Tenant), s.files(u.caller.Tenant, v, u.key)...)
-	if err == nil {
-		err = l.Check(s.Now())
-	}
-	if wrong := (*list.Error)(nil); errors.As(err, &wrong) {
-		p := problem.New(problem.NotAList, "%v", wrong).WithField("file")
-		if errors.Is(err, list.ErrOwn) {
-			p = p.WithAdvice("correct the file, and import it again")
-		}
-		return nil, p
-	}
+	l, err := u.read(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -182,6 +180,9 @@ func (u *Upload) Import(ctx context.Context, name string, sums [][sha256.Size]by
 		return nil, err
 	}
 	if err := s.keepContent(u.tenant, v, u.sums); err != nil {
+		return nil, err
+	}
+	if err := u.checkUnchanged(ctx, p); err != nil {
 		return nil, err
 	}
 	a, err := s.Propose(ctx, u.caller, command.Type_IMPORT_LIST, p, idem, u.importEvent(name, before))

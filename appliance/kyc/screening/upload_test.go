@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/screening/match"
 )
 
 // OFAC's two lists must not replace each other because a file was renamed.
@@ -60,7 +61,7 @@ func TestPlaceholders(t *testing.T) {
 	if len(read[0].Names) != 1 || len(read[1].Names) != 2 || read[0].Sum == read[1].Sum {
 		t.Errorf("%+v, %+v", read[0], read[1])
 	}
-	_, err = w.deliver(officer(bank, "a"), "", map[string][]byte{"own.csv": []byte("Name,DOB\nAnna Berg,1974\n")})
+	_, err = w.deliver(officer(bank, "a"), "", map[string][]byte{"own.csv": []byte("Name,DOB\nAnna Berg,soon\n")})
 	if p := (*problem.Problem)(nil); !errors.As(err, &p) || !strings.Contains(p.Next, "correct the file") {
 		t.Error(err)
 	}
@@ -98,4 +99,27 @@ func TestFourEyesCause(t *testing.T) {
 	must(t, err)
 	_, err = w.lists.Activate(t.Context(), a, l.Name, l.Waiting.Id, nil)
 	want(err, "the list was undone after this version was imported")
+}
+
+// Every node reads a mapped list alike, and none of the earlier release gets one.
+func TestMappedList(t *testing.T) {
+	names := map[string][]byte{"own.csv": []byte("Name,Reason\nUtopia Trading,Fraud\n")}
+	old := foundedAt(t, 5)
+	_, err := old.deliver(officer(bank, "a"), "", names)
+	kyctest.WantProblem(t, err, problem.ClusterState)
+	if l := old.activated(bank, "", map[string][]byte{"own.csv": []byte("id,type,name,reason\n1,person,Anna Berg,Fraud\n")}); len(l.Active.Files) != 1 {
+		t.Errorf("the earlier release cannot read %v", l.Active.Files)
+	}
+	w := founded(t)
+	l, node := w.activated(bank, "", names), w.service()
+	found, err := node.Search(t.Context(), bank, "", match.Query{Names: []string{"Utopia Trading"}, Kind: list.Organisation})
+	if err != nil || found.Alerts() != 1 || found.Hits[0].Remarks != "Reason: Fraud" {
+		t.Errorf("%+v, %v", found, err)
+	}
+	if here, there := w.lists.Content(t.Context(), bank, l.Active), node.Content(t.Context(), bank, l.Active); here != there {
+		t.Errorf("the content is %s and %s", here, there)
+	}
+	if l, err := w.deliver(officer(bank, "a"), "", names); err != nil || l.Waiting != nil {
+		t.Errorf("the same file changes the list: %v, %v", l, err)
+	}
 }

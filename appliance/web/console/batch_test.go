@@ -31,7 +31,16 @@ func TestMonitoredCustomer(t *testing.T) {
 	if page := p.upload(t, "POST", "/console/screening/file", appliancetest.CustomersForm(t, "c-1,")).want(t, 422).page; !strings.Contains(page, "line 2") {
 		t.Errorf("the refusal does not name the row: %s", page)
 	}
-	result := p.upload(t, "POST", "/console/screening/file", appliancetest.CustomersForm(t, "c-1,"+name)).want(t, 200).page
+	step := p.upload(t, "POST", "/console/screening/file", formOf(t, "monitor", "true", "file", "CUST_ID,CUST_NAME\nc-1,"+name)).want(t, 200).page
+	if strings.Contains(step, "Kolobanov") || !strings.Contains(step, `<option value="cust_name=name">`) {
+		t.Errorf("the step shows the customer, or does not offer the column: %s", step)
+	}
+	mapped := formOf(t, "monitor", field(t, step, "/console/screening/file", "monitor"), "columns", "cust_id=reference", "columns", "cust_name=name",
+		"carried", field(t, step, "/console/screening/file", "carried"))
+	employ(t, n, home, "Otto Meyer", access.Compliance).upload(t, "POST", "/console/screening/file", mapped).want(t, 400) // it is not his file
+	summary := p.upload(t, "POST", "/console/screening/file", mapped).want(t, 200).has(t, `<td class="number">1.00</td>`)
+	const download = "/console/screening/file/result"
+	result := p.post(t, download, url.Values{"carried": {field(t, summary.page, download, "carried")}}).want(t, 200).page
 	rows, err := csv.NewReader(strings.NewReader(result)).ReadAll()
 	if err != nil || len(rows) != 2 {
 		t.Fatalf("%v: %s", err, result)
@@ -40,6 +49,7 @@ func TestMonitoredCustomer(t *testing.T) {
 	if subject != begun.Text(t, "subject") {
 		t.Errorf("the reference names two customers: %s", result)
 	}
+	summary.has(t, `href="/console/cases/`+of+`"`)
 	record := id.WithKind(id.Session, of)
 	has := func(path string, texts ...string) {
 		t.Helper()

@@ -23,6 +23,7 @@ import (
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/screening/batch"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/archiver"
@@ -76,8 +77,9 @@ type Config struct {
 	ExportSessions func(w http.ResponseWriter, r *http.Request, c access.Caller, q session.Query, separator rune) error
 	// Endpoint returns the API's URL and the certificate to trust (DER), for somebody who has opened the console at host.
 	Endpoint func(host string) (address string, trusted []byte, err error)
-	// ScreenFile screens the file of a form and streams the result, as the API does.
-	ScreenFile func(http.ResponseWriter, *http.Request, access.Caller) error
+	// ReceiveCustomers reads a form with a file of customers, and SendScreening streams its result, as the API does.
+	ReceiveCustomers func(http.ResponseWriter, *http.Request, access.Caller, ...string) (*batch.Run, batch.Options, error)
+	SendScreening    func(http.ResponseWriter, *http.Request, access.Caller, *batch.Run) error
 	// ExportSubject responds with the archive of a person's data, as the API does.
 	ExportSubject func(w http.ResponseWriter, r *http.Request, c access.Caller, subject string) error
 	// Reporting produces reports, and SendReport responds with one, as the API does.

@@ -26,7 +26,7 @@ func helpFor(path string) string {
 		{"/console/customers", "docs/compliance/console.md#find-a-customer"},
 		{approvalsPath, "docs/compliance/rules.md#four-eyes-approval"},
 		{"/console/lists", "docs/compliance/lists.md"},
-		{"/console/screening/file", "docs/compliance/screening.md#screen-a-file-of-customers"},
+		{fileScreeningPath, "docs/compliance/screening.md#screen-a-file-of-customers"},
 		{"/console/screening", "docs/compliance/screening.md"},
 		{"/console/rescreening", "docs/compliance/lists.md#after-an-upgrade"},
 		{blocklistPath, "docs/compliance/console.md#the-blocklist"},

@@ -69,9 +69,7 @@ func (v *requestContext) listVersionView(of *command.ListVersion) *ui.ListVersio
 	out := &ui.ListVersion{ID: of.Id, By: of.ImportedBy.GetId(), Entries: int(of.Entries), Names: int(of.Names), Added: int(of.Added),
 		Changed: int(of.Changed), Removed: int(of.Removed), Unread: int(of.Unread), Published: timeFromNs(of.PublishedNs),
 		Imported: timeFromNs(of.ImportedNs), Seen: timeFromNs(of.CheckedNs), Second: of.Second, Warnings: v.Screening.Warnings(v.ctx(), v.who.Tenant, of)}
-	for _, f := range of.Files {
-		out.Files = append(out.Files, f.Name)
-	}
+	out.Files = screening.FileNames(of)
 	return out
 }
 
@@ -94,6 +92,7 @@ func (v *requestContext) showList() error {
 			shown.By = v.actorLabel(shown.By)
 		}
 	}
+	p.MayBrowse, p.MayEdit = l.Active != nil && v.mayOpen("openEntries"), screening.IsEditable(l) && v.mayOpen("changeEntry")
 	p.Reading, p.FourEyes = listReadingView(reading, v.Now()), screening.WhyFourEyes(l)
 	if p.UnreadDates, err = v.Screening.UnreadDates(v.ctx(), l); err != nil {
 		return err
@@ -133,17 +132,24 @@ func listReadingView(r *list.Reading, now time.Time) *ui.ListReading {
 }
 
 func (v *requestContext) importList() error {
-	d, said, err := v.Receive(v.w, v.r, v.who, "key", "list")
+	d, said, err := v.Receive(v.w, v.r, v.who, "key", "list", "carried")
 	if err != nil {
 		return v.listsFormError(said["list"], err)
 	}
 	defer d.Drop()
+	if err := d.MapColumns(said["columns"], said["columns"] == ""); err != nil {
+		return v.listsFormError(said["list"], err)
+	}
 	key := said["key"]
-	idem, err := v.Sessions.NewIdempotency(v.who, &key, sha256.Sum256(append(d.Sum(), said["list"]...)))
+	idem, err := v.Sessions.NewIdempotency(v.who, &key, sha256.Sum256(append(d.Sum(), said["list"]+said["columns"]...)))
 	if err != nil {
 		return err
 	}
 	l, err := d.Import(v.ctx(), said["list"], nil, idem)
+	if mapped, _ := list.ParseColumns(said["columns"], list.OwnFields()); needsColumns(err, mapped) { // MapColumns has checked them
+		p := &ui.Columns{Action: "/console/lists", Kept: []ui.Pair{{Name: "list", Value: said["list"]}}, Submit: "Import and preview"}
+		return v.askForColumns(p, list.OwnFields(), mapped, d.Carry, err)
+	}
 	if err != nil {
 		return v.listsFormError(said["list"], err)
 	}
@@ -161,7 +167,7 @@ func (v *requestContext) listsFormError(name string, cause error) error {
 	if err != nil {
 		return cause
 	}
-	p.Name = name
+	p.Name, p.BadRows = name, takeBadRows(cause)
 	return &formError{"Watchlists", p, cause}
 }
 
@@ -268,20 +274,6 @@ func hitView(h *screening.Hit, who *screenedPerson) ui.Hit {
 		out.Parts = append(out.Parts, ui.MatchFactor{Text: screening.Explain(part), Says: screening.DescribeWeight(part), Against: part.Bits <= -1})
 	}
 	return out
-}
-
-const fileScreeningTitle = "Screen a file of customers"
-
-func (v *requestContext) showFileScreening() error {
-	return v.render(fileScreeningTitle, &ui.FileScreening{Form: newForm()})
-}
-
-// screenFile responds with the result as a download, or with the form and what is wrong with the file.
-func (v *requestContext) screenFile() error {
-	if err := v.ScreenFile(v.w, v.r, v.who); err != nil {
-		return &formError{fileScreeningTitle, &ui.FileScreening{Form: newForm()}, err}
-	}
-	return nil
 }
 
 func (v *requestContext) endMonitoring() error {

@@ -3,6 +3,7 @@ package console_test
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
@@ -97,5 +98,51 @@ func TestScreening(t *testing.T) {
 		if !left[want] {
 			t.Errorf("the log lacks %s", want)
 		}
+	}
+}
+
+// formOf returns a multipart form of alternating names and values.
+func formOf(t testing.TB, pairs ...string) *appliancetest.Body {
+	var parts []appliancetest.Part
+	for pair := range slices.Chunk(pairs, 2) {
+		parts = append(parts, appliancetest.Part{Name: pair[0], Bytes: []byte(pair[1])})
+	}
+	return appliancetest.Form(t, parts...)
+}
+
+// Compliance maps a spreadsheet's columns, corrects its rows, and then maintains single entries.
+func TestListAsABankHasIt(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home := n.Tenant(t)
+	p, officer := employ(t, n, home, "Clara Meyer", access.Compliance), home.Key(t, access.Compliance)
+	const lists, at, header = "/console/lists", "/console/lists/watch", "WHO,LAND,Comment\n"
+	send := func(key string, pairs ...string) *answer {
+		return p.upload(t, "POST", lists, formOf(t, append(pairs, "key", key, "list", "watch")...))
+	}
+	step := send("1", "file", header+"Viktor Kolobanov,Elvish,\n,Spanish,x\n").want(t, 200).has(t, `"comment=reason" selected`).page
+	const columns = "who=name&land=nationalities&comment=reason"
+	send("2", "columns", columns, "carried", field(t, step, lists, "carried")).want(t, 422).
+		has(t, "Elvish").has(t, "The name is empty").has(t, `"who=name" selected`)
+	send("3", "columns", columns, "file", header+"Viktor Kolobanov,Russian,Forged payslips\n").want(t, 303)
+	activate := func() *answer {
+		return p.post(t, at+"/activate", url.Values{"version": {field(t, p.get(t, at).page, at+"/activate", "version")}})
+	}
+	activate().want(t, 303)
+	result := officer.Do(t, "POST", "/v1/screenings/file", appliancetest.CustomersForm(t, "c-1,Viktor Kolobanov")).Want(t, 200)
+	p.get(t, "/console/cases/"+find(t, string(result.Body), `(cas_\w+)`)).want(t, 200).has(t, "Reason: Forged payslips")
+
+	p.post(t, at+"/entry", url.Values{"name": {"Anna Lindt"}, "birth_date": {"soon"}}).want(t, 400).has(t, `value="Anna Lindt"`)
+	p.post(t, at+"/entry", url.Values{"name": {"Anna Lindt"}}).want(t, 303)
+	p.get(t, at).has(t, "1 added, 0 changed, 0 removed")
+	activate().want(t, 303)
+	entry := find(t, p.post(t, at+"/entries", url.Values{"text": {"kolob"}}).want(t, 200).has(t, "1 of 1").page, `href="(\S+/entry\?id=[^"]+)"`)
+	p.get(t, entry).want(t, 200).has(t, `value="Forged payslips"`)
+	employ(t, n, home, "Rita Meyer", access.Reviewer).get(t, entry).want(t, 200).has(t, "Reason: Forged payslips")
+	p.post(t, entry, url.Values{"remove": {"yes"}}).want(t, 303)
+	activate().want(t, 409) // half of the list would go
+	officer.Do(t, "POST", "/v1/lists/watch/entries", appliancetest.JSON(`{"name":"Otto Berg"}`)).Refused(t, "second-person")
+	if got := officer.Do(t, "GET", "/v1/lists/watch/entries?limit=1", nil).Want(t, 200); got.Text(t, "next") == "" {
+		t.Errorf("an entry is gone: %s", got.Body)
 	}
 }

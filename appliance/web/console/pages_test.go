@@ -32,7 +32,7 @@ func TestAccessible(t *testing.T) {
 		"queue": "queue", "search": "sessions", "session": "sessions/" + session + "?purpose=review",
 		"customer": "customers/" + customer + "?purpose=support", "purpose": "customers/" + customer,
 		"staff": "staff", "retention": "retention?until=2100-01-01", "rules": "rules", "settings": "settings",
-		"file": "screening/file", "rescreening": "rescreening",
+		"file": "screening/file", "entries": "lists/watch/entries", "entry": "lists/watch/entry?id=w-1", "rescreening": "rescreening",
 		"galleries": "galleries", "list": "lists/watch", "cluster": "cluster", "audit": "audit", "account": "account", "no page": "nothing",
 	} {
 		b.goTo("/console/" + path)

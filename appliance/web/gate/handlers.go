@@ -36,9 +36,9 @@ func New(c Config) (*Handlers, error) {
 		State: c.Sources.State, Anomalies: c.Sources.Anomalies, Log: c.Log, Now: c.Now, Webhooks: c.Webhooks, Endpoint: c.Endpoint,
 		Tier: c.Tier, TenantKeys: c.TenantKeys,
 		Export: server.SendBundle, Alone: server.RunLimited, Receive: server.ReceiveList, ReceivePack: server.ReceivePack, Stopping: c.Stopping,
-		ScreenFile: server.ServeFileScreening, ExportSubject: server.SendSubjectExport, Reporting: c.Reporting, SendReport: rest.SendReport,
+		ExportSubject: server.SendSubjectExport, Reporting: c.Reporting, SendReport: rest.SendReport,
 		ReceiveForm: server.ReceiveForm, ParseSession: rest.ParseSessionRequest, ExportSessions: server.SendSessionExport, Backup: c.Backup,
-		ReceiveTrust: server.ReceiveTrust,
+		ReceiveTrust: server.ReceiveTrust, ReceiveCustomers: server.ReceiveCustomers, SendScreening: server.SendScreening,
 	})
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"mime/multipart"
 	"net/http"
 	"net/url"
 	"path"
@@ -17,7 +18,9 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/batch"
+	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/verification/records"
 )
 
@@ -25,31 +28,24 @@ import (
 const stallTimeout = 2 * time.Minute
 
 func (s *Server) screenFile(r *request) error {
-	return s.ServeFileScreening(r.w, r.Request, r.who)
+	run, options, err := s.ReceiveCustomers(r.w, r.Request, r.who)
+	if err != nil {
+		return err
+	}
+	defer run.Close()
+	if err := run.Parse(r.ctx, options); err != nil {
+		return err
+	}
+	return s.SendScreening(r.w, r.Request, r.who, run)
 }
 
-// ServeFileScreening screens the file of a multipart form, and streams the result. It returns an error only if
-// it has written nothing.
-func (s *Server) ServeFileScreening(w http.ResponseWriter, r *http.Request, c access.Caller) error {
-	run, said, err := s.receiveCustomers(w, r, c)
-	if run != nil {
-		defer run.Close()
-	}
-	switch {
-	case err != nil:
-		return err
-	case run == nil:
-		return problem.New(problem.BadValue, "the part file is missing").WithField("file")
-	case said["monitor"] != "" && said["monitor"] != "true" && said["monitor"] != "false":
-		return problem.New(problem.BadValue, "monitor must be true or false").WithField("monitor")
-	case said["separator"] != "" && said["separator"] != "comma" && said["separator"] != "semicolon":
-		return problem.New(problem.BadValue, "separator must be comma or semicolon").WithField("separator")
-	}
-	if err := run.Start(r.Context(), batch.Options{Monitor: said["monitor"] == "true", Semicolon: said["separator"] == "semicolon"}); err != nil {
+// SendScreening screens a parsed file, and streams the result. It returns an error only if it has written nothing.
+func (s *Server) SendScreening(w http.ResponseWriter, r *http.Request, c access.Caller, run *batch.Run) error {
+	if err := run.Start(r.Context()); err != nil {
 		return err
 	}
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	w.Header().Set("Content-Disposition", "attachment; filename=screening-"+s.Now().UTC().Format(time.DateOnly)+".csv")
+	w.Header().Set("Content-Disposition", "attachment; filename="+run.ResultName())
 	w.Header().Set("Gatehouse-Rows", strconv.Itoa(run.Rows()))
 	var columns []string
 	for _, c := range run.Columns() {
@@ -70,36 +66,47 @@ func (s *Server) ServeFileScreening(w http.ResponseWriter, r *http.Request, c ac
 	return nil
 }
 
-// receiveCustomers reads the form. It may return a run together with an error.
-func (s *Server) receiveCustomers(w http.ResponseWriter, r *http.Request, c access.Caller) (run *batch.Run, said map[string]string, err error) {
+// ReceiveCustomers reads a form with a file of customers, which may also have the named fields. The caller must parse
+// and close the run.
+func (s *Server) ReceiveCustomers(w http.ResponseWriter, r *http.Request, c access.Caller, fields ...string) (_ *batch.Run, o batch.Options, err error) {
 	r.Body = http.MaxBytesReader(w, r.Body, batch.MaxFile+FormOverhead)
 	parts, err := newFormReader(r)
-	if err != nil {
-		return nil, nil, err
+	var run *batch.Run
+	defer func() {
+		if err != nil && run != nil {
+			run.Close()
+		}
+	}()
+	said := map[string]string{}
+	for err == nil {
+		var next *multipart.Part
+		if next, err = parts.next(); errors.Is(err, io.EOF) {
+			err = cmp.Or(wrapFormError(parts.drain()), http.NewResponseController(w).SetWriteDeadline(time.Time{}))
+		}
+		if next == nil {
+			break
+		}
+		err = s.readUploadPart(c, next, said, append(fields, "monitor", "separator"), func(name string, body io.Reader) (err error) {
+			if run != nil {
+				return repeatedPart("file")
+			}
+			run, err = s.Batch.Read(r.Context(), c, uploadName(name), body)
+			return err
+		})
 	}
-	said = map[string]string{}
-	for {
-		next, err := parts.next()
-		if errors.Is(err, io.EOF) {
-			return run, said, cmp.Or(wrapFormError(parts.drain()), http.NewResponseController(w).SetWriteDeadline(time.Time{}))
-		}
-		if err != nil {
-			return run, nil, err
-		}
-		switch {
-		case next.FormName() != "file":
-			err = readText(said, next, "monitor", "separator")
-		case run != nil:
-			err = repeatedPart("file")
-		default:
-			body := &partReader{Reader: next}
-			run, err = s.Batch.Read(r.Context(), c, uploadName(next.FileName()), body)
-			err = body.explain(err)
-		}
-		if err != nil {
-			return run, nil, err
-		}
+	switch {
+	case err != nil:
+		return nil, o, err
+	case run == nil:
+		return nil, o, problem.New(problem.BadValue, "the part file is missing").WithField("file")
+	case said["monitor"] != "" && said["monitor"] != "true" && said["monitor"] != "false":
+		return nil, o, problem.New(problem.BadValue, "monitor must be true or false").WithField("monitor")
+	case said["separator"] != "" && said["separator"] != "comma" && said["separator"] != "semicolon":
+		return nil, o, problem.New(problem.BadValue, "separator must be comma or semicolon").WithField("separator")
 	}
+	o.Monitor, o.Semicolon = said["monitor"] == "true", said["separator"] == "semicolon"
+	o.Mapping.Columns, err = screening.ParseColumns(said["columns"], list.CustomerFields())
+	return run, o, err
 }
 
 // uploadName returns what an error calls an uploaded file.

@@ -1,11 +1,16 @@
 package rest
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
+	"mime/multipart"
 	"net/http"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -27,14 +32,11 @@ func listVersionResponse(v *command.ListVersion) *api.ListVersion {
 	if v == nil {
 		return nil
 	}
-	out := &api.ListVersion{Id: v.Id, Format: v.Format, Files: []string{}, Published: opt.Time(v.PublishedNs),
+	out := &api.ListVersion{Id: v.Id, Format: v.Format, Files: screening.FileNames(v), Published: opt.Time(v.PublishedNs),
 		Entries: int(v.Entries), Names: int(v.Names), UnreadDates: opt.Of(int(v.Unread)),
 		Added: int(v.Added), Changed: int(v.Changed), Removed: int(v.Removed), SecondPerson: v.Second, ImportedBy: v.ImportedBy.GetId(),
 		ImportedAt:  timeFromNs(v.ImportedNs),
 		ActivatedBy: opt.Of(v.ActivatedBy.GetId()), ActivatedAt: opt.Time(v.ActivatedNs), CheckedAt: timeFromNs(v.CheckedNs)}
-	for _, f := range v.Files {
-		out.Files = append(out.Files, f.Name)
-	}
 	return out
 }
 
@@ -130,7 +132,7 @@ func (s *Server) getList(r *request, name string) (*api.ScreeningList, error) {
 }
 
 func (s *Server) importList(r *request) (*api.ScreeningList, error) {
-	d, said, err := s.ReceiveList(r.w, r.Request, r.who, "list", "sha256")
+	d, said, err := s.ReceiveList(r.w, r.Request, r.who, "list", "sha256", "columns")
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +141,10 @@ func (s *Server) importList(r *request) (*api.ScreeningList, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.checkKeyOf([]byte(said["list"]), d.Sum()); err != nil {
+	if err := d.MapColumns(said["columns"], false); err != nil {
+		return nil, err
+	}
+	if err := r.checkKeyOf([]byte(said["list"]+said["columns"]), d.Sum()); err != nil {
 		return nil, err
 	}
 	l, err := d.Import(r.ctx, said["list"], sums, r.idem)
@@ -205,16 +210,38 @@ func (s *Server) ReceiveList(w http.ResponseWriter, r *http.Request, c access.Ca
 		if err != nil {
 			return nil, nil, err
 		}
-		if next.FormName() == "file" {
-			body := &partReader{Reader: next}
-			err = body.explain(d.Add(r.Context(), next.FileName(), body))
-		} else {
-			err = readText(said, next, fields...)
-		}
+		err = s.readUploadPart(c, next, said, fields, func(name string, body io.Reader) error { return d.Add(r.Context(), name, body) })
 		if err != nil {
 			return nil, nil, err
 		}
 	}
+}
+
+// readUploadPart gives a part with a file to receive, and adds a text field to said. If fields has "carried", that part
+// is a file from an earlier step of the console. The part "columns" may be repeated, as a form of menus sends it.
+func (s *Server) readUploadPart(c access.Caller, p *multipart.Part, said map[string]string, fields []string, receive func(string, io.Reader) error) error {
+	switch name := p.FormName(); {
+	case name == "file":
+		body := &partReader{Reader: p}
+		return body.explain(receive(p.FileName(), body))
+	case name == "carried" && slices.Contains(fields, name):
+		text, err := io.ReadAll(io.LimitReader(p, screening.MaxCarried))
+		if err != nil {
+			return wrapFormError(err)
+		}
+		name, body, err := s.Screening.OpenCarried(c, screening.CarriedUpload, string(text))
+		if err != nil {
+			return err
+		}
+		return receive(name, body)
+	case name == "columns":
+		text, err := io.ReadAll(io.LimitReader(p, maxJSON+1))
+		if said[name] += "&" + string(text); len(said[name]) > maxJSON+1 {
+			return problem.New(problem.TooLarge, "the part columns is too large").WithField(name).WithLimit(fmt.Sprintf("%d bytes", maxJSON))
+		}
+		return wrapFormError(err)
+	}
+	return readText(said, p, fields...)
 }
 
 // parseFileHashes parses the published SHA-256 hashes of a list's files.
@@ -250,6 +277,49 @@ func (s *Server) getListEntry(r *request, name, entry string) (*api.ListEntry, e
 		return nil, err
 	}
 	return new(listEntryResponse(e.ID, screening.Summarise(e))), nil
+}
+
+func (s *Server) getListEntries(r *request, name string, params api.GetListEntriesParams) (*api.ListEntries, error) {
+	cursor, limit, err := parsePage(params.Cursor, params.Limit)
+	if err != nil {
+		return nil, err
+	}
+	offset, err := strconv.ParseUint(cmp.Or(cursor, "0"), 10, 31) // an ID may be too long for a cursor
+	if err != nil {
+		return nil, problem.New(problem.BadValue, "the cursor does not come from an earlier page").WithField("cursor")
+	}
+	page, total, err := s.Screening.Entries(r.ctx, r.who, name, "", int(offset), limit)
+	if err != nil {
+		return nil, err
+	}
+	next := int(offset) + len(page)
+	out := &api.ListEntries{Entries: []api.ListEntry{}, Total: total, Next: opt.If(encodeCursor(strconv.Itoa(next)), next < total)}
+	for _, e := range page {
+		out.Entries = append(out.Entries, listEntryResponse(e.ID, screening.Summarise(e)))
+	}
+	return out, nil
+}
+
+func (s *Server) addListEntry(r *request, name string, in api.ListEntryCells) (*api.ScreeningList, error) {
+	return s.changeListEntry(r, name, "", in)
+}
+
+func (s *Server) changeListEntry(r *request, name, entry string, in api.ListEntryCells) (*api.ScreeningList, error) {
+	change := screening.EntryChange{Entry: entry, Cells: map[string]string{}}
+	for field, text := range map[string]*string{"id": in.Id, "type": in.Type, "name": in.Name, "aliases": in.Aliases, "birth_date": in.BirthDate,
+		"nationalities": in.Nationalities, "documents": in.Documents, "category": in.Category, "position": in.Position, "source": in.Source,
+		"valid_until": in.ValidUntil, "reason": in.Reason} {
+		if text != nil {
+			change.Cells[field] = *text
+		}
+	}
+	l, err := s.Screening.ChangeEntry(r.ctx, r.who, name, change, r.idem)
+	return s.listResult(r, l, err)
+}
+
+func (s *Server) removeListEntry(r *request, name, entry string) (*api.ScreeningList, error) {
+	l, err := s.Screening.ChangeEntry(r.ctx, r.who, name, screening.EntryChange{Entry: entry, Remove: true}, r.idem)
+	return s.listResult(r, l, err)
 }
 
 func listEntryResponse(id string, l screening.EntrySummary) api.ListEntry {

@@ -1685,10 +1685,55 @@ func (o operations) UndoList(w http.ResponseWriter, req *http.Request, list stri
 	})
 }
 
+func (o operations) GetListEntries(w http.ResponseWriter, req *http.Request, list string, params api.GetListEntriesParams) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.getListEntries(r, list, params)
+		return respond[api.ListEntries](r, out, err)
+	})
+}
+
+func (o operations) AddListEntry(w http.ResponseWriter, req *http.Request, list string, params api.AddListEntryParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		var in api.ListEntryCells
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.addListEntry(r, list, in)
+		return respond[api.ScreeningList](r, out, err)
+	})
+}
+
 func (o operations) GetListEntry(w http.ResponseWriter, req *http.Request, list string, entry string) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.getListEntry(r, list, entry)
 		return respond[api.ListEntry](r, out, err)
+	})
+}
+
+func (o operations) ChangeListEntry(w http.ResponseWriter, req *http.Request, list string, entry string, params api.ChangeListEntryParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		var in api.ListEntryCells
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.changeListEntry(r, list, entry, in)
+		return respond[api.ScreeningList](r, out, err)
+	})
+}
+
+func (o operations) RemoveListEntry(w http.ResponseWriter, req *http.Request, list string, entry string, params api.RemoveListEntryParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.removeListEntry(r, list, entry)
+		return respond[api.ScreeningList](r, out, err)
 	})
 }
 

@@ -6,6 +6,7 @@
 package batch
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,6 @@ import (
 	"slices"
 
 	"golang.org/x/sync/semaphore"
-	"golang.org/x/text/unicode/norm"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -48,7 +48,7 @@ func New(store *records.Store, lists *screening.Service) *Service {
 	return &Service{store: store, screening: lists, runs: semaphore.NewWeighted(maxRuns), cores: semaphore.NewWeighted(int64(workers()))}
 }
 
-// Read reads and checks a file. The caller must close the run.
+// Read reads a file into memory. The caller must close the run.
 func (s *Service) Read(ctx context.Context, c access.Caller, name string, file io.Reader) (_ *Run, err error) {
 	if !s.runs.TryAcquire(1) {
 		return nil, problem.New(problem.Busy, "this node is already screening %d files", maxRuns).WithAdvice("wait until one is done, or use another node")
@@ -66,38 +66,22 @@ func (s *Service) Read(ctx context.Context, c access.Caller, name string, file i
 		return nil, problem.New(problem.TooLarge, "the file is too large").WithField("file").WithLimit(fmt.Sprintf("%d bytes", MaxFile)).
 			WithAdvice("remove the columns that screening does not need, or split the file")
 	}
-	read, err := list.ReadCustomers(ctx, name, content, s.store.Now())
-	if wrong := (*list.Error)(nil); errors.As(err, &wrong) {
-		return nil, fileProblem(wrong)
-	}
+	return &Run{s: s, caller: c, name: name, content: content}, nil
+}
+
+// Parse checks the whole file, and sets the run's options.
+func (r *Run) Parse(ctx context.Context, o Options) error {
+	read, err := list.ReadCustomers(ctx, r.name, r.content, list.CustomerOptions{Mapping: o.Mapping, Unique: o.Monitor}, r.s.store.Now())
 	if err != nil {
-		return nil, err
+		return screening.FileProblem(err, problem.BadDocument, "correct the file and send it again; nothing was screened or stored")
 	}
-	return &Run{s: s, caller: c, name: name, customers: read.Customers, columns: read.Columns}, nil
-}
-
-func fileProblem(e *list.Error) error {
-	return problem.New(problem.BadDocument, "%v", e).WithField("file").WithAdvice("correct the file and send it again; nothing was screened or stored")
-}
-
-// checkReferences refuses two different rows with one reference, of which only the later would be monitored.
-func checkReferences(name string, customers []list.Customer) error {
-	first := make(map[string]*list.Customer, len(customers))
-	for i := range customers {
-		c := &customers[i]
-		if c.Reference == "" {
-			continue
-		}
-		reference := norm.NFC.String(c.Reference)
-		if earlier := first[reference]; earlier == nil {
-			first[reference] = c
-		} else if !sameQuery(queryOf(earlier), queryOf(c)) || !slices.Equal(earlier.Parties, c.Parties) {
-			return fileProblem(&list.Error{File: name, Line: c.Line,
-				Err: fmt.Errorf("line %d has the reference %.40q too, with other data: keep one row, and put further names into a column aliases",
-					earlier.Line, c.Reference)})
-		}
-	}
+	r.options, r.customers, r.columns, r.content = o, read.Customers, read.Columns, nil
 	return nil
+}
+
+// Carry returns a file that Parse has refused, as screening.Service.Carry does.
+func (r *Run) Carry(context.Context) (string, error) {
+	return r.s.screening.Carry(r.caller, screening.CarriedUpload, r.name, bytes.NewReader(r.content))
 }
 
 // End ends the monitoring of a customer, and returns the monitoring record.

@@ -78,7 +78,10 @@ func (b *bank) run(text string, monitor bool, w io.Writer) error {
 		return err
 	}
 	defer run.Close()
-	if err := run.Start(b.t.Context(), batch.Options{Monitor: monitor}); err != nil {
+	if err := run.Parse(b.t.Context(), batch.Options{Monitor: monitor}); err != nil {
+		return err
+	}
+	if err := run.Start(b.t.Context()); err != nil {
 		return err
 	}
 	return run.Write(b.t.Context(), w)

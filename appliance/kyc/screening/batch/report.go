@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"gatehouse/appliance/base/usertext"
 	"gatehouse/appliance/kyc/screening"
@@ -31,6 +32,48 @@ func (c *row) verdict() string {
 		return resultNotScreened
 	}
 	return resultClear
+}
+
+// maxFindings limits the rows of a Summary to what a page can show.
+const maxFindings = 500
+
+// Summary counts the answered rows of a run.
+type Summary struct {
+	Clear, Alerts, NotScreened, NameDiffers int
+	Findings                                []Finding // the first rows with an alert
+}
+
+// Finding is a row with its strongest alert.
+type Finding struct {
+	Line            int
+	Reference, Name string
+	Case            string // empty if none is open
+	Hit             screening.Hit
+}
+
+// ResultName returns the name of the result's file.
+func (r *Run) ResultName() string {
+	return "screening-" + r.s.store.Now().UTC().Format(time.DateOnly) + ".csv"
+}
+
+// Summary returns what Write has found.
+func (r *Run) Summary() Summary { return r.summary }
+
+func (s *Summary) add(c *row) {
+	switch c.verdict() {
+	case resultClear:
+		s.Clear++
+	case resultNotScreened:
+		s.NotScreened++
+	default:
+		s.Alerts++
+	}
+	if c.renamed || c.unlikeVerified {
+		s.NameDiffers++
+	}
+	if alerts := c.result.OpenAlerts(); len(alerts) > 0 && len(s.Findings) < maxFindings {
+		s.Findings = append(s.Findings, Finding{c.Line, c.Reference, c.Names[0], c.caseID, alerts[0]})
+	}
 }
 
 // report writes the result as CSV. Its last column counts down to 0, so that a truncated file shows.

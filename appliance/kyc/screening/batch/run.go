@@ -42,6 +42,7 @@ func workers() int { return max(1, runtime.NumCPU()/2) }
 type Options struct {
 	Monitor   bool // keep the customers under monitoring
 	Semicolon bool // separate the result's columns by semicolons, as spreadsheets expect where decimals have a comma
+	Mapping   list.Mapping
 }
 
 // Run is the screening of one file.
@@ -49,13 +50,14 @@ type Run struct {
 	s         *Service
 	caller    access.Caller
 	name      string
+	content   []byte // until it is parsed
 	customers []list.Customer
 	columns   []list.Column
 	options   Options
 	tenant    *keys.Tenant
 
 	audited []screening.Source // the lists that the latest audit event names
-	counts  map[string]int     // answered rows, by result
+	summary Summary
 }
 
 // row is a customer with what a run has found and done.
@@ -91,15 +93,9 @@ func (r *Run) Rows() int { return len(r.customers) }
 // Close releases the run's place on the node.
 func (r *Run) Close() { r.s.runs.Release(1) }
 
-// Start checks that the file can be processed as asked, and records that in the audit log. An error means
+// Start checks that the parsed file can be processed as asked, and records that in the audit log. An error means
 // that nothing was stored.
-func (r *Run) Start(ctx context.Context, o Options) (err error) {
-	r.options, r.counts = o, map[string]int{}
-	if o.Monitor {
-		if err := checkReferences(r.name, r.customers); err != nil {
-			return err
-		}
-	}
+func (r *Run) Start(ctx context.Context) (err error) {
 	if err := r.s.store.Cluster.Read(ctx); err != nil {
 		return err
 	}
@@ -126,11 +122,11 @@ func (r *Run) Start(ctx context.Context, o Options) (err error) {
 // enrolment is committed. After an error the result is incomplete.
 func (r *Run) Write(ctx context.Context, w io.Writer) error {
 	err := r.writePages(ctx, w)
-	e := r.event("finished", r.audited, r.counts[resultClear]+r.counts[resultAlert]+r.counts[resultNotScreened])
+	e := r.event("finished", r.audited, r.summary.Clear+r.summary.Alerts+r.summary.NotScreened)
 	if err != nil {
 		e.Reason = "interrupted"
 	}
-	e.Facts["alerts"], e.Facts["not_screened"] = strconv.Itoa(r.counts[resultAlert]), strconv.Itoa(r.counts[resultNotScreened])
+	e.Facts["alerts"], e.Facts["not_screened"] = strconv.Itoa(r.summary.Alerts), strconv.Itoa(r.summary.NotScreened)
 	return errors.Join(err, r.s.store.Record(context.WithoutCancel(ctx), r.caller, e))
 }
 
@@ -158,7 +154,7 @@ func (r *Run) writePages(ctx context.Context, w io.Writer) error {
 			return err
 		}
 		for i := range page {
-			r.counts[page[i].verdict()]++
+			r.summary.add(&page[i])
 		}
 	}
 	return nil

@@ -16,12 +16,25 @@ import (
 //go:embed countries.txt
 var countryNames string
 
+// nationalityWords has the words for nationalities that demonyms lacks. They are apart, because a new demonym would
+// change the entries of stored lists. A word for two countries, such as Congolese or Korean, is in neither.
+//
+//go:embed nationalities.txt
+var nationalityWords string
+
 // countries maps country names to codes.
 type countries map[string]string
 
 func newCountries() countries {
 	c := countries{}
 	c.addNames(countryNames)
+	return c
+}
+
+// newNationalities returns the words for nationalities, such as Spanish.
+func newNationalities() countries {
+	c := countries{}
+	c.addNames(demonyms + nationalityWords)
 	return c
 }
 

@@ -2,6 +2,7 @@ package list
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/text/transform"
+	"golang.org/x/text/unicode/norm"
 )
 
 const (
@@ -56,16 +57,26 @@ type CustomerFile struct {
 	Columns   []Column
 }
 
+// CustomerOptions says how a file of customers is read.
+type CustomerOptions struct {
+	Mapping Mapping
+	// Unique refuses two different rows with one reference, of which only the later would be monitored.
+	Unique bool
+}
+
 // placeholderYear matches dates in the years that databases and spreadsheets use for "unknown".
 var placeholderYear = regexp.MustCompile(`(^|\D)(0000|0001|1111|1753|1800|1899|1900|9999)(\D|$)|^(0000|0001|1900|9999)\d{4}$`)
 
 // customerReader reads customers with the reader of a bank's own list. That one needs an id and a type in
 // every row, so it is given two more columns, and never sees the file's reference and type.
 type customerReader struct {
-	own    *ownReader
-	fields []string // of each column of the file; empty if it is ignored
-	cells  []string
-	all    []Customer
+	CustomerOptions
+	own     *ownReader
+	fieldOf fieldReader
+	first   map[string]int // with Unique, the index in all of each reference
+	fields  []string       // of each column of the file; empty if it is ignored
+	cells   []string
+	all     []Customer
 	// columns holds the file's own columns, without those that are added for the reader.
 	columns []Column
 	unknown []int // the ignored columns that may hold names
@@ -74,7 +85,7 @@ type customerReader struct {
 
 // ReadCustomers parses a file of customers, saved in any way that a bank's own list may be. Only a column with
 // the name is required. It refuses the file if a row is damaged or ambiguous. Errors: *Error, ctx's.
-func ReadCustomers(ctx context.Context, name string, content []byte, now time.Time) (*CustomerFile, error) {
+func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerOptions, now time.Time) (*CustomerFile, error) {
 	f := File{name, func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(content)), nil }}
 	read, encoding := (*customerReader).readText, encodingOf(content)
 	switch {
@@ -88,24 +99,21 @@ func ReadCustomers(ctx context.Context, name string, content []byte, now time.Ti
 		encoding = windows1252
 	}
 	for order := ""; ; order = MonthFirst {
-		g := &builder{countries: newCountries(), at: map[string]int{}, compactor: newCompactor(nil)}
+		g := &builder{countries: newCountries(), at: map[string]int{}, compactor: newCompactor(nil), mapping: &Mapping{}}
 		own := &ownReader{builder: g, Reading: Reading{Encoding: encoding, file: name}, dates: dateReader{order: order}}
-		r := &customerReader{own: own}
+		r := &customerReader{CustomerOptions: o, own: own, fieldOf: o.Mapping.over(customerField), first: map[string]int{}}
 		err := read(r, ctx, f)
 		switch {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case errors.As(err, new(*Error)):
-			return nil, err
+			return nil, own.withFindings(err)
 		case err != nil:
-			return nil, &Error{name, own.line, err}
-		case len(r.all) == 0:
+			return nil, own.withFindings(&Error{name, own.line, err})
+		case len(r.all) == 0 && own.found == 0:
 			return nil, &Error{File: name, Err: formatErrorf("the file has a header, but no customers")}
-		case own.dates.guessed != "" && own.dates.order == "":
-			return nil, &Error{name, own.dates.guessedAt,
-				formatErrorf("no date in the file shows whether %q has the day or the month first: write dates like 1974-08-12", own.dates.guessed)}
 		case own.dates.guessed == "" || own.dates.order != MonthFirst:
-			if err := (&List{Reading: &own.Reading}).Check(now); err != nil {
+			if err := cmp.Or(own.checkDateOrder(), (&List{Reading: &own.Reading}).Check(now)); err != nil {
 				return nil, err
 			}
 			return &CustomerFile{r.all, r.columns}, nil
@@ -113,10 +121,12 @@ func ReadCustomers(ctx context.Context, name string, content []byte, now time.Ti
 	}
 }
 
-const errNoNameColumn = formatError("the file has no header that names the columns: put a row above the customers, such as reference,name,birth_date")
-
 func (r *customerReader) readText(ctx context.Context, f File) error {
-	l, err := findCustomerHeader(ctx, f, r.own.Encoding)
+	head, err := readHead(ctx, decoded(f, r.own.Encoding))
+	if err != nil {
+		return ErrEncoding
+	}
+	l, err := r.fieldOf.findHeader(bytes.TrimPrefix(head, []byte("\ufeff")))
 	if err != nil {
 		return err
 	}
@@ -128,6 +138,7 @@ func (r *customerReader) readText(ctx context.Context, f File) error {
 	if err := r.setHeader(t.header[:t.width]); err != nil {
 		return t.withLine(err)
 	}
+	t.badRow = r.own.reportAt
 	for {
 		more, err := t.next()
 		if errors.Is(err, ErrCutOff) {
@@ -142,39 +153,6 @@ func (r *customerReader) readText(ctx context.Context, f File) error {
 	}
 }
 
-// findCustomerHeader returns the layout under which a row near the top names the most fields, the name among them.
-func findCustomerHeader(ctx context.Context, f File, encoding string) (best layout, err error) {
-	from, err := f.Open(ctx)
-	if err != nil {
-		return best, err
-	}
-	defer from.Close()
-	text, err := io.ReadAll(io.LimitReader(transform.NewReader(from, decoder(encoding)), sniffLen))
-	if err != nil {
-		return best, ErrEncoding
-	}
-	if !bytes.ContainsRune(text, '\n') {
-		text = bytes.ReplaceAll(text, []byte{'\r'}, []byte{'\n'})
-	}
-	fields, width := 0, 0
-	for _, comma := range []rune{noSeparator, ',', ';', '\t', '|'} {
-		c := newCSVReader(bytes.NewReader(text), comma)
-		for skip := range maxOwnTitleRows {
-			row, err := c.Read()
-			if err != nil {
-				break
-			}
-			if n := countCustomerFields(row); n > fields || n > 0 && n == fields && len(row) > width {
-				best, fields, width = layout{comma: comma, skip: skip, strict: true}, n, len(row)
-			}
-		}
-	}
-	if fields == 0 {
-		return best, errNoNameColumn
-	}
-	return best, nil
-}
-
 func (r *customerReader) readWorkbook(ctx context.Context, f File) error {
 	w, err := openWorkbook(ctx, f)
 	if err != nil {
@@ -187,7 +165,7 @@ func (r *customerReader) readWorkbook(ctx context.Context, f File) error {
 		r.own.line = 0
 	}
 	if r.own.Sheet == "" {
-		return errNoNameColumn
+		return newColumnsError(errNoNameColumn, r.own.likely, r.fieldOf)
 	}
 	return nil
 }
@@ -197,10 +175,11 @@ func (r *customerReader) readSheet(ctx context.Context, w *workbook, s sheet) er
 	return w.eachRow(ctx, s, func(row int, cells []string) error {
 		switch r.own.line = row; {
 		case header > 0 && len(cells) > len(r.fields):
-			return formatErrorf("the cell %.40q is in a column without a header: give the column one", cells[len(cells)-1])
+			return r.own.refuse(errHeadless(cells))
 		case header > 0:
 			return r.addRow(row, cells)
-		case countCustomerFields(cells) == 0:
+		case r.fieldOf.count(cells) == 0:
+			r.own.likely = fullerRow(r.own.likely, cells)
 			if titles++; titles == maxOwnTitleRows {
 				return errNoHeader
 			}
@@ -215,7 +194,7 @@ func (r *customerReader) readSheet(ctx context.Context, w *workbook, s sheet) er
 			return nil
 		}
 		r.own.line = first
-		return formatErrorf("a cell is merged with the rows below it, which leaves theirs empty: unmerge it and fill in each row")
+		return r.own.refuse(errMerged)
 	})
 }
 
@@ -256,27 +235,15 @@ func customerField(header string) string {
 	return field
 }
 
-// countCustomerFields returns how many cells of a row name a field, or 0 if none of them is the name.
-func countCustomerFields(cells []string) (n int) {
-	named := false
-	for _, cell := range cells {
-		if field := customerField(cell); field != "" {
-			n++
-			named = named || field == "name" || field == "surname" || field == "company"
-		}
-	}
-	if !named {
-		return 0
-	}
-	return n
-}
-
 func (r *customerReader) setHeader(cells []string) error {
+	if err := r.Mapping.check(cells, r.fieldOf); err != nil {
+		return newColumnsError(err, cells, r.fieldOf)
+	}
 	var headers []string
 	for _, cell := range cells {
-		field := customerField(cell)
+		field := r.fieldOf(cell)
 		if field != "" && field != "id" && field != "party" && !takesSeveral(field) && slices.Contains(r.fields, field) {
-			return formatErrorf("the column %.40q is a second %s: rename or remove one of the two", cell, field)
+			return newColumnsError(formatErrorf("the column %.40q is a second %s: ignore one of the two", cell, field), cells, r.fieldOf)
 		}
 		r.fields = append(r.fields, field)
 		switch field {
@@ -287,7 +254,7 @@ func (r *customerReader) setHeader(cells []string) error {
 		case "given_name", "middle_name", "surname":
 			headers = append(headers, strings.ReplaceAll(field, "_", " "))
 		default:
-			headers = append(headers, strings.ToLower(clean(cell)))
+			headers = append(headers, field+" ("+headerKey(cell)+")")
 		}
 	}
 	if i := slices.Index(r.fields, "id"); i >= 0 && !slices.Contains(r.fields, "reference") {
@@ -326,7 +293,7 @@ func (r *customerReader) addRow(line int, cells []string) error {
 	copy(r.cells, cells)
 	c := Customer{Line: line, Reference: strings.Clone(r.cell("reference")), Kind: kindOfWord(r.cell("type"))}
 	if c.Kind == "" && r.cell("type") != "" {
-		return formatErrorf("the type %.40q must be person or organisation: correct it, or rename the column", r.cell("type"))
+		r.own.reportAt(line, formatErrorf("the type %.40q must be person or organisation: correct it, or rename the column", r.cell("type")))
 	}
 	if company := r.cell("company"); r.cell("name")+r.cell("given_name")+r.cell("surname") == "" {
 		r.cells[slices.Index(r.fields, "name")] = company
@@ -347,7 +314,7 @@ func (r *customerReader) addRow(line int, cells []string) error {
 	g := r.own.builder
 	g.list.Entries = g.list.Entries[:0]
 	clear(g.at)
-	if err := r.own.addRow(line, r.cells); err != nil {
+	if err := r.own.addRow(line, r.cells); err != nil || len(g.list.Entries) == 0 {
 		return err
 	}
 	e := &g.list.Entries[0]
@@ -366,8 +333,26 @@ func (r *customerReader) addRow(line int, cells []string) error {
 		c.Documents = append(c.Documents, d.Number)
 	}
 	r.inspect(&c)
+	r.checkUnique(&c)
 	r.all = append(r.all, c)
 	return nil
+}
+
+// checkUnique reports a customer whose reference an earlier row has with other data.
+func (r *customerReader) checkUnique(c *Customer) {
+	if !r.Unique || c.Reference == "" {
+		return
+	}
+	reference := norm.NFC.String(c.Reference)
+	i, taken := r.first[reference]
+	if !taken {
+		r.first[reference] = len(r.all)
+		return
+	}
+	if o := &r.all[i]; o.Kind != c.Kind || !slices.Equal(o.Names, c.Names) || !slices.Equal(o.Births, c.Births) ||
+		!slices.Equal(o.Nationalities, c.Nationalities) || !slices.Equal(o.Documents, c.Documents) || !slices.Equal(o.Parties, c.Parties) {
+		r.own.report("line %d has the reference %.40q too, with other data: keep one row, and put further names into a column aliases", o.Line, c.Reference)
+	}
 }
 
 // inspect reports a damaged reference, and values beyond the limits.

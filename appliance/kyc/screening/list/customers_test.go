@@ -13,7 +13,7 @@ import (
 )
 
 func readCustomers(t testing.TB, text string) (string, error) {
-	file, err := list.ReadCustomers(t.Context(), "c.csv", []byte(text), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+	file, err := list.ReadCustomers(t.Context(), "c.csv", []byte(text), list.CustomerOptions{}, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	if err != nil {
 		return "", err
 	}
@@ -61,6 +61,8 @@ func TestBadCustomersAreNamed(t *testing.T) {
 		"ref,name\n1,\"Anna\n2,Otto\n":         "line 2",
 		"name,dob\nAnna,03/04/1970\n":          "line 2: no date in the file shows",
 		"name,dob\nAnna,2070-01-01\n":          "line 2: the birth_date 2070-01-01 is in the future",
+		"name,dob\n,\nA,soon\nB\n,1974\nC,\n":  "separator; line 5: the name is empty",
+		"CUST_ID;CUST_NAME\n1;Berg, Anna\n":    `the columns are "cust_id", "cust_name"`,
 		"name,type\nAnna,pet\n":                "line 2: the type",
 		"name,full name\nAnna,Anna\n":          "a second name",
 		"name\n" + strings.Repeat("ab ", 200):  "more than 400 characters",

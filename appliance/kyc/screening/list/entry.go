@@ -32,6 +32,9 @@ type Entry struct {
 	Remarks       string
 	Until         string            // last valid day, as 2027-12-31; empty if unlimited
 	Sum           [sha256.Size]byte // hash of all published data, to detect changes
+
+	// Untyped means that its list does not say what it is. Kind is then a guess, so it is compared with every kind of customer.
+	Untyped bool `json:",omitzero"`
 }
 
 // Name is a name or alias of an entry, in any script and word order.

@@ -41,7 +41,9 @@ type List struct {
 	// such a list cannot be imported until the upgrade is finalised.
 	Extended bool
 	// Tidied reports that ReadVerbatim would not return these entries.
-	Tidied  bool
+	Tidied bool
+	// Mapped reports that only ReadMapped returns these entries.
+	Mapped  bool
 	Series  string   // SDN or Consolidated, if the content of an OFAC list tells
 	Reading *Reading // nil unless it is a bank's own list
 }
@@ -70,11 +72,24 @@ func ReadVerbatim(ctx context.Context, earlier []Entry, files ...File) (*List, e
 	return readList(ctx, &builder{compactor: newCompactor(earlier), verbatim: true}, files)
 }
 
+// ReadMapped is ReadUpdate for a file as a bank has it. A bad row of a bank's own list does not stop it, so call Check
+// unless the list is a stored one.
+func ReadMapped(ctx context.Context, earlier []Entry, m *Mapping, files ...File) (*List, error) {
+	l, err := readList(ctx, &builder{compactor: newCompactor(earlier), mapping: m}, files)
+	if err == nil && l.Format != Own && len(m.Columns) > 0 {
+		return nil, &Error{File: files[0].Name, Err: formatErrorf("the file is a published list, whose columns cannot be mapped")}
+	}
+	return l, err
+}
+
 func readList(ctx context.Context, g *builder, files []File) (_ *List, err error) {
 	all := map[fileKind]*detectedFile{}
 	skipped := false
 	for _, f := range files {
 		one, err := detectFile(ctx, f)
+		if g.mapping != nil && len(files) == 1 {
+			one, err = detectMapped(ctx, f, g.mapping, one, err)
+		}
 		if errors.Is(err, errEmpty) && MayBeEmpty(f.Name) && len(files) > 1 {
 			skipped = true
 			continue
@@ -99,7 +114,7 @@ func readList(ctx context.Context, g *builder, files []File) (_ *List, err error
 	if err := read(ctx, g); err != nil {
 		return nil, err
 	}
-	if len(g.list.Entries) == 0 {
+	if len(g.list.Entries) == 0 && (g.list.Reading == nil || g.list.Reading.found == 0) {
 		return nil, &Error{File: files[0].Name, Err: formatErrorf("the file has no entries")}
 	}
 	for i := range g.list.Entries {
@@ -156,6 +171,8 @@ type builder struct {
 	at        map[string]int // index into list.Entries, keyed by entry ID
 	countries countries
 	verbatim  bool           // see ReadVerbatim
+	mapping   *Mapping       // nil unless ReadMapped reads
+	keepRows  bool           // see ReadTable
 	listed    map[string]int // entries of each of OFAC's lists, if the file names them
 	*compactor
 }

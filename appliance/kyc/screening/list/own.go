@@ -3,10 +3,16 @@ package list
 import (
 	"cmp"
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // Reading says how a bank's own list was understood, so that the importer can check it.
@@ -22,6 +28,7 @@ type Reading struct {
 	found    int         // all findings
 	births   []lateBirth // for Check
 	file     string
+	rows     [][]string // for ReadTable
 
 	placeholders, multiline tally
 	expiries                map[string]tally // by the last day
@@ -29,8 +36,8 @@ type Reading struct {
 
 // Column is a column of a bank's own list.
 type Column struct {
-	Header string // as the file has it, in lower case
-	Field  string // what it is read as; empty if it is ignored
+	Header string `json:"header"` // as the file has it, in lower case
+	Field  string `json:"field"`  // what it is read as; empty if it is ignored
 }
 
 // firstRows is the number of rows that a Reading shows.
@@ -41,11 +48,12 @@ const firstRows = 5
 type ownReader struct {
 	*builder
 	Reading
-	table   csvTable // the columns that are used, under their fields' names
-	from    []int    // for each of them, its index in the file
-	dates   dateReader
-	line    int
-	missing error // of the first row of a workbook that is an incomplete header
+	table  csvTable // the columns that are used, under their fields' names
+	from   []int    // for each of them, its index in the file
+	dates  dateReader
+	line   int
+	likely []string  // the row of a workbook that looks most like a header
+	words  countries // for nationalities; loaded on first use
 }
 
 // readOwn parses a bank's own list. It is strict, because the bank can correct the file. It starts again if
@@ -53,7 +61,7 @@ type ownReader struct {
 func readOwn(ctx context.Context, g *builder, f *detectedFile) error {
 	encoding, order, extended := f.own.encoding, "", f.own.extended || g.list.Extended
 	for {
-		g.list, g.at = List{Format: Own, Extended: extended || encoding == windows1252}, map[string]int{}
+		g.list, g.at = List{Format: Own, Extended: extended || encoding == windows1252, Mapped: f.own.mapped}, map[string]int{}
 		r := &ownReader{builder: g, Reading: Reading{Encoding: encoding, file: f.file.Name}, dates: dateReader{order: order}}
 		var err error
 		if f.own.workbook {
@@ -65,13 +73,13 @@ func readOwn(ctx context.Context, g *builder, f *detectedFile) error {
 		case errors.Is(err, ErrEncoding) && encoding == plainUTF8:
 			encoding = windows1252
 		case err != nil:
-			return err
-		case r.dates.guessed != "" && r.dates.order == "":
-			return &Error{f.file.Name, r.dates.guessedAt,
-				formatErrorf("no date in the file shows whether %q has the day or the month first: write dates like 1974-08-12", r.dates.guessed)}
+			return r.withFindings(err)
 		case r.dates.guessed != "" && r.dates.order == MonthFirst:
 			order = MonthFirst
 		default:
+			if err := r.checkDateOrder(); err != nil {
+				return &Error{f.file.Name, r.line, err}
+			}
 			reading := r.Reading
 			reading.DateOrder = r.dates.order
 			reading.First = slices.Clone(g.list.Entries[:min(firstRows, len(g.list.Entries))])
@@ -79,6 +87,15 @@ func readOwn(ctx context.Context, g *builder, f *detectedFile) error {
 			return nil
 		}
 	}
+}
+
+// checkDateOrder refuses a date whose order no other date of the file has shown.
+func (r *ownReader) checkDateOrder() error {
+	if r.dates.guessed == "" || r.dates.order != "" {
+		return nil
+	}
+	r.line = r.dates.guessedAt
+	return r.refuse(formatErrorf("no date in the file shows whether %q has the day or the month first: write dates like 1974-08-12", r.dates.guessed))
 }
 
 func (r *ownReader) readText(ctx context.Context, f *detectedFile) error {
@@ -94,6 +111,9 @@ func (r *ownReader) readText(ctx context.Context, f *detectedFile) error {
 	}
 	if err := r.setHeader(t.header[:t.width]); err != nil {
 		return t.withLine(err)
+	}
+	if r.mapping != nil {
+		t.badRow = r.reportAt
 	}
 	for {
 		more, err := t.next()
@@ -119,31 +139,72 @@ func (r *ownReader) addRow(line int, cells []string) error {
 		r.tidyRow()
 	}
 	r.mergeColumns()
-	e, fresh, err := r.getOrAddEntry(t.get("id"))
-	if err != nil {
-		return err
-	}
-	if !fresh && exponent.MatchString(e.ID) {
-		return formatErrorf("the id %.40q %s", e.ID, roundedNumber)
-	}
-	if !fresh {
-		return formatErrorf("duplicate id %s", e.ID)
-	}
-	for _, read := range []func(*Entry) error{r.readKind, r.readNames, r.readBirths, r.readNationalities, r.readUntil} {
-		if err := read(e); err != nil {
+	e := &Entry{}
+	for _, read := range []func(*Entry) error{r.readNames, r.readBirths, r.readKind, r.readNationalities, r.readUntil} {
+		if err := r.refuse(read(e)); err != nil {
 			return err
 		}
 	}
+	if len(e.Names) == 0 || t.get("id") == "" && r.mapping != nil && !r.deriveID(e) {
+		return nil
+	}
+	place, fresh, err := r.getOrAddEntry(t.get("id"))
+	if err != nil {
+		return err
+	}
+	if !fresh && exponent.MatchString(place.ID) {
+		return r.refuse(formatErrorf("the id %.40q %s", place.ID, roundedNumber))
+	}
+	if !fresh {
+		return r.refuse(formatErrorf("duplicate id %s", place.ID))
+	}
+	e.ID = place.ID
 	for _, number := range splitField(t.get("documents")) {
 		e.addDocument("", number, "")
 	}
 	e.Own = true
 	e.addProgram(t.get("category"))
+	if reason := t.get("reason"); reason != "" {
+		e.addRemark(labelled("Reason", strings.Join(splitField(reason), "; ")))
+		r.list.Mapped = true
+	}
 	e.addRemark(t.get("position"))
 	e.addRemark(t.get("source"))
 	e.Sum = t.hashRow(e.Sum, "")
 	r.inspect(e)
+	*place = *e
+	if r.keepRows {
+		r.keepRow()
+	}
 	return nil
+}
+
+// deriveID gives the current row an id that depends only on the words of its name and its dates of birth, so that
+// judgements outlast other changes to the file. A namesake's depends on its whole row. The result is false if the row
+// repeats an earlier one.
+func (r *ownReader) deriveID(e *Entry) bool {
+	digest := func(b []byte) string {
+		h := hmac.New(sha256.New, r.mapping.Salt)
+		h.Write(b)
+		return hex.EncodeToString(h.Sum(nil)[:6])
+	}
+	parts := strings.Fields(wordsOf(norm.NFC.String(e.Names[0].Text)))
+	for _, d := range e.Births {
+		parts = append(parts, d.String())
+	}
+	slices.Sort(parts)
+	id := "e-" + digest([]byte(strings.Join(parts, " ")))
+	r.list.Mapped = true
+	r.rewrite("id", id)
+	first, taken := r.at[id]
+	if !taken {
+		return true
+	}
+	sum := r.table.hashRow(e.Sum, "")
+	id += "-" + digest(sum[:])
+	r.rewrite("id", id)
+	_, taken = r.at[id]
+	return !taken && sum != r.list.Entries[first].Sum
 }
 
 // raw returns a field with its line breaks.
@@ -160,8 +221,18 @@ func (r *ownReader) rewrite(field, text string) {
 	r.table.row[r.table.columns[field]], r.list.Extended = text, true
 }
 
+// legalForm matches the end of a name that no person has.
+var legalForm = regexp.MustCompile(`(?i)[ ,](ltd|limited|llc|llp|plc|inc|corp|corporation|company|gmbh|sarl|jsc|fze|s\.r\.l|s\.p\.a)\.?$`)
+
 func (r *ownReader) readKind(e *Entry) error {
 	text := r.table.get("type")
+	if text == "" && r.mapping != nil {
+		e.Kind, e.Untyped, r.list.Mapped = Person, true, true
+		if len(e.Births) == 0 && legalForm.MatchString(r.table.get("name")) {
+			e.Kind = Organisation
+		}
+		return nil
+	}
 	if e.Kind = Kind(strings.ToLower(text)); slices.Contains([]Kind{Person, Organisation, Vessel, Aircraft}, e.Kind) {
 		return nil
 	}
@@ -210,8 +281,14 @@ func (r *ownReader) readNationalities(e *Entry) error {
 		}
 		for part := range strings.SplitSeq(strings.NewReplacer("/", ",", "|", ",").Replace(text), ",") {
 			code := cmp.Or(r.countries.code(part), r.countries.codeOfAlpha3(part))
+			if code == "" && r.mapping != nil {
+				if r.words == nil {
+					r.words = newNationalities()
+				}
+				code, r.list.Mapped = r.words.code(part), true
+			}
 			if code == "" {
-				return formatErrorf("the nationality %.40q is unknown: write the two or three letters of ISO 3166-1, with semicolons between several", text)
+				return formatErrorf("the nationality %.40q is unknown: write the country's name or ISO 3166-1 code, with semicolons between several", text)
 			}
 			e.addNationality(code)
 		}

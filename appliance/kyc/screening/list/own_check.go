@@ -1,6 +1,7 @@
 package list
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -10,8 +11,9 @@ import (
 )
 
 const (
-	// maxFindings limits the findings that an error names.
-	maxFindings = 10
+	// maxFindings limits the findings that are kept, and maxNamed those in an error's text.
+	maxFindings = 1000
+	maxNamed    = 10
 	// lateYear is before every import, so that earlier births need not be remembered for Check.
 	lateYear = 2020
 	// roundedNumber explains a number such as 1.23457E+11.
@@ -59,20 +61,56 @@ func (l *List) Check(now time.Time) error {
 		return nil
 	}
 	slices.SortStableFunc(all, func(a, b *Error) int { return a.Line - b.Line })
-	text := all[0].Err.Error()
-	for _, f := range all[1:] {
+	return &Error{r.file, all[0].Line, ownError{&BadRows{all, found}}}
+}
+
+// BadRows is the ErrFormat that holds all mistakes in the rows of a file, so that one pass can correct them.
+type BadRows struct {
+	First []*Error // by line
+	Count int      // may exceed len(First)
+}
+
+func (b *BadRows) Error() string {
+	named := b.First[:min(len(b.First), maxNamed)]
+	text := named[0].Err.Error()
+	for _, f := range named[1:] {
 		text += fmt.Sprintf("; line %d: %v", f.Line, f.Err)
 	}
-	if found > len(all) {
-		text += fmt.Sprintf("; and %d more", found-len(all))
+	if b.Count > len(named) {
+		text += fmt.Sprintf("; and %d more", b.Count-len(named))
 	}
-	return &Error{r.file, all[0].Line, ownError{formatError(text)}}
+	return text
+}
+
+// Is makes BadRows match ErrFormat.
+func (*BadRows) Is(target error) bool { return target == ErrFormat }
+
+// refuse returns err, which may be nil. With a Mapping, it records err as a finding instead, so that reading goes on.
+func (r *ownReader) refuse(err error) error {
+	if err == nil || r.mapping == nil {
+		return err
+	}
+	r.reportAt(r.line, err)
+	return nil
+}
+
+// withFindings adds the findings so far to an error in a later row, after which nothing can be read.
+func (r *ownReader) withFindings(err error) error {
+	var last *Error
+	if r.mapping == nil || r.found == 0 || !errors.As(err, &last) {
+		return err
+	}
+	return &Error{r.file, r.findings[0].Line, &BadRows{append(r.findings, last), r.found + 1}}
 }
 
 // report records a finding in the current row.
 func (r *ownReader) report(format string, args ...any) {
+	r.reportAt(r.line, formatErrorf(format, args...))
+}
+
+func (r *ownReader) reportAt(line int, err error) {
 	if r.found++; len(r.findings) < maxFindings {
-		r.findings = append(r.findings, &Error{r.file, r.line, formatErrorf(format, args...)})
+		r.findings = append(r.findings, &Error{r.file, line, err})
 	}
 }
 

@@ -3,9 +3,11 @@ package list
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
@@ -29,21 +31,16 @@ type ownForm struct {
 	workbook bool
 	encoding string
 	extended bool // release 0.3.0 does not find the header
+	mapped   bool // nor does 0.4.0
 }
 
 // detectOwn looks for a bank's own list in a file that detectKind refused, took for one, or knew only by a
-// number in its first column. It updates f and reports whether it found one. If the format is unknown,
-// an incomplete header is an error.
-func detectOwn(ctx context.Context, f *detectedFile, unknown bool) (bool, error) {
+// number in its first column. It updates f and reports whether it found one.
+func detectOwn(ctx context.Context, f *detectedFile) (bool, error) {
 	if !slices.Contains([]fileKind{"", own, sdn, comments, alt, add}, f.kind) {
 		return false, nil
 	}
-	r, err := f.file.Open(ctx)
-	if err != nil {
-		return false, err
-	}
-	defer r.Close()
-	head, err := io.ReadAll(io.LimitReader(r, sniffLen))
+	head, err := readHead(ctx, f.file)
 	if err != nil {
 		return false, err
 	}
@@ -59,15 +56,8 @@ func detectOwn(ctx context.Context, f *detectedFile, unknown bool) (bool, error)
 		if err != nil {
 			return false, &Error{File: f.file.Name, Err: ErrEncoding}
 		}
-		l, found := findHeader(text, isUsualHeader)
+		l, found := findUsualHeader(text)
 		if !found {
-			var missing error
-			if unknown {
-				findHeader(text, func(row []string) bool { missing = checkPartialHeader(row); return missing != nil })
-			}
-			if missing != nil {
-				return false, &Error{File: f.file.Name, Err: fmt.Errorf("%w: %w", ErrUnknown, missing)}
-			}
 			return false, nil
 		}
 		f.layout = l
@@ -76,9 +66,46 @@ func detectOwn(ctx context.Context, f *detectedFile, unknown bool) (bool, error)
 	return true, nil
 }
 
-// findHeader returns the layout of a table whose header isHeader accepts. A line such as "sep=;" counts as
+// readHead returns the first bytes of a file, as they are.
+func readHead(ctx context.Context, f File) ([]byte, error) {
+	r, err := f.Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return io.ReadAll(io.LimitReader(r, sniffLen))
+}
+
+// detectMapped is given the result of detectFile, and replaces it if the file is a table of the bank's with fewer than
+// three usual headers. detectFile takes such a table for OFAC's if it numbers its rows, but OFAC's have "-0-" or no header.
+func detectMapped(ctx context.Context, f File, m *Mapping, found *detectedFile, refusal error) (*detectedFile, error) {
+	numbered := refusal == nil && slices.Contains([]fileKind{sdn, comments, alt, add}, found.kind) && found.layout.skip > 0
+	if !numbered && !errors.Is(refusal, ErrUnknown) && !errors.Is(refusal, ErrEncoding) {
+		return found, refusal
+	}
+	head, err := readHead(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	form := ownForm{encoding: encodingOf(head), extended: true, mapped: true}
+	guess := form.encoding
+	if whole := head[:min(len(head), sniffLen-utf8.UTFMax)]; guess == plainUTF8 && len(whole)-len(bytes.ToValidUTF8(whole, nil)) > len(head)-len(whole) {
+		guess = windows1252 // more is invalid than a character that the head's end has cut
+	}
+	text, _, err := transform.Bytes(decoder(guess), head)
+	if err != nil || bytes.IndexByte(text, 0) >= 0 || bytes.IndexAny(bytes.TrimSpace(text), "<{[") == 0 || numbered && bytes.Contains(text, []byte("-0-")) {
+		return found, refusal
+	}
+	l, err := m.over(fieldOfOwnHeader).findHeader(text)
+	if err != nil {
+		return nil, &Error{File: f.Name, Err: fmt.Errorf("%w: %w", ErrUnknown, err)}
+	}
+	return &detectedFile{file: f, kind: own, layout: l, own: form}, nil
+}
+
+// findUsualHeader returns the layout of a table whose header has usual words. A line such as "sep=;" counts as
 // a title.
-func findHeader(text []byte, isHeader func([]string) bool) (layout, bool) {
+func findUsualHeader(text []byte) (layout, bool) {
 	if !bytes.ContainsRune(text, '\n') {
 		text = bytes.ReplaceAll(text, []byte{'\r'}, []byte{'\n'})
 	}
@@ -89,7 +116,7 @@ func findHeader(text []byte, isHeader func([]string) bool) (layout, bool) {
 			if err != nil {
 				break
 			}
-			if isHeader(row) {
+			if isUsualHeader(row) {
 				return layout{comma: comma, skip: skip}, true
 			}
 		}

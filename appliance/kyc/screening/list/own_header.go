@@ -86,6 +86,16 @@ func fieldOfHeader(header string) string {
 	return ""
 }
 
+// fieldOfOwnHeader is fieldOfHeader for a list that has a Mapping.
+func fieldOfOwnHeader(header string) string {
+	switch word, _, _ := strings.Cut(header, "("); wordKey(word) {
+	case "reason", "reasons", "reasonforlisting", "listingreason", "comment", "comments", "remark", "remarks", "note", "notes", "grund", "begrundung",
+		"bemerkung", "bemerkungen", "kommentar", "motif", "raison", "commentaire", "motivo", "comentario", "observaciones":
+		return "reason"
+	}
+	return fieldOfHeader(header)
+}
+
 // kindOfWord returns the kind that a usual word names, or "".
 func kindOfWord(word string) Kind {
 	switch wordKey(word) {
@@ -102,26 +112,44 @@ func kindOfWord(word string) Kind {
 	return ""
 }
 
-// setHeader decides which columns are used, and as what. A usual word yields to a standard column, except
-// where a field takes several values.
+// setHeader decides which columns are used, and as what.
 func (r *ownReader) setHeader(headers []string) error {
+	if r.mapping == nil {
+		return r.assignColumns(headers, headers, fieldOfHeader)
+	}
+	fieldOf, renamed := r.mapping.over(fieldOfOwnHeader), slices.Clone(headers)
+	for i, header := range headers {
+		if field, mapped := r.mapping.lookup(header); mapped {
+			renamed[i], r.list.Mapped = field, true
+		}
+	}
+	err := r.mapping.check(headers, fieldOf)
+	if err == nil {
+		err = r.assignColumns(headers, renamed, fieldOfOwnHeader)
+	}
+	return newColumnsError(err, headers, fieldOf)
+}
+
+// assignColumns reads each column of the file as if it had the corresponding one of headers. A usual word yields to a
+// standard column, except where a field takes several values.
+func (r *ownReader) assignColumns(inFile, headers []string, fieldOf fieldReader) error {
 	t := &r.table
 	t.columns = map[string]int{}
 	for i, header := range headers {
 		field := header
 		if !slices.Contains(ownColumns(), header) {
 			r.list.Extended = true
-			field = fieldOfHeader(header)
+			field = fieldOf(header)
 			if wordKey(header) == "groupid" && slices.ContainsFunc(headers, func(h string) bool { return h != header && fieldOfHeader(h) == "id" }) {
 				field = "" // beside another ID, it may name a group of rows
 			} else if _, taken := t.columns[field]; !takesSeveral(field) && (taken || field != header && slices.Contains(headers, field)) {
 				if field == "name" || field == "given_name" || field == "middle_name" || field == "surname" {
-					return formatErrorf("the column %.40q is a second %s: join the two, or call it aliases", header, field)
+					return formatErrorf("the column %.40q is a second %s: join the two, or call it aliases", inFile[i], field)
 				}
 				field = ""
 			}
 		}
-		r.Columns = append(r.Columns, Column{strings.Clone(header), strings.Clone(field)})
+		r.Columns = append(r.Columns, Column{strings.Clone(inFile[i]), strings.Clone(field)})
 		if field == "" {
 			continue
 		}
@@ -130,13 +158,17 @@ func (r *ownReader) setHeader(headers []string) error {
 		}
 		t.header, r.from = append(t.header, field), append(r.from, i)
 	}
-	_, hasName := t.columns["name"]
-	if _, hasSurname := t.columns["surname"]; hasSurname && !hasName {
-		t.columns["name"] = len(t.header)
-		t.header, r.from = append(t.header, "name"), append(r.from, noColumn)
-	}
-	if err := checkRequired(t.header); err != nil {
-		return err
+	for _, field := range []string{"name", "id", "type"} {
+		switch {
+		case slices.Contains(t.header, field):
+			continue
+		case field == "name" && !slices.Contains(t.header, "surname"):
+			return errNoNameColumn
+		case field != "name" && r.mapping == nil:
+			return formatErrorf("the column %q is missing", field)
+		}
+		t.columns[field] = len(t.header)
+		t.header, r.from = append(t.header, field), append(r.from, noColumn)
 	}
 	t.row = make([]string, len(t.header))
 	for i := range t.header {
@@ -146,40 +178,11 @@ func (r *ownReader) setHeader(headers []string) error {
 	return nil
 }
 
-// checkRequired returns an error that names the required columns that are not among fields, or nil.
-func checkRequired(fields []string) error {
-	const needs = "a list of your own needs id, type and name"
-	missing := slices.DeleteFunc([]string{"id", "type", "name"}, func(field string) bool { return slices.Contains(fields, field) })
-	switch len(missing) {
-	case 0:
-		return nil
-	case 1:
-		return formatErrorf("the column %q is missing: %s", missing[0], needs)
-	}
-	return formatErrorf(`the columns "%s" are missing: %s`, strings.Join(missing, `" and "`), needs)
-}
-
-// checkPartialHeader returns an error if cells look like a header, but lack required columns.
-func checkPartialHeader(cells []string) error {
-	var fields []string
-	for _, cell := range cells {
-		if field := fieldOfHeader(cell); field == "surname" {
-			fields = append(fields, "name")
-		} else if field != "" {
-			fields = append(fields, field)
-		}
-	}
-	if len(fields) < 2 && !slices.Contains(fields, "name") {
-		return nil
-	}
-	return checkRequired(fields)
-}
-
 // noColumn is an index beyond every row.
 const noColumn = 1 << 30
 
 func takesSeveral(field string) bool {
-	return field == "aliases" || field == "birth_date" || field == "nationalities" || field == "documents"
+	return field == "aliases" || field == "birth_date" || field == "nationalities" || field == "documents" || field == "reason"
 }
 
 // mergeColumns joins the parts of a name, and the columns of one field, such as "Alias 1" and "Alias 2".

@@ -1,7 +1,6 @@
 package list
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -9,6 +8,13 @@ import (
 
 // errNoHeader stops the reading of a sheet that holds no list.
 var errNoHeader = errors.New("the sheet has no header")
+
+const errMerged = formatError("a cell is merged with the rows below it, which leaves theirs empty: unmerge it and fill in each row")
+
+// errHeadless reports a row that is longer than the header.
+func errHeadless(cells []string) error {
+	return formatErrorf("the cell %.40q is in a column without a header: give the column one", cells[len(cells)-1])
+}
 
 // readWorkbook reads the one sheet of a workbook that has a list's header. Errors give the row as their line.
 func (r *ownReader) readWorkbook(ctx context.Context, f File) error {
@@ -27,31 +33,36 @@ func (r *ownReader) readSheets(ctx context.Context, f File) error {
 	if err != nil {
 		return err
 	}
-	for _, s := range w.sheets {
-		if err := r.readSheet(ctx, w, s); err != nil && !errors.Is(err, errNoHeader) {
-			return err
+	fieldOf := r.mapping.over(fieldOfOwnHeader)
+	for _, isHeader := range []func([]string) bool{isUsualHeader, func(cells []string) bool { return r.mapping != nil && fieldOf.count(cells) > 0 }} {
+		r.IgnoredSheets = nil
+		for _, s := range w.sheets {
+			if err := r.readSheet(ctx, w, s, isHeader); err != nil && !errors.Is(err, errNoHeader) {
+				return err
+			}
+			if r.line = 0; r.Sheet != s.Name {
+				r.IgnoredSheets = append(r.IgnoredSheets, s.Name)
+			}
 		}
-		if r.line = 0; r.Sheet != s.Name {
-			r.IgnoredSheets = append(r.IgnoredSheets, s.Name)
+		if r.Sheet != "" {
+			return nil
 		}
+		r.list.Mapped = true
 	}
-	if r.Sheet == "" {
-		return cmp.Or(r.missing, formatErrorf("no sheet of the workbook has a header with the columns id, type and name"))
-	}
-	return nil
+	return newColumnsError(errNoNameColumn, r.likely, fieldOf)
 }
 
-func (r *ownReader) readSheet(ctx context.Context, w *workbook, s sheet) error {
+func (r *ownReader) readSheet(ctx context.Context, w *workbook, s sheet, isHeader func([]string) bool) error {
 	header, titles := 0, 0
 	return w.eachRow(ctx, s, func(row int, cells []string) error {
 		if header > 0 {
 			if r.line = row; len(cells) > len(r.Columns) {
-				return formatErrorf("the cell %.40q is in a column without a header: give the column one", cells[len(cells)-1])
+				return r.refuse(errHeadless(cells))
 			}
 			return r.addRow(row, cells)
 		}
-		if !isUsualHeader(cells) {
-			r.missing = cmp.Or(r.missing, checkPartialHeader(cells))
+		if !isHeader(cells) {
+			r.likely = fullerRow(r.likely, cells)
 			if titles++; titles == maxOwnTitleRows {
 				return errNoHeader
 			}
@@ -70,6 +81,6 @@ func (r *ownReader) readSheet(ctx context.Context, w *workbook, s sheet) error {
 			return nil
 		}
 		r.line = first
-		return formatErrorf("a cell is merged with the rows below it, which leaves theirs empty: unmerge it and fill in each row")
+		return r.refuse(errMerged)
 	})
 }

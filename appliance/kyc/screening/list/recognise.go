@@ -65,7 +65,7 @@ func detectFile(ctx context.Context, f File) (*detectedFile, error) {
 	}
 	one := &detectedFile{file: f}
 	one.kind, one.layout, err = detectKind(head)
-	if found, err := detectOwn(ctx, one, errors.Is(err, ErrUnknown)); found || err != nil {
+	if found, err := detectOwn(ctx, one); found || err != nil {
 		return one, markOwn(err)
 	}
 	if err != nil {

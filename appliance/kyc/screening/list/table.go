@@ -26,6 +26,8 @@ type csvTable struct {
 	width   int
 	row     []string
 	line    int
+	// badRow, if set, is told of a row with too many or too few fields, which is then skipped.
+	badRow func(line int, err error)
 
 	windows1252 bool
 }
@@ -135,6 +137,10 @@ func (t *csvTable) next() (bool, error) {
 		}
 		for len(row) > t.width && strings.TrimSpace(row[len(row)-1]) == "" {
 			row = row[:len(row)-1]
+		}
+		if len(row) != t.width && t.badRow != nil {
+			t.badRow(t.line, formatErrorf("the row has %d fields, expected %d: complete or remove it, or quote a cell that has a separator", len(row), t.width))
+			continue
 		}
 		if len(row) != t.width {
 			line, fields := t.line, len(row)

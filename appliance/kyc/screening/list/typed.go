@@ -1,6 +1,7 @@
 package list
 
 import (
+	"cmp"
 	"strings"
 
 	"golang.org/x/text/language"
@@ -21,10 +22,10 @@ func ParseTypedDate(text string) (Date, bool) {
 // ParseKind returns the kind that a word such as company or ship stands for, or "".
 func ParseKind(word string) Kind { return kindOfWord(word) }
 
-// CountryCode returns the ISO 3166-1 alpha-2 code for a country's name or its code of two or three letters,
-// or "".
+// CountryCode returns the ISO 3166-1 alpha-2 code for a country's name, its code of two or three letters or a
+// nationality, or "".
 func CountryCode(text string) string {
-	if code := newCountries().code(text); code != "" {
+	if code := cmp.Or(newCountries().code(text), newNationalities().code(text)); code != "" {
 		return code
 	}
 	if r, err := language.ParseRegion(text); err == nil && r.IsCountry() {

@@ -22,6 +22,7 @@ type Index struct {
 	total      int                // number of entries
 	sizes      []listSize         // indexed like lists
 	documents  map[string][]int32 // number → entries
+	untyped    bool               // some entry is list.Entry.Untyped
 	scratches  sync.Pool
 }
 
@@ -87,7 +88,7 @@ func buildIndex(ctx context.Context, r *word.Reader, lists []List) (*Index, erro
 			return nil, err
 		}
 		e := &ix.entries[i]
-		e.aliases = int32(len(ix.aliases))
+		e.aliases, ix.untyped = int32(len(ix.aliases)), ix.untyped || e.Untyped
 		for _, d := range e.Documents {
 			number := extractNumber(d.Number)
 			for _, n := range []string{normaliseNumber(d.Number), normaliseNumber(number), normaliseNumber(trimLabel(number))} {

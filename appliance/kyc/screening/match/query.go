@@ -37,8 +37,8 @@ func splitName(r *word.Reader, name string, person bool) []word.Text {
 }
 
 // readings returns the ways to read a name of the given kind: true for a person's.
-func readings(kind list.Kind) []bool {
-	if kind == "" {
+func (ix *Index) readings(kind list.Kind) []bool {
+	if kind == "" || ix.untyped {
 		return []bool{true, false}
 	}
 	return []bool{kind == list.Person}

@@ -64,7 +64,7 @@ func (ix *Index) Search(ctx context.Context, q Query) ([]Hit, error) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		for _, person := range readings(q.Kind) {
+		for _, person := range ix.readings(q.Kind) {
 			asked := ix.parseName(name, person)
 			for _, c := range ix.findCandidates(s, &asked, &q) {
 				of := ix.aliases[c.alias].entry
@@ -105,7 +105,7 @@ func isBetter(a, b *Hit) bool {
 }
 
 func (ix *Index) isSelected(q *Query, e *entry) bool {
-	return (q.Kind == "" || q.Kind == e.Kind) && (len(q.Lists) == 0 || slices.Contains(q.Lists, ix.lists[e.list].ID))
+	return (q.Kind == "" || q.Kind == e.Kind || e.Untyped) && (len(q.Lists) == 0 || slices.Contains(q.Lists, ix.lists[e.list].ID))
 }
 
 // findCandidates returns the listed names that share the most with the query name.

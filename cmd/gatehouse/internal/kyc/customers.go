@@ -19,9 +19,10 @@ func CustomerCommands() []cli.Command {
 		Manual: `
 FILE is a CSV or .xlsx file with a header. Only a column with the name is required;
 reference, type, birth_date, nationalities, documents and aliases are used if they are
-there. The command prints which columns it has used and ignored. RESULT is a CSV file with
-one row for each customer, whose result is clear, alert or not screened. It is written
-completely or not at all, and only this user can read it.
+there; map other headers with --column. The command prints which columns it has used and
+ignored, and the open cases. RESULT is a CSV file with one row for each customer, whose
+result is clear, alert or not screened. It is written completely or not at all, and only
+this user can read it.
 
 Without --monitor nothing about the customers is stored. With it they are screened again
 whenever a list changes, and each alert opens a case. Sending a file again updates the
@@ -35,6 +36,7 @@ Example:
 			fs.BoolVar(&o.force, "force", false, "overwrite an existing file")
 			fs.BoolVar(&o.screening.Monitor, "monitor", false, "keep the customers under monitoring")
 			fs.BoolVar(&o.screening.Semicolon, "semicolon", false, "separate the result's columns by semicolons")
+			columnsVar(fs, &o.columns)
 		},
 		Run: o.runScreen,
 	}, {
@@ -55,9 +57,9 @@ Example:
 }
 
 type customerOptions struct {
-	screening           client.FileScreening
-	out, subjectRefFile string
-	force               bool
+	screening                    client.FileScreening
+	out, subjectRefFile, columns string
+	force                        bool
 }
 
 func (o *customerOptions) runScreen(ctx context.Context, c *cli.Call, args []string) error {
@@ -69,14 +71,14 @@ func (o *customerOptions) runScreen(ctx context.Context, c *cli.Call, args []str
 	if err != nil {
 		return err
 	}
-	o.screening.Progress = c.Progress("screening")
+	files[0].Columns, o.screening.Progress = o.columns, c.Progress("screening")
 	var sum *client.FileSummary
 	err = cli.SaveAndPrint(c, o.out, o.force, func(n *client.Client, w io.Writer) (_ *fileScreeningResult, err error) {
 		sum, err = n.ScreenFile(ctx, files[0], o.screening, w)
 		return &fileScreeningResult{o.out, sum}, err
 	}, (*fileScreeningResult).describe)
 	if err != nil {
-		return err
+		return reportBadRows(c, args[0], err)
 	}
 	c.Warn(sum.Warnings...)
 	if sum.NotScreened > 0 {
@@ -126,6 +128,7 @@ func (r *fileScreeningResult) describe() string {
 	w.Printf("%s: %s; %d clear, %d with an alert, %d not screened\n", cli.OneLine(r.File), cli.Plural(r.Rows, "row"),
 		r.Clear, r.Alerts, r.NotScreened)
 	writeListReading(&w, &api.ListReading{Columns: r.Columns})
+	w.Each("open case", r.Cases)
 	if r.NameDiffers > 0 {
 		w.Field("OTHER NAME", cli.Plural(r.NameDiffers, "row")+" with a wholly different name than is on file: see the column name_differs")
 	}

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,7 +20,7 @@ import (
 
 func ListCommands() []cli.Command {
 	var o listOptions
-	return []cli.Command{{
+	return append([]cli.Command{{
 		Name: "lists import", Args: "FILE…", Online: true, Summary: "import a screening list, pending activation",
 		Manual: `
 Uploads a screening list. Pass all of the list's files, exactly as they were published.
@@ -34,10 +35,10 @@ The node detects the format from their content:
   United Kingdom      the UK Sanctions List as XML or CSV, or the earlier ConList.csv
   Switzerland (SECO)  the whole list as XML
   OpenSanctions       entities.ftm.json or targets.simple.csv; a bank needs a licence
-  your own            .xlsx or CSV with the columns id, type, name and, if you have
-                      them, aliases, birth_date, nationalities, documents, category,
-                      position, source and valid_until. Check the columns and first
-                      rows that the command prints
+  your own            .xlsx or CSV with a column name and, if you have them, id, type,
+                      aliases, birth_date, nationalities, documents, category,
+                      position, source, valid_until and reason. Map other headers with
+                      --column. Check the columns and first rows that the command prints
 
 Prints what would change, and warns if a file of OFAC's set is missing or cut. 'gatehouse
 lists show' says how many cases the version would open. Nothing changes until 'gatehouse
@@ -53,6 +54,7 @@ Example:
 		Flags: func(fs *flag.FlagSet) {
 			fs.StringVar(&o.name, "name", "", "`NAME` of the list: a–z, 0–9 and dashes (default: derived from the publisher or the file name)")
 			cli.ListVar(fs, &o.sums, "sha256", "published `HASH` of a file; repeat it for each file")
+			columnsVar(fs, &o.columns)
 		},
 		Idempotent: true, Run: o.runImport,
 	}, {
@@ -120,12 +122,12 @@ it was never activated, or if 'lists undo' deactivated it.
 Example:
   gatehouse lists remove watch`,
 		Run: cli.MethodOnArg((*client.Client).RemoveList, describeRemovedList),
-	}}
+	}}, entryCommands()...)
 }
 
 type listOptions struct {
-	name string
-	sums []string
+	name, columns string
+	sums          []string
 }
 
 func (o *listOptions) runImport(ctx context.Context, c *cli.Call, args []string) error {
@@ -134,9 +136,30 @@ func (o *listOptions) runImport(ctx context.Context, c *cli.Call, args []string)
 	if err != nil {
 		return err
 	}
-	return cli.CallAndPrint(c, func(n *client.Client) (*api.ScreeningList, error) {
+	files[0].Columns = o.columns
+	return reportBadRows(c, args[0], cli.CallAndPrint(c, func(n *client.Client) (*api.ScreeningList, error) {
 		return n.ImportList(ctx, c.Key, o.name, o.sums, files...)
-	}, describeList)
+	}, describeList))
+}
+
+// columnsVar defines the flag that builds a client.File's Columns.
+func columnsVar(fs *flag.FlagSet, query *string) {
+	fs.Func("column", "`HEADER=FIELD` reads a column as that field, and HEADER= ignores it; may be repeated", func(text string) error {
+		i := strings.LastIndex(text, "=")
+		if i < 0 {
+			return errors.New("expected a header and a field, such as CUST_NAME=name")
+		}
+		*query = strings.TrimPrefix(*query+"&"+url.QueryEscape(text[:i])+"="+url.QueryEscape(text[i+1:]), "&")
+		return nil
+	})
+}
+
+// reportBadRows prints a line for each mistake if the node found several in a file. It returns other errors unchanged.
+func reportBadRows(c *cli.Call, file string, err error) error {
+	if p := (*client.Problem)(nil); errors.As(err, &p) && len(p.Mistakes) > 1 {
+		return reportMistakes(c, file, err)
+	}
+	return err
 }
 
 func runListsStatus(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.ScreeningLists, error) {

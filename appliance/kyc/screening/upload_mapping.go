@@ -1,0 +1,132 @@
+package screening
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/strictyaml"
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+const (
+	// mappingFile names the second file of a version that is list.List.Mapped: its list.Mapping as JSON. No uploaded
+	// file's name has a slash.
+	mappingFile = "gatehouse/mapping.json"
+	// sinceMappedLists is the command version from which all nodes know that file.
+	sinceMappedLists = 6
+	// maxMistakeBytes limits the mistakes in a problem as JSON, because clients read 64 KiB of a problem.
+	maxMistakeBytes = 40 << 10
+)
+
+// FileNames returns the names of the files that were uploaded for a version.
+func FileNames(v *command.ListVersion) []string {
+	all := []string{}
+	for _, f := range v.Files {
+		if f.Name != mappingFile {
+			all = append(all, f.Name)
+		}
+	}
+	return all
+}
+
+// ParseColumns parses the parameter columns of an upload, which maps headers to some of fields.
+func ParseColumns(query string, fields []string) ([]list.Column, error) {
+	all, err := list.ParseColumns(query, fields)
+	if err != nil {
+		return nil, problem.New(problem.BadValue, "%v", err).WithField("columns")
+	}
+	return all, nil
+}
+
+// MapColumns says what the columns of a bank's own list hold. With strict, Import refuses any other that is unknown.
+func (u *Upload) MapColumns(query string, strict bool) (err error) {
+	u.mapping.Strict = strict
+	u.mapping.Columns, err = ParseColumns(query, list.OwnFields())
+	return err
+}
+
+// read parses and checks the uploaded files, and stores the mapping beside them if other nodes need it.
+func (u *Upload) read(ctx context.Context) (l *list.List, err error) {
+	if u.mapping.Salt, err = u.tenant.BlindIndex("list", []byte("entry ids")); err != nil {
+		return nil, err
+	}
+	s := u.s
+	earlier, files := s.cache.longest(u.caller.Tenant), s.files(u.caller.Tenant, u.version, u.key)
+	if l, err = list.ReadMapped(ctx, earlier, &u.mapping, files...); err == nil {
+		err = l.Check(s.Now())
+	}
+	switch {
+	case errors.Is(err, list.ErrOwn):
+		return nil, FileProblem(err, problem.NotAList, "correct the file, and import it again")
+	case err != nil:
+		return nil, FileProblem(err, problem.NotAList, "")
+	case !l.Mapped:
+		return l, nil
+	}
+	version, err := state.Read(s.State, func(v *state.View) (uint64, error) { return v.Version(), nil })
+	if err != nil {
+		return nil, err
+	}
+	if version >= sinceMappedLists {
+		b, err := json.Marshal(u.mapping)
+		if err != nil {
+			return nil, err
+		}
+		return l, u.store(ctx, mappingFile, bytes.NewReader(b))
+	}
+	// A file that the earlier release accepts is read as it does, without the reasons.
+	if l, err = list.ReadUpdate(ctx, earlier, files...); err != nil || l.Format != list.Own || len(u.mapping.Columns) > 0 || u.edited != nil {
+		return nil, problem.NotFinalised("a list cannot have mapped columns, reasons, nationalities in words or rows without id and type", "")
+	}
+	return l, nil
+}
+
+// readMapping returns the mapping among the files of a stored version, or nil.
+func readMapping(ctx context.Context, files []list.File) (m *list.Mapping, err error) {
+	if len(files) != 2 || files[1].Name != mappingFile {
+		return nil, nil
+	}
+	r, err := files[1].Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	if err := json.NewDecoder(r).Decode(&m); err != nil {
+		return nil, fmt.Errorf("read the mapping of a list's columns: %w", err)
+	}
+	return m, nil
+}
+
+// FileProblem converts a *list.Error to a problem of the given kind, which lists the bad rows. It returns other errors
+// unchanged.
+func FileProblem(err error, k problem.Kind, advice string) error {
+	var wrong *list.Error
+	if !errors.As(err, &wrong) {
+		return err
+	}
+	p := problem.New(k, "%v", wrong).WithField("file").WithAdvice(advice).WithCause(err)
+	if errors.As(err, new(*list.ColumnsError)) {
+		p.Next = "say what the columns hold, as in columns=cust_name=name or --column cust_name=name; if these are not headers, put a row above them"
+	}
+	if bad := (*list.BadRows)(nil); errors.As(err, &bad) {
+		size := 0
+		for _, row := range bad.First {
+			m := strictyaml.Mistake{Line: row.Line, Text: row.Err.Error()}
+			b, _ := json.Marshal(m) // it has only numbers and texts
+			if size += len(b) + 1; size > maxMistakeBytes {
+				break
+			}
+			p.Mistakes = append(p.Mistakes, m)
+		}
+		if more := bad.Count - len(p.Mistakes); more > 0 {
+			p.Mistakes = append(p.Mistakes, strictyaml.Mistake{Text: fmt.Sprintf("and %d more", more)})
+		}
+	}
+	return p
+}

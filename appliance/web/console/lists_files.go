@@ -1,0 +1,161 @@
+package console
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/screening/batch"
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/ui"
+)
+
+const (
+	fileScreeningTitle = "Screen a file of customers"
+	fileScreeningPath  = "/console/screening/file"
+	columnsTitle       = "Map the columns"
+	// maxSummarised is the number of rows above which the result is streamed instead of summarised. Browsers and proxies
+	// do not wait many minutes for a page.
+	maxSummarised = 100_000
+)
+
+// fieldLabel returns what the console calls a field of a list or a file of customers.
+func fieldLabel(field string) string {
+	return map[string]string{"id": "Entry id", "reference": "Customer reference", "type": "Type", "name": "Name", "given_name": "First name",
+		"middle_name": "Middle name", "surname": "Last name", "company": "Company name", "party": "Name of a related party", "aliases": "Aliases",
+		"birth_date": "Date of birth", "nationalities": "Nationalities", "documents": "Document numbers", "category": "Category",
+		"position": "Position", "source": "Source", "valid_until": "Valid until", "reason": "Reason"}[field]
+}
+
+// needsColumns reports whether a refused upload leads to the page that maps columns. Bad rows lead back to it, because
+// the mapping may be their cause, and otherwise serves for the corrected file.
+func needsColumns(refusal error, mapped []list.Column) bool {
+	return errors.As(refusal, new(*list.ColumnsError)) || len(mapped) > 0 && errors.As(refusal, new(*list.BadRows))
+}
+
+// askForColumns shows the page that maps the columns of a refused upload to fields.
+func (v *requestContext) askForColumns(p *ui.Columns, fields []string, mapped []list.Column, carry func(context.Context) (string, error),
+	refusal error) (err error) {
+	p.Form, p.BadRows = newForm(), takeBadRows(refusal)
+	columns := mapped
+	if unknown := (*list.ColumnsError)(nil); errors.As(refusal, &unknown) {
+		columns = unknown.Columns
+		if p.Carried, err = carry(v.ctx()); err != nil {
+			return err
+		}
+	}
+	for _, c := range columns {
+		value := url.QueryEscape(c.Header) + "="
+		options := []ui.Option{{Value: value, Text: "Ignore"}}
+		for _, field := range fields {
+			options = append(options, ui.Option{Value: value + field, Text: fieldLabel(field)})
+		}
+		p.Columns = append(p.Columns, ui.ColumnChoice{Header: c.Header, Options: selectOption(value+c.Field, options...)})
+	}
+	if len(mapped) == 0 && len(columns) > 0 {
+		return v.render(columnsTitle, p)
+	}
+	if shown := (*problem.Problem)(nil); p.BadRows == nil && errors.As(refusal, &shown) {
+		shown.Next = "choose what each column holds; one must be the name" // in place of the advice for programs
+	}
+	return &formError{columnsTitle, p, refusal}
+}
+
+// takeBadRows returns the bad rows of a refused file for a table, and removes them from the refusal's text.
+func takeBadRows(refusal error) *ui.BadRows {
+	var p *problem.Problem
+	var bad *list.BadRows
+	if !errors.As(refusal, &p) || !errors.As(refusal, &bad) || bad.Count == 1 {
+		return nil
+	}
+	p.Detail = fmt.Sprintf("the file has %d mistakes", bad.Count)
+	out := &ui.BadRows{More: bad.Count - len(bad.First)}
+	for _, row := range bad.First {
+		out.Rows = append(out.Rows, ui.BadRow{Line: row.Line, Text: toSentence(row.Err.Error())})
+	}
+	return out
+}
+
+func (v *requestContext) showFileScreening() error {
+	return v.render(fileScreeningTitle, &ui.FileScreening{Form: newForm()})
+}
+
+// screenFile responds with the summary, or with the form and what is wrong with the file.
+func (v *requestContext) screenFile() error {
+	refuse := func(err error) error {
+		return &formError{fileScreeningTitle, &ui.FileScreening{Form: newForm(), BadRows: takeBadRows(err)}, err}
+	}
+	run, o, err := v.ReceiveCustomers(v.w, v.r, v.who, "key", "carried")
+	if err != nil {
+		return refuse(err)
+	}
+	defer run.Close()
+	o.Mapping.Strict = len(o.Mapping.Columns) == 0
+	switch err = run.Parse(v.ctx(), o); {
+	case needsColumns(err, o.Mapping.Columns):
+		p := &ui.Columns{Action: fileScreeningPath, Kept: []ui.Pair{{Name: "monitor", Value: strconv.FormatBool(o.Monitor)}}, Submit: "Screen"}
+		if o.Semicolon {
+			p.Kept = append(p.Kept, ui.Pair{Name: "separator", Value: "semicolon"})
+		}
+		return v.askForColumns(p, list.CustomerFields(), o.Mapping.Columns, run.Carry, err)
+	case err == nil && run.Rows() > maxSummarised:
+		err = v.SendScreening(v.w, v.r, v.who, run)
+	case err == nil:
+		err = v.summariseScreening(run, o.Monitor)
+	}
+	if err != nil {
+		return refuse(err)
+	}
+	return nil
+}
+
+func (v *requestContext) summariseScreening(run *batch.Run, monitor bool) (err error) {
+	ctx, cancel := context.WithCancel(v.ctx())
+	defer cancel()
+	defer context.AfterFunc(v.Stopping, cancel)()
+	if err := run.Start(ctx); err != nil {
+		return err
+	}
+	var result bytes.Buffer
+	if err := run.Write(ctx, &result); err != nil {
+		return err
+	}
+	sum := run.Summary()
+	p := &ui.FileSummary{Rows: run.Rows(), Clear: sum.Clear, Alerts: sum.Alerts, NotScreened: sum.NotScreened, NameDiffers: sum.NameDiffers,
+		More: sum.Alerts - len(sum.Findings), Monitored: monitor, Warnings: run.Warnings()}
+	if p.Result, err = v.Screening.Carry(v.who, screening.CarriedResult, run.ResultName(), bytes.NewReader(result.Bytes())); err != nil {
+		return err
+	}
+	if p.Result == "" { // it is too large for a page
+		return v.sendFile(run.ResultName(), "text/csv; charset=utf-8", result.Bytes())
+	}
+	for _, c := range run.Columns() {
+		p.Columns = append(p.Columns, ui.ListColumn(c))
+	}
+	for _, f := range sum.Findings {
+		p.Findings = append(p.Findings, ui.FileFinding{Line: f.Line, Reference: f.Reference, Name: f.Name, Case: f.Case, ListedName: f.Hit.Name,
+			Hit: hitView(&f.Hit, &screenedPerson{})})
+	}
+	return v.render("Screening result", p)
+}
+
+// downloadScreening responds with the result that the summary's form carries.
+func (v *requestContext) downloadScreening() error {
+	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, screening.MaxCarried+maxForm)
+	name, file, err := v.Screening.OpenCarried(v.who, screening.CarriedResult, v.r.PostFormValue("carried"))
+	if err != nil {
+		return &formError{fileScreeningTitle, &ui.FileScreening{Form: newForm()}, err}
+	}
+	result, err := io.ReadAll(file)
+	if err != nil {
+		return err
+	}
+	return v.sendFile(name, "text/csv; charset=utf-8", result)
+}
