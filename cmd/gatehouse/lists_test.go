@@ -85,6 +85,40 @@ func TestListsOfANode(t *testing.T) {
 	s.stop(t)
 }
 
+// A bank imports and screens files with headers of its own, and changes single entries.
+func TestFilesAsBanksHaveThem(t *testing.T) {
+	t.Parallel()
+	s := serve(t)
+	s.enrol(t, "officer", "compliance")
+	file := filepath.Join(t.TempDir(), "watch.csv")
+	write := func(rows string) {
+		if err := os.WriteFile(file, []byte("CUST_NAME,BIRTH_DT\n"+rows), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	run := func(code int, says string, args ...string) {
+		t.Helper()
+		if o := s.as(t, "officer", args...); o.code != code || !strings.Contains(o.stdout+o.stderr, says) {
+			t.Errorf("%v: %+v; want %q", args, o, says)
+		}
+	}
+	mapped := []string{"lists", "import", file, "--column", "CUST_NAME=name", "--column", "BIRTH_DT=birth_date"}
+	write(strings.Repeat("Anna Berg,soon\n", 2000))
+	run(3, `the columns are "cust_name", "birth_dt"`, "lists", "import", file)
+	run(3, "watch.csv:200:1: the birth_date", mapped...)
+	write("Viktor Kolobanov,1962\n")
+	run(0, "1 added", mapped...)
+	run(0, "2 added", "lists", "add-entry", "watch", "--id", "p-1", "--name", "Anna Lindt")
+	run(0, "3 added", "lists", "add-entry", "watch", "--id", "p-2", "--name", "Otto Berg")
+	run(0, "2 added", "lists", "remove-entry", "watch", "p-2")
+	run(0, "2 added", "lists", "change-entry", "watch", "p-1", "--reason", "Fraud")
+	run(0, "entries: 2", "lists", "activate", "watch")
+	run(0, "Reason: Fraud", "lists", "show", "watch", "p-1")
+	run(0, "Viktor Kolobanov; 1962", "lists", "entries", "watch")
+	run(0, "cas_", "customers", "screen", file, "--out", file+".out", "--monitor", "--column", "CUST_NAME=name")
+	s.stop(t)
+}
+
 // All nodes return the same hits and scores, including one that was down during the import, and after the
 // importing node is gone.
 func TestNodesScreenAlike(t *testing.T) {

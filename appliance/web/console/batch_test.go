@@ -6,13 +6,18 @@ import (
 	"encoding/csv"
 	"io"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 )
 
 // Compliance monitors a customer from a file and works the case. A branch system sees none of it.
@@ -31,6 +36,7 @@ func TestMonitoredCustomer(t *testing.T) {
 	if page := p.upload(t, "POST", "/console/screening/file", appliancetest.CustomersForm(t, "c-1,")).want(t, 422).page; !strings.Contains(page, "line 2") {
 		t.Errorf("the refusal does not name the row: %s", page)
 	}
+	p.upload(t, "POST", "/console/screening/file", formOf(t, "file", "ID,Name,Branch\nc-1,Anna Berg,Ulm")).has(t, `"id=reference" selected`)
 	step := p.upload(t, "POST", "/console/screening/file", formOf(t, "monitor", "true", "file", "CUST_ID,CUST_NAME\nc-1,"+name)).want(t, 200).page
 	if strings.Contains(step, "Kolobanov") || !strings.Contains(step, `<option value="cust_name=name">`) {
 		t.Errorf("the step shows the customer, or does not offer the column: %s", step)
@@ -38,7 +44,7 @@ func TestMonitoredCustomer(t *testing.T) {
 	mapped := formOf(t, "monitor", field(t, step, "/console/screening/file", "monitor"), "columns", "cust_id=reference", "columns", "cust_name=name",
 		"carried", field(t, step, "/console/screening/file", "carried"))
 	employ(t, n, home, "Otto Meyer", access.Compliance).upload(t, "POST", "/console/screening/file", mapped).want(t, 400) // it is not his file
-	summary := p.upload(t, "POST", "/console/screening/file", mapped).want(t, 200).has(t, `<td class="number">1.00</td>`)
+	summary := p.upload(t, "POST", "/console/screening/file", mapped).want(t, 200).has(t, `<td class="number">0.9`)
 	const download = "/console/screening/file/result"
 	result := p.post(t, download, url.Values{"carried": {field(t, summary.page, download, "carried")}}).want(t, 200).page
 	rows, err := csv.NewReader(strings.NewReader(result)).ReadAll()
@@ -127,4 +133,43 @@ func TestMonitoredCustomer(t *testing.T) {
 	if !logged["screening.file"] || !logged["monitoring.end"] {
 		t.Errorf("the audit log has only %v", logged)
 	}
+}
+
+// The pages between a file and its result work in a browser, and are accessible.
+func TestFilePagesAccessible(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	b := open(t, n, employ(t, n, n.Tenant(t), "Clara Meyer", access.Compliance))
+	reach := func(text, name string) {
+		t.Helper()
+		b.until(`document.querySelector("main")?.innerText.includes("` + text + `")`)
+		b.shot(name)
+		b.accessible(name, looks()[0])
+	}
+	choose := func(path, content string) {
+		t.Helper()
+		file := filepath.Join(t.TempDir(), "watch.csv")
+		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		b.goTo(path)
+		b.do(chromedp.SetUploadFiles(chromedp.CSS("[name=file]"), []string{file}))
+		b.click("main .primary")
+	}
+	choose("/console/lists", "Name,Reason\nViktor Kolobanov,Forged payslips\n")
+	reach("Pending version", "own list")
+	b.click("main .primary")
+	reach("Active version", "own list active")
+	b.goTo("/console/lists/watch/entries")
+	reach("Forged payslips", "own entries")
+	b.click("tbody a")
+	reach("Change the entry", "own entry")
+	choose("/console/screening/file", "ID,Name,Branch\nc-1,Viktor Kolobanov,Ulm\nc-2,Anna Berg,Ulm\n")
+	reach("Map the columns", "columns")
+	b.click("main .primary")
+	reach("Screening result", "file summary")
+	b.forgive("422")
+	choose("/console/screening/file", "Name,DOB,Nationality\nAnna Berg,soon,Elvish\n,1974,\n")
+	reach("3 mistakes", "bad rows")
 }

@@ -45,7 +45,8 @@ func (v *requestContext) askForColumns(p *ui.Columns, fields []string, mapped []
 	refusal error) (err error) {
 	p.Form, p.BadRows = newForm(), takeBadRows(refusal)
 	columns := mapped
-	if unknown := (*list.ColumnsError)(nil); errors.As(refusal, &unknown) {
+	var unknown *list.ColumnsError
+	if errors.As(refusal, &unknown) {
 		columns = unknown.Columns
 		if p.Carried, err = carry(v.ctx()); err != nil {
 			return err
@@ -62,7 +63,7 @@ func (v *requestContext) askForColumns(p *ui.Columns, fields []string, mapped []
 	if len(mapped) == 0 && len(columns) > 0 {
 		return v.render(columnsTitle, p)
 	}
-	if shown := (*problem.Problem)(nil); p.BadRows == nil && errors.As(refusal, &shown) {
+	if shown := (*problem.Problem)(nil); unknown != nil && errors.As(refusal, &shown) {
 		shown.Next = "choose what each column holds; one must be the name" // in place of the advice for programs
 	}
 	return &formError{columnsTitle, p, refusal}

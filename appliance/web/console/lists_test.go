@@ -130,7 +130,10 @@ func TestListAsABankHasIt(t *testing.T) {
 	}
 	activate().want(t, 303)
 	result := officer.Do(t, "POST", "/v1/screenings/file", appliancetest.CustomersForm(t, "c-1,Viktor Kolobanov")).Want(t, 200)
-	p.get(t, "/console/cases/"+find(t, string(result.Body), `(cas_\w+)`)).want(t, 200).has(t, "Reason: Forged payslips")
+	opened := "/console/cases/" + find(t, string(result.Body), `(cas_\w+)`)
+	officer.AwaitRescreening(t, "watch")
+	p.post(t, opened+"/claim", nil).want(t, 303)
+	p.get(t, opened).want(t, 200).has(t, "Reason: Forged payslips")
 
 	p.post(t, at+"/entry", url.Values{"name": {"Anna Lindt"}, "birth_date": {"soon"}}).want(t, 400).has(t, `value="Anna Lindt"`)
 	p.post(t, at+"/entry", url.Values{"name": {"Anna Lindt"}}).want(t, 303)

@@ -103,6 +103,9 @@ func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerO
 		own := &ownReader{builder: g, Reading: Reading{Encoding: encoding, file: name}, dates: dateReader{order: order}}
 		r := &customerReader{CustomerOptions: o, own: own, fieldOf: o.Mapping.over(customerField), first: map[string]int{}}
 		err := read(r, ctx, f)
+		if unknown := (*ColumnsError)(nil); errors.As(err, &unknown) {
+			resolveReference(unknown.Columns)
+		}
 		switch {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
@@ -245,7 +248,7 @@ func (r *customerReader) setHeader(cells []string) error {
 		if field != "" && field != "id" && field != "party" && !takesSeveral(field) && slices.Contains(r.fields, field) {
 			return newColumnsError(formatErrorf("the column %.40q is a second %s: ignore one of the two", cell, field), cells, r.fieldOf)
 		}
-		r.fields = append(r.fields, field)
+		r.fields, r.columns = append(r.fields, field), append(r.columns, Column{strings.Clone(headerKey(cell)), field})
 		switch field {
 		case "", "id", "reference", "type", "company", "party":
 			headers = append(headers, "")
@@ -257,17 +260,11 @@ func (r *customerReader) setHeader(cells []string) error {
 			headers = append(headers, field+" ("+headerKey(cell)+")")
 		}
 	}
-	if i := slices.Index(r.fields, "id"); i >= 0 && !slices.Contains(r.fields, "reference") {
-		r.fields[i] = "reference"
-	}
+	resolveReference(r.columns)
 	for i, cell := range cells {
-		if r.fields[i] == "id" { // the reference is another column
-			r.fields[i] = ""
-		}
-		if r.fields[i] == "" && (!detailHeader.MatchString(wordKey(cell)) || nameHeader.MatchString(wordKey(cell))) {
+		if r.fields[i] = r.columns[i].Field; r.fields[i] == "" && (!detailHeader.MatchString(wordKey(cell)) || nameHeader.MatchString(wordKey(cell))) {
 			r.unknown = append(r.unknown, i)
 		}
-		r.columns = append(r.columns, Column{strings.Clone(strings.ToLower(clean(cell))), r.fields[i]})
 	}
 	r.split = findSplitColumns(cells, r.fields)
 	if !slices.Contains(r.fields, "name") { // for a company's name
@@ -275,6 +272,19 @@ func (r *customerReader) setHeader(cells []string) error {
 	}
 	r.cells = make([]string, len(headers)+2)
 	return r.own.setHeader(append(headers, "id", "type"))
+}
+
+// resolveReference reads the first id or account number as the reference if no other column is, and ignores the others.
+func resolveReference(columns []Column) {
+	taken := slices.ContainsFunc(columns, func(c Column) bool { return c.Field == "reference" })
+	for i := range columns {
+		switch c := &columns[i]; {
+		case c.Field == "id" && taken:
+			c.Field = ""
+		case c.Field == "id":
+			c.Field, taken = "reference", true
+		}
+	}
 }
 
 // cell returns the current row's value of a field.
