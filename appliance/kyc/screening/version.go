@@ -115,6 +115,9 @@ func entryValues(e *list.Entry) []string {
 	for _, d := range e.Documents {
 		all = append(all, d.String())
 	}
+	if e.Until != "" {
+		all = append(all, "valid until "+e.Until)
+	}
 	if e.Remarks != "" {
 		all = append(all, e.Remarks)
 	}

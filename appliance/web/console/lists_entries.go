@@ -75,8 +75,8 @@ func (v *requestContext) entryPage() (*ui.EntryPage, error) {
 		p.Entry = new(entryView(e))
 		return p, nil
 	}
-	hints := map[string]string{"type": "person, organisation, vessel or aircraft", "birth_date": "1974-08-12", "nationalities": "ES, Spain or Spanish",
-		"category": "pep, sanctions, adverse media or your own", "valid_until": "2027-12-31"}
+	hints := map[string]string{"type": "Person, organisation, vessel or aircraft", "birth_date": "YYYY-MM-DD, or only the year",
+		"nationalities": "Codes or words", "category": "PEP, sanctions, adverse media or your own", "valid_until": "YYYY-MM-DD"}
 	for _, field := range []string{"name", "reason", "aliases", "type", "birth_date", "nationalities", "documents", "category", "position", "source",
 		"valid_until"} {
 		p.Cells = append(p.Cells, ui.EntryCell{Name: field, Label: fieldLabel(field), Hint: hints[field], Value: cells[slices.Index(fields, field)]})

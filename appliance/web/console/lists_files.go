@@ -76,7 +76,7 @@ func takeBadRows(refusal error) *ui.BadRows {
 	if !errors.As(refusal, &p) || !errors.As(refusal, &bad) || bad.Count == 1 {
 		return nil
 	}
-	p.Detail = fmt.Sprintf("the file has %d mistakes", bad.Count)
+	p.Heading, p.Detail = fmt.Sprintf("The file has %d mistakes", bad.Count), ""
 	out := &ui.BadRows{More: bad.Count - len(bad.First)}
 	for _, row := range bad.First {
 		out.Rows = append(out.Rows, ui.BadRow{Line: row.Line, Text: toSentence(row.Err.Error())})
