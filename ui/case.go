@@ -5,6 +5,8 @@ import "time"
 // Case is the page on which a user reviews a case and, if they have claimed it, decides it.
 type Case struct {
 	Form
+	Attachments           *Attachments
+	OnFile                *CustomerRow // whom an approval as already on file would join the applicant to
 	ID, Session, Customer string
 	Name, Reference       string
 	Source                string // who started the verification

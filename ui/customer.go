@@ -5,9 +5,10 @@ import "time"
 // Search is the page that finds customers, and lists the newest sessions.
 type Search struct {
 	Form
-	Text  string // what was searched for
-	Names bool   // the user may search by name, and sees names
-	Found *Found // nil unless the page shows the result of a search by name
+	Text  string   // what was searched for
+	Names bool     // the user may search by name, and sees names
+	Tabs  []Option // empty for a teller
+	Found *Found   // nil unless the page shows the result of a search by name
 	SessionFilter
 	MayStart bool   // the user may start a verification
 	Export   string // link to the export with these filters, if the user may export
@@ -36,8 +37,14 @@ type Found struct {
 // CustomerRow is a row in a list of customers.
 type CustomerRow struct {
 	ID, Name, Reference string
-	Status              Status // of the newest session
+	Status              Status
 	Since               time.Time
+	// A search leaves out the rest.
+	Country, Document, Branch string
+	Expiry, Review            DueDay
+	Risk                      Status
+	RiskReason                string
+	PEP, TrueMatch            bool
 }
 
 // SessionRow is a row in a list of sessions.
@@ -65,8 +72,14 @@ type Customer struct {
 	Badges    []Status
 	Since     time.Time
 	Relation  string // relationship reported by the bank, if any
-	Linked    []string
+	Linked    []LinkedSubject
 	Report    *KYCReportForm // nil until a purpose is chosen
+
+	Record                 *CustomerRow // nil if the user may not see the risk
+	Identities             []CoveredIdentity
+	Attachments            *Attachments
+	ConsentWithdrawn       time.Time
+	MayWithdraw, MayUnlink bool
 
 	Identity            []Pair
 	Source              string // the session that the identity is from
@@ -139,6 +152,7 @@ type ErasureStatus struct {
 // Erasure is the page that confirms the erasure of a customer.
 type Erasure struct {
 	Form
+	Identities                 []CoveredIdentity
 	ID, Name, Reference, Birth string
 	Purpose                    string
 	Sessions                   int

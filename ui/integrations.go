@@ -57,6 +57,7 @@ type WebhookForm struct {
 	URL       string
 	Events    []Option
 	Kinds     []Option
+	Reference bool
 	Duplicate bool // another webhook has the address, so the user must confirm it
 }
 

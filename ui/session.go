@@ -14,8 +14,11 @@ type Session struct {
 	Decision          *Decision      // the rules' decision; nil if there is none yet
 	Steps             []HistoryEntry // review history
 	Case              string         // case ID; empty if no review was needed
-	Doubt             string         // the case that reopening an approval by the rules would open
-	Key               string         // of that form
+	MayCorrect        bool
+	CheckReference    bool // the document names somebody other than the customer with this reference
+	Detached          bool
+	AlertsOf          string // of a monitoring record: the detached session whose alerts it keeps
+	Key               string // of that form
 	Purposes          []Option
 	Purpose           string // access purpose; if empty, pictures and document are hidden
 	Pictures          []Picture

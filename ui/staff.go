@@ -79,12 +79,13 @@ type Staff struct {
 
 // Person is a user's row on the staff page.
 type Person struct {
-	ID, Login, Name, State string
-	Branch                 string
-	OwnBranch              bool
-	Roles                  []Option
-	Logins                 int
-	Disabled               bool
+	DeletionProposed, MayApproveDeletion bool
+	ID, Login, Name, State               string
+	Branch                               string
+	OwnBranch                            bool
+	Roles                                []Option
+	Logins                               int
+	Disabled                             bool
 }
 
 func (*Staff) template() string { return "staff" }

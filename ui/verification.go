@@ -51,6 +51,7 @@ func (*NewVerification) template() string { return "verification" }
 // Progress is the page of an uploaded verification: it waits, asks for pictures, or has the result.
 type Progress struct {
 	Form
+	CheckReference       bool // as of a Session
 	ID                   string
 	Name, Reference      string
 	Status               Status

@@ -1204,6 +1204,9 @@ func (e WebhookEvent) Valid() bool {
 	}
 }
 
+// AdditionalEvents Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due
+type AdditionalEvents = []string
+
 // ApiVersion defines model for ApiVersion.
 type ApiVersion string
 
@@ -1224,6 +1227,18 @@ type Assurance struct {
 
 	// Waived Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA
 	Waived *[]string `json:"waived,omitempty"`
+}
+
+// Attachment defines model for Attachment.
+type Attachment struct {
+	AddedAt   time.Time `json:"added_at"`
+	AddedBy   string    `json:"added_by"`
+	Bytes     int64     `json:"bytes"`
+	Id        string    `json:"id"`
+	Internal  *bool     `json:"internal,omitempty"`
+	MediaType string    `json:"media_type"`
+	Name      string    `json:"name"`
+	Session   string    `json:"session"`
 }
 
 // AuditEvent An event as it stands in the log (docs/spec/audit-bundle.md)
@@ -1313,8 +1328,11 @@ type AuditRange struct {
 	Epoch *int64 `json:"epoch,omitempty"`
 
 	// From Size of the log before the range (default: 0)
-	From  *int64  `json:"from,omitempty"`
-	Log   *Log    `json:"log,omitempty"`
+	From *int64 `json:"from,omitempty"`
+	Log  *Log   `json:"log,omitempty"`
+
+	// Names Include the names of the staff and API clients that act in the range, unencrypted. Verifiers up to 0.4.0 refuse such a bundle
+	Names *bool   `json:"names,omitempty"`
 	Nonce *string `json:"nonce,omitempty"`
 
 	// Recipient Public key created by `gatehouse audit keygen`
@@ -2113,6 +2131,53 @@ type Cosigned struct {
 	Witness  string    `json:"witness"`
 }
 
+// Customer Dates are YYYY-MM-DD. A list leaves out `identities`, `notes` and `attachments`.
+type Customer struct {
+	Attachments *[]Attachment `json:"attachments,omitempty"`
+	BirthDate   *string       `json:"birth_date,omitempty"`
+	Branch      *string       `json:"branch,omitempty"`
+
+	// ConsentWithdrawnAt Unless a newer session has a new consent
+	ConsentWithdrawnAt *time.Time `json:"consent_withdrawn_at,omitempty"`
+
+	// Country The nationality, or else the document's issuer
+	Country        *string `json:"country,omitempty"`
+	DocumentExpiry *string `json:"document_expiry,omitempty"`
+	DocumentNumber *string `json:"document_number,omitempty"`
+
+	// DocumentType Of the newest approved document
+	DocumentType *string             `json:"document_type,omitempty"`
+	Identities   *[]CustomerIdentity `json:"identities,omitempty"`
+	Name         *string             `json:"name,omitempty"`
+
+	// NextReview Only for verified and monitored customers
+	NextReview *string         `json:"next_review,omitempty"`
+	Notes      *[]CustomerNote `json:"notes,omitempty"`
+	Pep        *bool           `json:"pep,omitempty"`
+
+	// Risk low, medium or high
+	Risk string `json:"risk"`
+
+	// RiskOfRules Only if compliance has overridden it
+	RiskOfRules *string `json:"risk_of_rules,omitempty"`
+	RiskReason  *string `json:"risk_reason,omitempty"`
+
+	// Session That the name is from
+	Session *string   `json:"session,omitempty"`
+	Since   time.Time `json:"since"`
+
+	// Status verified, review, monitored, rejected, former or unverified
+	Status string `json:"status"`
+
+	// Subject The person's first subject
+	Subject    string  `json:"subject"`
+	SubjectRef *string `json:"subject_ref,omitempty"`
+	Test       *bool   `json:"test,omitempty"`
+
+	// TrueMatch Of a list other than one of PEPs
+	TrueMatch *bool `json:"true_match,omitempty"`
+}
+
 // CustomerFileForm defines model for CustomerFileForm.
 type CustomerFileForm struct {
 	// Columns What the columns of the file hold, as a URL query of `header=field`: `cust_name=name&birth_dt=birth_date`. An empty field ignores a column
@@ -2124,6 +2189,44 @@ type CustomerFileForm struct {
 
 	// Separator Between the columns of the result: `comma`, the default, or `semicolon`
 	Separator *string `json:"separator,omitempty"`
+}
+
+// CustomerIdentity defines model for CustomerIdentity.
+type CustomerIdentity struct {
+	BirthDate *string `json:"birth_date,omitempty"`
+
+	// Name Absent for the sessions in which none was read
+	Name     *string  `json:"name,omitempty"`
+	Sessions []string `json:"sessions"`
+
+	// Withheld Those that may show another person, which the data copy leaves out
+	Withheld *[]string `json:"withheld,omitempty"`
+}
+
+// CustomerNote defines model for CustomerNote.
+type CustomerNote struct {
+	At time.Time `json:"at"`
+	By string    `json:"by"`
+
+	// Kind rating, review or consent_withdrawn
+	Kind       string  `json:"kind"`
+	NextReview *string `json:"next_review,omitempty"`
+	Rating     *string `json:"rating,omitempty"`
+	Text       *string `json:"text,omitempty"`
+}
+
+// Customers defines model for Customers.
+type Customers struct {
+	// Building The node has not read all customers yet, so there may be more
+	Building  bool       `json:"building"`
+	Customers []Customer `json:"customers"`
+	Next      *string    `json:"next,omitempty"`
+
+	// Total On all pages
+	Total int `json:"total"`
+
+	// Unreadable Customers whose data cannot be decrypted, and who may be missing
+	Unreadable int `json:"unreadable"`
 }
 
 // Decision What the rules decided. `state` and `review` say what people made of it
@@ -2162,6 +2265,20 @@ type Decision struct {
 
 // DecisionOutcome defines model for DecisionOutcome.
 type DecisionOutcome string
+
+// DeletionStep defines model for DeletionStep.
+type DeletionStep struct {
+	// Step propose, approve or withdraw
+	Step string `json:"step"`
+}
+
+// Detachment defines model for Detachment.
+type Detachment struct {
+	// AlertsKeptIn The monitoring record that has taken over the session's alerts
+	AlertsKeptIn *string `json:"alerts_kept_in,omitempty"`
+	Session      string  `json:"session"`
+	Step         string  `json:"step"`
+}
 
 // Document defines model for Document.
 type Document struct {
@@ -3589,6 +3706,16 @@ type Quota struct {
 	VerificationsPerMinute *int64 `json:"verifications_per_minute,omitempty"`
 }
 
+// RatingRequest defines model for RatingRequest.
+type RatingRequest struct {
+	// NextReview An earlier day than the rating gives, as YYYY-MM-DD
+	NextReview *string `json:"next_review,omitempty"`
+
+	// Rating low, medium or high. Default: that of the rules
+	Rating *string `json:"rating,omitempty"`
+	Reason string  `json:"reason"`
+}
+
 // Readiness defines model for Readiness.
 type Readiness struct {
 	// Checks Empty without a credential, and for tenants other than the one that administers the cluster
@@ -3808,6 +3935,15 @@ type Review struct {
 
 	// Votes All votes, oldest first, without notes. An operator gets only the last
 	Votes []CaseStep `json:"votes"`
+}
+
+// ReviewRequest defines model for ReviewRequest.
+type ReviewRequest struct {
+	// NextReview An earlier day than the rating gives, as YYYY-MM-DD
+	NextReview *string `json:"next_review,omitempty"`
+
+	// Note What was checked and found
+	Note string `json:"note"`
 }
 
 // Role defines model for Role.
@@ -4151,6 +4287,9 @@ type Session struct {
 	// Case The case of a session that people must decide. Absent in lists
 	Case *string `json:"case,omitempty"`
 
+	// CheckReference The document names somebody other than the customer with this reference. Have the reference checked
+	CheckReference *bool `json:"check_reference,omitempty"`
+
 	// Chip A stored reading of the document's chip
 	Chip *Chip `json:"chip,omitempty"`
 
@@ -4160,6 +4299,9 @@ type Session struct {
 
 	// Decision What the rules decided. `state` and `review` say what people made of it
 	Decision *Decision `json:"decision,omitempty"`
+
+	// DetachedAt Of an erased session that was made under the wrong reference. Its subject is not erased
+	DetachedAt *time.Time `json:"detached_at,omitempty"`
 
 	// Evidence The pictures
 	Evidence  []Evidence `json:"evidence"`
@@ -4187,9 +4329,12 @@ type Session struct {
 	Review *Review `json:"review,omitempty"`
 
 	// State Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`
-	State       SessionState `json:"state"`
-	Subject     string       `json:"subject"`
-	SubmittedAt *time.Time   `json:"submitted_at,omitempty"`
+	State   SessionState `json:"state"`
+	Subject string       `json:"subject"`
+
+	// SubjectRef Your reference. Only when you read or list sessions with a `Purpose` header, which the audit log records
+	SubjectRef  *string    `json:"subject_ref,omitempty"`
+	SubmittedAt *time.Time `json:"submitted_at,omitempty"`
 
 	// Test `true` in a test tenant: this is not a real verification
 	Test *bool `json:"test,omitempty"`
@@ -4470,6 +4615,15 @@ type StatisticsTotals struct {
 	Failed                 int64    `json:"failed"`
 	OtherDecisions         int64    `json:"other_decisions"`
 
+	// OtherInTime Alerts and reopened cases that were decided in time
+	OtherInTime *int64 `json:"other_in_time,omitempty"`
+
+	// OtherLate And those that were decided late
+	OtherLate *int64 `json:"other_late,omitempty"`
+
+	// Overdue Open cases that were overdue in this time
+	Overdue *int64 `json:"overdue,omitempty"`
+
 	// Reauthentications Those of `verifications` that were re-authentications
 	Reauthentications int64 `json:"reauthentications"`
 
@@ -4615,6 +4769,11 @@ type Subject struct {
 
 	// Test `true` in a test tenant: this is not a real verification
 	Test *bool `json:"test,omitempty"`
+}
+
+// SubjectChange defines model for SubjectChange.
+type SubjectChange struct {
+	Subject string `json:"subject"`
 }
 
 // SubjectDue defines model for SubjectDue.
@@ -5170,9 +5329,13 @@ type User struct {
 	CreatedAt time.Time `json:"created_at"`
 
 	// CreatedBy Client or user; the user itself if the identity provider let it in
-	CreatedBy  string     `json:"created_by"`
-	DisabledAt *time.Time `json:"disabled_at,omitempty"`
-	Id         string     `json:"id"`
+	CreatedBy string `json:"created_by"`
+
+	// DeletedAt When the personal data was deleted
+	DeletedAt          *time.Time `json:"deleted_at,omitempty"`
+	DeletionProposedBy *string    `json:"deletion_proposed_by,omitempty"`
+	DisabledAt         *time.Time `json:"disabled_at,omitempty"`
+	Id                 string     `json:"id"`
 
 	// Link The invitation's path: `/console/invite/…`. Put `https://` and the console's host name before it. Shown only once
 	Link          *string    `json:"link,omitempty"`
@@ -5242,7 +5405,9 @@ type WaitUntil string
 
 // Webhook defines model for Webhook.
 type Webhook struct {
-	CreatedAt time.Time `json:"created_at"`
+	// AdditionalEvents Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due
+	AdditionalEvents *AdditionalEvents `json:"additional_events,omitempty"`
+	CreatedAt        time.Time         `json:"created_at"`
 
 	// CreatedBy Client
 	CreatedBy string `json:"created_by"`
@@ -5272,6 +5437,9 @@ type Webhook struct {
 
 	// Waiting Events that were not received yet
 	Waiting int `json:"waiting"`
+
+	// WithSubjectRef Each event has your reference for the customer
+	WithSubjectRef *bool `json:"with_subject_ref,omitempty"`
 }
 
 // WebhookAttempt defines model for WebhookAttempt.
@@ -5317,7 +5485,10 @@ type WebhookEvent string
 
 // WebhookRequest defines model for WebhookRequest.
 type WebhookRequest struct {
-	// Events Default: these six. A type of a later release is sent only if it is named
+	// AdditionalEvents Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due
+	AdditionalEvents *AdditionalEvents `json:"additional_events,omitempty"`
+
+	// Events Default: these six. It may be empty if there are `additional_events`
 	Events *[]WebhookEvent `json:"events,omitempty"`
 
 	// Kinds The kinds of session to hear of. Default: all
@@ -5325,6 +5496,9 @@ type WebhookRequest struct {
 
 	// Url https://, or http:// to the node itself
 	Url string `json:"url"`
+
+	// WithSubjectRef Each event has your reference for the customer
+	WithSubjectRef *bool `json:"with_subject_ref,omitempty"`
 }
 
 // WebhookTest defines model for WebhookTest.
@@ -5353,6 +5527,33 @@ type ClientID = string
 
 // Cursor defines model for Cursor.
 type Cursor = string
+
+// CustomerBranchFilter defines model for CustomerBranchFilter.
+type CustomerBranchFilter = string
+
+// CustomerCountryFilter defines model for CustomerCountryFilter.
+type CustomerCountryFilter = string
+
+// CustomerDocumentTypeFilter defines model for CustomerDocumentTypeFilter.
+type CustomerDocumentTypeFilter = string
+
+// CustomerDueFilter defines model for CustomerDueFilter.
+type CustomerDueFilter = string
+
+// CustomerPepFilter defines model for CustomerPepFilter.
+type CustomerPepFilter = bool
+
+// CustomerRiskFilter defines model for CustomerRiskFilter.
+type CustomerRiskFilter = string
+
+// CustomerStatusFilter defines model for CustomerStatusFilter.
+type CustomerStatusFilter = string
+
+// CustomerTrueMatchFilter defines model for CustomerTrueMatchFilter.
+type CustomerTrueMatchFilter = bool
+
+// CustomerWithinDaysFilter defines model for CustomerWithinDaysFilter.
+type CustomerWithinDaysFilter = int
 
 // ExportID defines model for ExportID.
 type ExportID = string
@@ -5653,6 +5854,76 @@ type TestConnectorParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// ListCustomersParams defines parameters for ListCustomers.
+type ListCustomersParams struct {
+	// Status One of the values of `status`
+	Status *CustomerStatusFilter `form:"status,omitempty" json:"status,omitempty"`
+
+	// Risk low, medium or high
+	Risk *CustomerRiskFilter `form:"risk,omitempty" json:"risk,omitempty"`
+
+	// Country Three letters
+	Country *CustomerCountryFilter `form:"country,omitempty" json:"country,omitempty"`
+
+	// DocumentType Such as passport
+	DocumentType *CustomerDocumentTypeFilter `form:"document_type,omitempty" json:"document_type,omitempty"`
+
+	// Branch Where the customer was verified
+	Branch *CustomerBranchFilter `form:"branch,omitempty" json:"branch,omitempty"`
+
+	// Pep Only politically exposed people
+	Pep *CustomerPepFilter `form:"pep,omitempty" json:"pep,omitempty"`
+
+	// TrueMatch Only true matches of lists other than those of PEPs
+	TrueMatch *CustomerTrueMatchFilter `form:"true_match,omitempty" json:"true_match,omitempty"`
+
+	// Due review or document: only those for whom that is due, the most overdue first
+	Due *CustomerDueFilter `form:"due,omitempty" json:"due,omitempty"`
+
+	// WithinDays With `due`: how far to look ahead. Default: 30
+	WithinDays *CustomerWithinDaysFilter `form:"within_days,omitempty" json:"within_days,omitempty"`
+
+	// Cursor `next` from the previous page
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+	Limit  *Limit  `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Purpose Why the personal data is needed; recorded in the audit log
+	Purpose PurposeHeader `json:"Purpose"`
+}
+
+// ExportCustomersParams defines parameters for ExportCustomers.
+type ExportCustomersParams struct {
+	// Status One of the values of `status`
+	Status *CustomerStatusFilter `form:"status,omitempty" json:"status,omitempty"`
+
+	// Risk low, medium or high
+	Risk *CustomerRiskFilter `form:"risk,omitempty" json:"risk,omitempty"`
+
+	// Country Three letters
+	Country *CustomerCountryFilter `form:"country,omitempty" json:"country,omitempty"`
+
+	// DocumentType Such as passport
+	DocumentType *CustomerDocumentTypeFilter `form:"document_type,omitempty" json:"document_type,omitempty"`
+
+	// Branch Where the customer was verified
+	Branch *CustomerBranchFilter `form:"branch,omitempty" json:"branch,omitempty"`
+
+	// Pep Only politically exposed people
+	Pep *CustomerPepFilter `form:"pep,omitempty" json:"pep,omitempty"`
+
+	// TrueMatch Only true matches of lists other than those of PEPs
+	TrueMatch *CustomerTrueMatchFilter `form:"true_match,omitempty" json:"true_match,omitempty"`
+
+	// Due review or document: only those for whom that is due, the most overdue first
+	Due *CustomerDueFilter `form:"due,omitempty" json:"due,omitempty"`
+
+	// WithinDays With `due`: how far to look ahead. Default: 30
+	WithinDays *CustomerWithinDaysFilter `form:"within_days,omitempty" json:"within_days,omitempty"`
+
+	// Purpose Why the personal data is needed; recorded in the audit log
+	Purpose PurposeHeader `json:"Purpose"`
+}
+
 // ReadDocumentParams defines parameters for ReadDocument.
 type ReadDocumentParams struct {
 	// Purpose Why the personal data is needed; recorded in the audit log
@@ -5906,6 +6177,21 @@ type GetSessionParams struct {
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
+// AddAttachmentParams defines parameters for AddAttachment.
+type AddAttachmentParams struct {
+	// Internal Keep the file out of the customer's data copy
+	Internal *bool `form:"internal,omitempty" json:"internal,omitempty"`
+
+	// FileName In UTF-8, which may be percent-encoded
+	FileName string `json:"File-Name"`
+}
+
+// GetAttachmentParams defines parameters for GetAttachment.
+type GetAttachmentParams struct {
+	// Purpose Why the personal data is needed; recorded in the audit log
+	Purpose PurposeHeader `json:"Purpose"`
+}
+
 // IssueCaptureLinkParams defines parameters for IssueCaptureLink.
 type IssueCaptureLinkParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
@@ -5922,6 +6208,11 @@ type GetChipParams struct {
 
 // RecordConsentParams defines parameters for RecordConsent.
 type RecordConsentParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
+// DetachSessionParams defines parameters for DetachSession.
+type DetachSessionParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
@@ -6019,8 +6310,26 @@ type GetSubjectParams struct {
 	Purpose PurposeHeader `json:"Purpose"`
 }
 
+// WithdrawConsentParams defines parameters for WithdrawConsent.
+type WithdrawConsentParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // ExportSubjectParams defines parameters for ExportSubject.
 type ExportSubjectParams struct {
+	// Purpose Why the personal data is needed; recorded in the audit log
+	Purpose PurposeHeader `json:"Purpose"`
+}
+
+// RateCustomerParams defines parameters for RateCustomer.
+type RateCustomerParams struct {
+	// Purpose Why the personal data is needed; recorded in the audit log
+	Purpose        PurposeHeader   `json:"Purpose"`
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
+// GetCustomerParams defines parameters for GetCustomer.
+type GetCustomerParams struct {
 	// Purpose Why the personal data is needed; recorded in the audit log
 	Purpose PurposeHeader `json:"Purpose"`
 }
@@ -6034,10 +6343,22 @@ type GetSubjectReportParams struct {
 	Purpose PurposeHeader `json:"Purpose"`
 }
 
+// ReviewCustomerParams defines parameters for ReviewCustomer.
+type ReviewCustomerParams struct {
+	// Purpose Why the personal data is needed; recorded in the audit log
+	Purpose        PurposeHeader   `json:"Purpose"`
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // GetScreeningHistoryParams defines parameters for GetScreeningHistory.
 type GetScreeningHistoryParams struct {
 	// Purpose Why the personal data is needed; recorded in the audit log
 	Purpose PurposeHeader `json:"Purpose"`
+}
+
+// UnlinkSubjectParams defines parameters for UnlinkSubject.
+type UnlinkSubjectParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
 // ImportTenantParams defines parameters for ImportTenant.
@@ -6096,6 +6417,11 @@ type ListUsersParams struct {
 
 // InviteUserParams defines parameters for InviteUser.
 type InviteUserParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
+// DeleteUserParams defines parameters for DeleteUser.
+type DeleteUserParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
@@ -6311,6 +6637,9 @@ type PutChipMultipartRequestBody = ChipForm
 // RecordConsentJSONRequestBody defines body for RecordConsent for application/json ContentType.
 type RecordConsentJSONRequestBody = Consent
 
+// DetachSessionJSONRequestBody defines body for DetachSession for application/json ContentType.
+type DetachSessionJSONRequestBody = DeletionStep
+
 // ChangeSettingsJSONRequestBody defines body for ChangeSettings for application/json ContentType.
 type ChangeSettingsJSONRequestBody = PolicyRequest
 
@@ -6329,8 +6658,14 @@ type SetupJSONRequestBody = SetupRequest
 // SearchSubjectsJSONRequestBody defines body for SearchSubjects for application/json ContentType.
 type SearchSubjectsJSONRequestBody = SubjectQuery
 
+// RateCustomerJSONRequestBody defines body for RateCustomer for application/json ContentType.
+type RateCustomerJSONRequestBody = RatingRequest
+
 // SetRelationshipJSONRequestBody defines body for SetRelationship for application/json ContentType.
 type SetRelationshipJSONRequestBody = RelationshipRequest
+
+// ReviewCustomerJSONRequestBody defines body for ReviewCustomer for application/json ContentType.
+type ReviewCustomerJSONRequestBody = ReviewRequest
 
 // SetTariffJSONRequestBody defines body for SetTariff for application/json ContentType.
 type SetTariffJSONRequestBody = Tariff
@@ -6373,6 +6708,9 @@ type ChangeUserJSONRequestBody = UserRoles
 
 // SetUserBranchJSONRequestBody defines body for SetUserBranch for application/json ContentType.
 type SetUserBranchJSONRequestBody = BranchRequest
+
+// DeleteUserJSONRequestBody defines body for DeleteUser for application/json ContentType.
+type DeleteUserJSONRequestBody = DeletionStep
 
 // VerifyMultipartRequestBody defines body for Verify for multipart/form-data ContentType.
 type VerifyMultipartRequestBody = VerificationForm

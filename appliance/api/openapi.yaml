@@ -66,6 +66,7 @@ tags:
   - {name: capabilities, description: Single operations; only the audit event is stored}
   - {name: cases, description: Sessions that people must decide}
   - {name: subjects, description: People}
+  - {name: customers, description: "Lists of people, their risk and periodic review, attachments, and corrections"}
   - {name: retention, description: How long data is kept}
   - {name: galleries, description: Face search and the blocklist}
   - {name: screening, description: Lists of sanctioned and exposed persons}
@@ -1923,6 +1924,38 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/users/{user}/deletion:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/UserID"}]
+    post:
+      operationId: deleteUser
+      x-roles: [tenant_admin]
+      x-audit: user.delete
+      x-four-eyes: always
+      x-client: DeleteUser
+      tags: [administration]
+      summary: Delete a former user's personal data
+      description: |
+        One administrator proposes, and a second approves. The user must be disabled, and no stored decision may name them. The ID
+        stays, so the audit log still verifies.
+      parameters:
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/DeletionStep"}
+            example: {step: propose}
+      responses:
+        "200": {description: The user, content: {application/json: {schema: {$ref: "#/components/schemas/User"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/users/{user}/reset:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/UserID"}]
     post:
@@ -3313,6 +3346,308 @@ paths:
         "410": {$ref: "#/components/responses/Erased"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/customers:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: listCustomers
+      x-roles: [reviewer, compliance]
+      x-audit: access.names
+      x-client: {name: Customers, args: [Purpose, status, risk, pep, true_match, due, cursor, limit]}
+      tags: [customers]
+      summary: List customers
+      description: |
+        One row for each person, the newest first. The node filters in memory. After its start, `building` is set until it has
+        read all customers.
+      parameters:
+        - {$ref: "#/components/parameters/PurposeHeader"}
+        - {$ref: "#/components/parameters/CustomerStatusFilter"}
+        - {$ref: "#/components/parameters/CustomerRiskFilter"}
+        - {$ref: "#/components/parameters/CustomerCountryFilter"}
+        - {$ref: "#/components/parameters/CustomerDocumentTypeFilter"}
+        - {$ref: "#/components/parameters/CustomerBranchFilter"}
+        - {$ref: "#/components/parameters/CustomerPepFilter"}
+        - {$ref: "#/components/parameters/CustomerTrueMatchFilter"}
+        - {$ref: "#/components/parameters/CustomerDueFilter"}
+        - {$ref: "#/components/parameters/CustomerWithinDaysFilter"}
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/Limit"}
+      responses:
+        "200": {description: One page, content: {application/json: {schema: {$ref: "#/components/schemas/Customers"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/customers/csv:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: exportCustomers
+      x-roles: [reviewer, compliance]
+      x-audit: subject.list.export
+      tags: [customers]
+      summary: Export a list of customers
+      description: |
+        All customers that the filter selects. The answer is 503 while the list is incomplete.
+      parameters:
+        - {$ref: "#/components/parameters/PurposeHeader"}
+        - {$ref: "#/components/parameters/CustomerStatusFilter"}
+        - {$ref: "#/components/parameters/CustomerRiskFilter"}
+        - {$ref: "#/components/parameters/CustomerCountryFilter"}
+        - {$ref: "#/components/parameters/CustomerDocumentTypeFilter"}
+        - {$ref: "#/components/parameters/CustomerBranchFilter"}
+        - {$ref: "#/components/parameters/CustomerPepFilter"}
+        - {$ref: "#/components/parameters/CustomerTrueMatchFilter"}
+        - {$ref: "#/components/parameters/CustomerDueFilter"}
+        - {$ref: "#/components/parameters/CustomerWithinDaysFilter"}
+      responses:
+        "200": {description: The list, content: {text/csv: {schema: {type: string}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/subjects/{subject}/record:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
+    get:
+      operationId: getCustomer
+      x-roles: [reviewer, compliance]
+      x-audit: access.subject
+      x-client: Customer
+      tags: [customers]
+      summary: A customer's record
+      description: |
+        It covers all linked subjects. Read `identities` before you export or erase a person: they name everybody whom that would cover.
+      parameters:
+        - {$ref: "#/components/parameters/PurposeHeader"}
+      responses:
+        "200": {description: The record, content: {application/json: {schema: {$ref: "#/components/schemas/Customer"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/subjects/{subject}/rating:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
+    post:
+      operationId: rateCustomer
+      x-roles: [compliance]
+      x-audit: subject.rate
+      x-client: RateCustomer
+      tags: [customers]
+      summary: Override a customer's risk rating
+      description: |
+        The override lapses if the rules later rate the customer higher than both it and their rating of today.
+      parameters:
+        - {$ref: "#/components/parameters/PurposeHeader"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/RatingRequest"}
+            example: {rating: high, reason: Cash deposits do not fit the stated income}
+      responses:
+        "200": {description: The new record, content: {application/json: {schema: {$ref: "#/components/schemas/Customer"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/subjects/{subject}/reviews:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
+    post:
+      operationId: reviewCustomer
+      x-roles: [reviewer, compliance]
+      x-audit: subject.review
+      x-client: ReviewCustomer
+      tags: [customers]
+      summary: Record a periodic review
+      description: |
+        The next review is counted from today.
+      parameters:
+        - {$ref: "#/components/parameters/PurposeHeader"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ReviewRequest"}
+            example: {note: Address and occupation confirmed}
+      responses:
+        "200": {description: The new record, content: {application/json: {schema: {$ref: "#/components/schemas/Customer"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/subjects/{subject}/consent-withdrawal:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
+    post:
+      operationId: withdrawConsent
+      x-roles: [operator, compliance]
+      x-audit: consent.withdraw
+      x-client: WithdrawConsent
+      tags: [customers]
+      summary: Record that a person has withdrawn their consent
+      description: |
+        Unfinished sessions are cancelled, and re-authentication is refused until a new verification. Nothing is deleted. Screening,
+        holds, the blocklist and the duplicate search go on.
+      parameters:
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+      responses:
+        "200": {description: Recorded, content: {application/json: {schema: {$ref: "#/components/schemas/SubjectChange"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/subjects/{subject}/unlink:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
+    post:
+      operationId: unlinkSubject
+      x-roles: [compliance]
+      x-audit: subject.unlink
+      x-client: UnlinkSubject
+      tags: [customers]
+      summary: Undo the link of a subject to an earlier customer
+      description: |
+        Name the later subject. Both people keep a hold on the person, and an active relationship.
+      parameters:
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+      responses:
+        "200": {description: It is a person of its own, content: {application/json: {schema: {$ref: "#/components/schemas/SubjectChange"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/detachment:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
+    post:
+      operationId: detachSession
+      x-roles: [operator, reviewer, compliance]
+      x-audit: session.detach
+      x-four-eyes: always
+      x-client: DetachSession
+      tags: [customers]
+      summary: Detach a session that was made under the wrong reference
+      description: |
+        One person proposes, and a second from compliance approves. The session's pictures, face and data are then deleted, with the
+        re-authentications that its face has passed, and its state is `erased`. The customer's key stays, so there is no erasure
+        certificate. Alerts move to a record of their own. A legal hold on the customer prevents it.
+      parameters:
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/DeletionStep"}
+            example: {step: propose}
+      responses:
+        "200": {description: The step was taken, content: {application/json: {schema: {$ref: "#/components/schemas/Detachment"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/attachments:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
+    post:
+      operationId: addAttachment
+      x-roles: [reviewer, compliance]
+      x-audit: session.attach
+      x-traits: [bulk]
+      tags: [customers]
+      summary: Attach a file of due diligence
+      description: |
+        The body is a PDF or a picture of at most 100 MiB. The session must be decided, in review, or a monitoring record. The file is
+        kept, backed up, exported and erased like the session's pictures.
+      parameters:
+        - {name: File-Name, in: header, required: true, description: "In UTF-8, which may be percent-encoded", schema: {type: string, maxLength: 2400}}
+        - {name: internal, in: query, description: "Keep the file out of the customer's data copy", schema: {type: boolean}}
+      requestBody:
+        required: true
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "201": {description: Stored, content: {application/json: {schema: {$ref: "#/components/schemas/Attachment"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/attachments/{attachment}:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}, {name: attachment, in: path, required: true, schema: {type: string, maxLength: 64}}]
+    get:
+      operationId: getAttachment
+      x-roles: [reviewer, compliance]
+      x-audit: access.evidence
+      tags: [customers]
+      summary: Download an attachment
+      description: |
+        The customer's record lists the attachments.
+      parameters:
+        - {$ref: "#/components/parameters/PurposeHeader"}
+      responses:
+        "200": {description: The file as it was sent, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: removeAttachment
+      x-roles: [compliance]
+      x-audit: session.attach
+      x-client: RemoveAttachment
+      tags: [customers]
+      summary: Remove an attachment
+      description: |
+        A legal hold prevents it.
+      responses:
+        "200": {description: Removed, content: {application/json: {schema: {$ref: "#/components/schemas/Attachment"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/subjects/{subject}/unlock:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
     post:
@@ -3422,9 +3757,8 @@ paths:
       tags: [subjects]
       summary: A copy of a person's data, for the person
       description: |
-        A ZIP archive with `person.json` (reference, sessions, consents, metadata, what was
-        read of the documents, outcomes) and the pictures. Scores and other measurements are
-        left out.
+        A ZIP archive with `your-data.html` (purposes, recipients, retention periods and the data), `person.json`, the
+        pictures and the attachments. It leaves out whatever would reveal a suspicion, and the sessions that may show another person.
       parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
       responses:
         "200": {description: The archive, content: {application/zip: {schema: {type: string, format: binary}}, application/octet-stream: {schema: {type: string, format: binary}}}}
@@ -5095,6 +5429,15 @@ components:
     Version: {name: Gatehouse-Version, in: header, description: "The version of this description. Without it, answers are those of version 1", schema: {$ref: "#/components/schemas/ApiVersion"}}
     Language: {name: Accept-Language, in: header, description: "Language of the texts for customers: en (default), de, fr, es or ar", schema: {type: string}, example: "de-CH, fr;q=0.8"}
     IdempotencyKey: {name: Idempotency-Key, in: header, schema: {type: string, minLength: 1, maxLength: 255}}
+    CustomerStatusFilter: {name: status, in: query, description: "One of the values of `status`", schema: {type: string, maxLength: 16}}
+    CustomerRiskFilter: {name: risk, in: query, description: "low, medium or high", schema: {type: string, maxLength: 16}}
+    CustomerCountryFilter: {name: country, in: query, description: "Three letters", schema: {type: string, maxLength: 3}}
+    CustomerDocumentTypeFilter: {name: document_type, in: query, description: "Such as passport", schema: {type: string, maxLength: 32}}
+    CustomerBranchFilter: {name: branch, in: query, description: "Where the customer was verified", schema: {type: string, maxLength: 64}}
+    CustomerPepFilter: {name: pep, in: query, description: "Only politically exposed people", schema: {type: boolean}}
+    CustomerTrueMatchFilter: {name: true_match, in: query, description: "Only true matches of lists other than those of PEPs", schema: {type: boolean}}
+    CustomerDueFilter: {name: due, in: query, description: "review or document: only those for whom that is due, the most overdue first", schema: {type: string, maxLength: 16}}
+    CustomerWithinDaysFilter: {name: within_days, in: query, description: "With `due`: how far to look ahead. Default: 30", schema: {type: integer, minimum: 0, maximum: 3660}}
     PurposeHeader: {name: Purpose, in: header, required: true, description: Why the personal data is needed; recorded in the audit log, schema: {$ref: "#/components/schemas/Purpose"}}
     ReportFileFormatQuery: {name: format, in: query, description: "The file's format (default: `json`)", schema: {$ref: "#/components/schemas/ReportFileFormat"}}
     WebhookID: {name: webhook, in: path, required: true, schema: {type: string, maxLength: 64}}
@@ -5861,6 +6204,9 @@ components:
         result_p90_seconds: {type: number, format: double}
         compute_seconds: {type: number, format: double}
         review_minutes: {type: number, format: double}
+        overdue: {type: integer, format: int64, description: Open cases that were overdue in this time}
+        other_in_time: {type: integer, format: int64, description: Alerts and reopened cases that were decided in time}
+        other_late: {type: integer, format: int64, description: And those that were decided late}
     ScoreHistogram:
       type: object
       required: [pack, score, min, max, bins]
@@ -5935,6 +6281,8 @@ components:
         disabled_at: {type: string, format: date-time}
         link: {type: string, description: "The invitation's path: `/console/invite/…`. Put `https://` and the console's host name before it. Shown only once"}
         link_expires_at: {type: string, format: date-time}
+        deletion_proposed_by: {type: string}
+        deleted_at: {type: string, format: date-time, description: When the personal data was deleted}
     Users:
       type: object
       required: [users]
@@ -6170,6 +6518,111 @@ components:
         text_version: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"}
         given_at: {type: string, format: date-time}
         channel: {$ref: "#/components/schemas/ConsentChannel"}
+    Customers:
+      type: object
+      required: [customers, total, building, unreadable]
+      properties:
+        customers: {type: array, items: {$ref: "#/components/schemas/Customer"}}
+        total: {type: integer, description: On all pages}
+        next: {type: string}
+        building: {type: boolean, description: "The node has not read all customers yet, so there may be more"}
+        unreadable: {type: integer, description: "Customers whose data cannot be decrypted, and who may be missing"}
+    Customer:
+      type: object
+      description: Dates are YYYY-MM-DD. A list leaves out `identities`, `notes` and `attachments`.
+      required: [subject, status, risk, since]
+      properties:
+        subject: {type: string, description: The person's first subject}
+        subject_ref: {type: string}
+        name: {type: string}
+        birth_date: {type: string}
+        country: {type: string, description: "The nationality, or else the document's issuer"}
+        document_type: {type: string, description: Of the newest approved document}
+        document_number: {type: string}
+        document_expiry: {type: string}
+        session: {type: string, description: That the name is from}
+        branch: {type: string}
+        status: {type: string, description: "verified, review, monitored, rejected, former or unverified"}
+        risk: {type: string, description: "low, medium or high"}
+        risk_reason: {type: string}
+        risk_of_rules: {type: string, description: Only if compliance has overridden it}
+        pep: {type: boolean}
+        true_match: {type: boolean, description: Of a list other than one of PEPs}
+        next_review: {type: string, description: Only for verified and monitored customers}
+        since: {type: string, format: date-time}
+        consent_withdrawn_at: {type: string, format: date-time, description: Unless a newer session has a new consent}
+        identities: {type: array, items: {$ref: "#/components/schemas/CustomerIdentity"}}
+        notes: {type: array, items: {$ref: "#/components/schemas/CustomerNote"}}
+        attachments: {type: array, items: {$ref: "#/components/schemas/Attachment"}}
+        test: {type: boolean}
+    CustomerIdentity:
+      type: object
+      required: [sessions]
+      properties:
+        name: {type: string, description: Absent for the sessions in which none was read}
+        birth_date: {type: string}
+        sessions: {type: array, items: {type: string}}
+        withheld: {type: array, items: {type: string}, description: "Those that may show another person, which the data copy leaves out"}
+    CustomerNote:
+      type: object
+      required: [kind, by, at]
+      properties:
+        kind: {type: string, description: "rating, review or consent_withdrawn"}
+        by: {type: string}
+        at: {type: string, format: date-time}
+        text: {type: string}
+        rating: {type: string}
+        next_review: {type: string}
+    Attachment:
+      type: object
+      required: [id, session, name, media_type, bytes, added_at, added_by]
+      properties:
+        id: {type: string}
+        session: {type: string}
+        name: {type: string}
+        media_type: {type: string}
+        bytes: {type: integer, format: int64}
+        internal: {type: boolean}
+        added_at: {type: string, format: date-time}
+        added_by: {type: string}
+    RatingRequest:
+      type: object
+      additionalProperties: false
+      required: [reason]
+      properties:
+        rating: {type: string, maxLength: 16, description: "low, medium or high. Default: that of the rules"}
+        reason: {type: string, minLength: 1, maxLength: 4000}
+        next_review: {type: string, maxLength: 10, description: "An earlier day than the rating gives, as YYYY-MM-DD"}
+    ReviewRequest:
+      type: object
+      additionalProperties: false
+      required: [note]
+      properties:
+        note: {type: string, minLength: 1, maxLength: 4000, description: What was checked and found}
+        next_review: {type: string, maxLength: 10, description: "An earlier day than the rating gives, as YYYY-MM-DD"}
+    SubjectChange:
+      type: object
+      required: [subject]
+      properties:
+        subject: {type: string}
+    DeletionStep:
+      type: object
+      additionalProperties: false
+      required: [step]
+      properties:
+        step: {type: string, maxLength: 16, description: "propose, approve or withdraw"}
+    Detachment:
+      type: object
+      required: [session, step]
+      properties:
+        session: {type: string}
+        step: {type: string}
+        alerts_kept_in: {type: string, description: The monitoring record that has taken over the session's alerts}
+    AdditionalEvents:
+      type: array
+      maxItems: 16
+      items: {type: string, maxLength: 64}
+      description: "Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due"
     WebhookEvent: {type: string, enum: [session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked]}
     WebhookRequest:
       type: object
@@ -6177,8 +6630,10 @@ components:
       required: [url]
       properties:
         url: {type: string, minLength: 1, maxLength: 2048, description: "https://, or http:// to the node itself"}
-        events: {type: array, minItems: 1, maxItems: 6, items: {$ref: "#/components/schemas/WebhookEvent"}, description: "Default: these six. A type of a later release is sent only if it is named"}
+        events: {type: array, maxItems: 6, items: {$ref: "#/components/schemas/WebhookEvent"}, description: "Default: these six. It may be empty if there are `additional_events`"}
         kinds: {type: array, minItems: 1, maxItems: 3, items: {$ref: "#/components/schemas/SessionKind"}, description: "The kinds of session to hear of. Default: all"}
+        additional_events: {$ref: "#/components/schemas/AdditionalEvents"}
+        with_subject_ref: {type: boolean, description: "Each event has your reference for the customer"}
     Webhook:
       type: object
       required: [id, url, created_at, created_by, secrets, waiting, undelivered, dropped]
@@ -6195,6 +6650,8 @@ components:
         undelivered: {type: integer, description: Events that were abandoned after a day and can be sent again}
         dropped: {type: integer, description: Events that were deleted because more than 10000 were waiting or undelivered}
         off: {type: boolean, description: "True if it receives nothing because the tenant's settings name other webhooks. Changing it switches it on"}
+        additional_events: {$ref: "#/components/schemas/AdditionalEvents"}
+        with_subject_ref: {type: boolean, description: "Each event has your reference for the customer"}
     Webhooks:
       type: object
       required: [webhooks]
@@ -6488,6 +6945,9 @@ components:
         metadata: {$ref: "#/components/schemas/Metadata"}
         audit: {$ref: "#/components/schemas/LogHead"}
         test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+        subject_ref: {type: string, description: "Your reference. Only when you read or list sessions with a `Purpose` header, which the audit log records"}
+        check_reference: {type: boolean, description: "The document names somebody other than the customer with this reference. Have the reference checked"}
+        detached_at: {type: string, format: date-time, description: "Of an erased session that was made under the wrong reference. Its subject is not erased"}
     Evidence:
       type: object
       required: [id, slot, media_type, bytes, tries, added_at]
@@ -7742,6 +8202,7 @@ components:
         before: {type: string, format: date-time, description: "Instead of `to`: events before this time"}
         nonce: {type: string, minLength: 8, maxLength: 128, pattern: "^[A-Za-z0-9_.+/=:-]+$"}
         recipient: {type: string, minLength: 1, maxLength: 4096, description: "Public key created by `gatehouse audit keygen`"}
+        names: {type: boolean, description: "Include the names of the staff and API clients that act in the range, unencrypted. Verifiers up to 0.4.0 refuse such a bundle"}
         deleted_tenant: {type: string, maxLength: 64, description: "Export the log of this deleted tenant. Requires the role `platform_admin`"}
     AuditResendRequest:
       type: object

@@ -365,6 +365,11 @@ func (c *Client) DisableUser(ctx context.Context, user string) (*api.User, error
 	return doJSON[api.User](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "users", user}})
 }
 
+// DeleteUser calls POST /v1/users/{user}/deletion: Delete a former user's personal data.
+func (c *Client) DeleteUser(ctx context.Context, key string, user string, body api.DeletionStep) (*api.User, error) {
+	return doJSON[api.User](ctx, c, request{method: http.MethodPost, path: []string{"v1", "users", user, "deletion"}}.withKey(key).withJSON(body))
+}
+
 // ResetUser calls POST /v1/users/{user}/reset: Let a user choose a new way to sign in.
 // The response has a link for setting new credentials, which is shown only once.
 func (c *Client) ResetUser(ctx context.Context, key string, user string) (*api.User, error) {
@@ -506,6 +511,46 @@ func (c *Client) Subject(ctx context.Context, subject string, why api.Purpose) (
 // EraseSubject calls DELETE /v1/subjects/{subject}: Erase a person.
 func (c *Client) EraseSubject(ctx context.Context, subject string, reason api.ErasureReason) (*api.Erasure, error) {
 	return doJSON[api.Erasure](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "subjects", subject}}.withQuery("reason", queryValue(reason)))
+}
+
+// Customers calls GET /v1/customers: List customers.
+func (c *Client) Customers(ctx context.Context, why api.Purpose, status string, risk string, pep bool, trueMatch bool, due string, cursor string, limit int) (*api.Customers, error) {
+	return doJSON[api.Customers](ctx, c, request{method: http.MethodGet, path: []string{"v1", "customers"}}.withPurpose(why).withQuery("status", queryValue(status)).withQuery("risk", queryValue(risk)).withQuery("pep", queryValue(pep)).withQuery("true_match", queryValue(trueMatch)).withQuery("due", queryValue(due)).withQuery("cursor", queryValue(cursor)).withQuery("limit", queryValue(limit)))
+}
+
+// Customer calls GET /v1/subjects/{subject}/record: A customer's record.
+func (c *Client) Customer(ctx context.Context, subject string, why api.Purpose) (*api.Customer, error) {
+	return doJSON[api.Customer](ctx, c, request{method: http.MethodGet, path: []string{"v1", "subjects", subject, "record"}}.withPurpose(why))
+}
+
+// RateCustomer calls POST /v1/subjects/{subject}/rating: Override a customer's risk rating.
+func (c *Client) RateCustomer(ctx context.Context, key string, subject string, why api.Purpose, body api.RatingRequest) (*api.Customer, error) {
+	return doJSON[api.Customer](ctx, c, request{method: http.MethodPost, path: []string{"v1", "subjects", subject, "rating"}}.withKey(key).withPurpose(why).withJSON(body))
+}
+
+// ReviewCustomer calls POST /v1/subjects/{subject}/reviews: Record a periodic review.
+func (c *Client) ReviewCustomer(ctx context.Context, key string, subject string, why api.Purpose, body api.ReviewRequest) (*api.Customer, error) {
+	return doJSON[api.Customer](ctx, c, request{method: http.MethodPost, path: []string{"v1", "subjects", subject, "reviews"}}.withKey(key).withPurpose(why).withJSON(body))
+}
+
+// WithdrawConsent calls POST /v1/subjects/{subject}/consent-withdrawal: Record that a person has withdrawn their consent.
+func (c *Client) WithdrawConsent(ctx context.Context, key string, subject string) (*api.SubjectChange, error) {
+	return doJSON[api.SubjectChange](ctx, c, request{method: http.MethodPost, path: []string{"v1", "subjects", subject, "consent-withdrawal"}}.withKey(key))
+}
+
+// UnlinkSubject calls POST /v1/subjects/{subject}/unlink: Undo the link of a subject to an earlier customer.
+func (c *Client) UnlinkSubject(ctx context.Context, key string, subject string) (*api.SubjectChange, error) {
+	return doJSON[api.SubjectChange](ctx, c, request{method: http.MethodPost, path: []string{"v1", "subjects", subject, "unlink"}}.withKey(key))
+}
+
+// DetachSession calls POST /v1/sessions/{session}/detachment: Detach a session that was made under the wrong reference.
+func (c *Client) DetachSession(ctx context.Context, key string, session string, body api.DeletionStep) (*api.Detachment, error) {
+	return doJSON[api.Detachment](ctx, c, request{method: http.MethodPost, path: []string{"v1", "sessions", session, "detachment"}}.withKey(key).withJSON(body))
+}
+
+// RemoveAttachment calls DELETE /v1/sessions/{session}/attachments/{attachment}: Remove an attachment.
+func (c *Client) RemoveAttachment(ctx context.Context, session string, attachment string) (*api.Attachment, error) {
+	return doJSON[api.Attachment](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "sessions", session, "attachments", attachment}})
 }
 
 // UnlockSubject calls POST /v1/subjects/{subject}/unlock: Give a customer all attempts at re-authentication back.

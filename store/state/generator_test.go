@@ -288,7 +288,7 @@ func (g *generator) windDown() {
 		insist(func() *command.Command { return g.unblock(b.Id) })
 	}
 	for _, id := range g.sessions {
-		if s := g.find(id); s != nil && s.State != state.Erased {
+		if s := g.find(id); s != nil && (s.State != state.Erased || s.DetachedNs != 0) {
 			insist(func() *command.Command { return g.erase(s.Subject) })
 		}
 	}

@@ -100,6 +100,9 @@ func (m *restoreMerger) reportCluster() error {
 		if then != nil && !proto.Equal(then.Tariff, now.Tariff) {
 			m.report.add(tenantKept, now.Id, "tariff", "The tariff is the newest one.")
 		}
+		if !proto.Equal(&command.Tenant{Deletions: then.GetDeletions()}, &command.Tenant{Deletions: now.Deletions}) {
+			m.report.add(tenantKept, now.Id, "deletions", "The proposals to detach sessions and to delete users are the newest ones.")
+		}
 		if then != nil && !proto.Equal(&command.Tenant{Exports: then.Exports}, &command.Tenant{Exports: now.Exports}) {
 			m.report.add(tenantKept, now.Id, "exports", "Later exports stay on record: their files still exist.")
 		}

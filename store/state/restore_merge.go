@@ -449,6 +449,7 @@ func (m *restoreMerger) mergeSubjects() error {
 				err = a.store(subjects, k, u)
 			}
 			if (len(now.Notes) != len(u.Notes) || now.ConsentWithdrawnNs != u.ConsentWithdrawnNs) && err == nil { // nobody will withdraw their consent again
+				m.report.add(notesKept, u.Tenant, u.Id, "Later ratings, reviews and withdrawals of consent stay.")
 				u.Notes, u.ConsentWithdrawnNs = now.Notes, now.ConsentWithdrawnNs
 				err = a.store(subjects, k, u)
 			}

@@ -42,6 +42,7 @@ const (
 	sessionDetached
 	picturesDeleted
 	relationshipKept
+	notesKept
 	blocklistRemoved
 	blocklistGone
 	clientRevoked
@@ -87,6 +88,7 @@ var reportKinds = [...]struct{ name, rest string }{
 	sessionDetached:  {"session_detached", "sessions stay detached"},
 	picturesDeleted:  {"pictures_deleted", "sessions may lack pictures"},
 	relationshipKept: {"relationship_kept", "relationships stay as they were set later"},
+	notesKept:        {"notes_kept", "customers keep later ratings, reviews or withdrawals of consent"},
 	blocklistRemoved: {name: "blocklist_entry_removed"},
 	blocklistGone:    {name: "blocklist_entry_gone"},
 	clientRevoked:    {name: "client_revoked"},

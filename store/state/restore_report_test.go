@@ -12,7 +12,7 @@ import (
 	"gatehouse/store/testtier"
 )
 
-const erasureKinds = "subject_erased subject_deleted_by_retention blocklist_entry_removed "
+const erasureKinds = "session_detached subject_erased subject_deleted_by_retention blocklist_entry_removed "
 
 const trustKinds = "trust_store_kept trust_change_gone "
 
@@ -26,7 +26,7 @@ var reportedAs = map[string]string{
 	"heads": "audit_log_kept", "leaves": "audit_log_kept", "hashes": "audit_log_kept", "cosignatures": "audit_log_kept",
 	"openings": erasureKinds + "audit_log_kept",
 	"shards":   "keys_kept", "renewals": "keys_kept", "erasures": "keys_kept",
-	"subjects": erasureKinds + trustKinds + "keys_kept relationship_kept list_kept", "blocked": "blocklist_entry_removed",
+	"subjects": erasureKinds + trustKinds + "keys_kept relationship_kept notes_kept list_kept", "blocked": "blocklist_entry_removed",
 	"blobs":  erasureKinds + trustKinds + "list_kept",
 	"outbox": erasureKinds + "webhook_removed", "given_up": erasureKinds + "webhook_removed", "backlogs": erasureKinds + "webhook_removed",
 	"deadlines":  erasureKinds + "hold_expired hold_kept relationship_kept retention_gone signed_out webhook_removed list_kept",
@@ -35,6 +35,7 @@ var reportedAs = map[string]string{
 	"applicants": erasureKinds, "metadata": erasureKinds, "jobs": erasureKinds, "cases": erasureKinds, "case_queue": erasureKinds, "case_claims": erasureKinds,
 	"desks": erasureKinds, "awaited": erasureKinds, "usages": erasureKinds, "judgements": erasureKinds, "identities": erasureKinds, "raised": erasureKinds,
 	"screening_history": erasureKinds, "statistics": erasureKinds, "meta/statistics_since": "cluster_kept",
+	"meta/reviews_since": "cluster_kept", "by_subject": "session_detached",
 
 	"meta/tier": "cluster_kept", "meta/tier_usage": "", "meta/tier_report": "", "tiered": "", "tier_deletions": "",
 

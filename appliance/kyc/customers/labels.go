@@ -2,20 +2,17 @@ package customers
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"reflect"
 	"slices"
 	"strconv"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/id"
-	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -70,7 +67,7 @@ func collectLabels(ids []string, read func(string) (records.Label, error)) (map[
 		switch l, err := read(one); {
 		case err == nil:
 			all[one] = l
-		case !isUnreadable(err):
+		case !records.IsUnreadable(err):
 			return nil, err
 		}
 	}
@@ -102,8 +99,8 @@ func (s *Service) label(tenant, object string) (records.Label, error) {
 	return s.store.Label(tenant, row.Subject, row.Id)
 }
 
-// tellerLabel returns the reference of a session within the caller's reach, and the name on that session's own document.
-// Any name on file, such as that of a re-authentication, would tell whose a mistyped reference is.
+// tellerLabel returns the reference of a session within the caller's reach, and the name on the document if the caller
+// has started the session. Any other name, such as that of a re-authentication, would tell whose a mistyped reference is.
 func (s *Service) tellerLabel(c access.Caller, session string) (records.Label, error) {
 	row, err := s.store.Session(c.Tenant, session)
 	if err != nil {
@@ -117,7 +114,7 @@ func (s *Service) tellerLabel(c access.Caller, session string) (records.Label, e
 		return records.Label{}, err
 	}
 	l := records.Label{Subject: row.Subject}
-	if l.Reference, err = records.OpenReference(u, subject); err != nil || !state.NeedsDocument(row.Kind) {
+	if l.Reference, err = records.OpenReference(u, subject); err != nil || !state.NeedsDocument(row.Kind) || row.CreatedBy != c.Client {
 		return l, err
 	}
 	h, err := s.store.History(u, c.Tenant, row.Id)
@@ -129,12 +126,6 @@ func (s *Service) tellerLabel(c access.Caller, session string) (records.Label, e
 	})
 	l.Name = (&records.History{Queries: read}).Current().Name
 	return l, nil
-}
-
-// isUnreadable reports whether err concerns only one person's data, which is missing, erased or damaged.
-func isUnreadable(err error) bool {
-	return errors.Is(err, keys.ErrErased) || errors.Is(err, problem.New(problem.NotFound, "")) ||
-		errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, problem.New(problem.Damaged, ""))
 }
 
 // auditLabels records that a list showed names. Until an upgrade is finalised it uses an action that older nodes know.

@@ -288,7 +288,7 @@ func (s *Service) RecordOf(c access.Caller, subject string) (*Record, error) {
 }
 
 func requireStaff(c access.Caller) error {
-	if c.HasRole(access.Reviewer) || c.HasRole(access.Compliance) {
+	if maySeeNames(c) {
 		return nil
 	}
 	return problem.New(problem.Forbidden, "only reviewers and compliance can see and change a customer's record")

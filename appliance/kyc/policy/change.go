@@ -267,6 +267,9 @@ func (m *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 		return nil, err
 	}
 	p := &command.Policy{Tenant: c.Tenant, Sealed: sealed, Sum: d.sum[:]}
+	if kind == state.Rules {
+		p.RiskSum = d.Rules.Risk().Sum()
+	}
 	if kind == state.Settings {
 		p.Second, p.Without = d.Settings.Changes.Second, d.Settings.Screening.Without
 		p.CoolingOffHours, p.RefuseSameCreator = uint32(d.Settings.FourEyes.CoolingOffHours), d.Settings.FourEyes.RefuseSameCreator

@@ -132,7 +132,9 @@ func ShortReason(code string) string {
 	case "screening.not_searched":
 		return "Screening incomplete"
 	case state.ReasonDoubted:
-		return "Approval doubted"
+		return "Opened by compliance"
+	case state.ReasonAppealed:
+		return "Appeal"
 	case state.ReasonSameFace:
 		return "Face of a true match"
 	case "screening.pep":

@@ -23,13 +23,6 @@ import (
 	"gatehouse/store/state"
 )
 
-// describe returns a webhook as the API and the console show it.
-func describe(w *command.Webhook, b *command.Backlog) *api.Webhook {
-	return &api.Webhook{Id: w.Id, Url: w.Url, CreatedAt: time.Unix(0, w.CreatedNs).UTC(), CreatedBy: w.CreatedBy, Secrets: len(w.Secrets), Off: opt.Of(w.Off),
-		Events: opt.Slice(opt.Strings[api.WebhookEvent](w.Types)), Kinds: opt.Slice(opt.Strings[api.SessionKind](w.Kinds)),
-		Waiting: int(b.GetWaiting()), Undelivered: int(b.GetGivenUp()), Dropped: int(b.GetDropped())}
-}
-
 // Subscription says what a webhook is told.
 type Subscription struct {
 	Types []string // of events; empty: the default ones
@@ -42,7 +35,7 @@ func (n *Notifier) checkSubscription(s Subscription) error {
 	if err := cmp.Or(checkTypes(s.Types), n.checkKinds(s.Kinds)); err != nil {
 		return err
 	}
-	if !s.Reference && !slices.ContainsFunc(s.Types, func(t string) bool { return !slices.Contains(state.DefaultEventTypes(), t) }) {
+	if !s.Reference && !slices.ContainsFunc(s.Types, isAdditional) {
 		return nil
 	}
 	return n.records().RequireCustomerRecords("a webhook cannot get references, or events about corrections and customers,")
@@ -97,7 +90,7 @@ func (n *Notifier) newRow(c access.Caller, address string, types, kinds []string
 // another one can be added.
 func (n *Notifier) NewRow(c access.Caller, address string, types, kinds []string) (*command.Webhook, error) {
 	w, _, err := n.newRow(c, address, types, kinds)
-	return w, err
+	return w, cmp.Or(err, n.checkSubscription(Subscription{Types: types}))
 }
 
 // changeEvent returns the audit event for a change. It records only the URL's host, because the URL may
@@ -362,3 +355,18 @@ func (n *Notifier) decryptSecrets(owner *command.Tenant, w *command.Webhook) ([]
 func secretPlace(webhook string) keys.FieldLocation {
 	return keys.FieldLocation{Table: "webhooks", Field: "secret", Row: webhook, Version: 1}
 }
+
+// describe returns a webhook as the API and the console show it.
+func describe(w *command.Webhook, b *command.Backlog) *api.Webhook {
+	out := &api.Webhook{Id: w.Id, Url: w.Url, CreatedAt: time.Unix(0, w.CreatedNs).UTC(), CreatedBy: w.CreatedBy, Secrets: len(w.Secrets), Off: opt.Of(w.Off),
+		WithSubjectRef: opt.Of(w.WithReference), Kinds: opt.Slice(opt.Strings[api.SessionKind](w.Kinds)),
+		Waiting: int(b.GetWaiting()), Undelivered: int(b.GetGivenUp()), Dropped: int(b.GetDropped())}
+	if len(w.Types) > 0 { // the enum of events is closed, because a generated client fails on a value that it does not know
+		isUsual := func(t string) bool { return !isAdditional(t) }
+		out.Events = new(append([]api.WebhookEvent{}, opt.Strings[api.WebhookEvent](slices.DeleteFunc(slices.Clone(w.Types), isAdditional))...))
+		out.AdditionalEvents = opt.Slice(slices.DeleteFunc(slices.Clone(w.Types), isUsual))
+	}
+	return out
+}
+
+func isAdditional(event string) bool { return !slices.Contains(state.DefaultEventTypes(), event) }

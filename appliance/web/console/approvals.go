@@ -117,6 +117,9 @@ func (v *requestContext) closedRequest() (*ui.Trouble, error) {
 func (v *requestContext) describeCaseRequest(a *ui.Approval, r *approval.Request) {
 	a.Link, a.Reasons = "/console/cases/"+state.CaseID(r.Session), v.reasonBadges(r.Reasons)
 	switch r.Kind {
+	case approval.Detachment:
+		a.Title, a.Icon, a.Link = "Detach a verification", "erase", "/console/sessions/"+r.Session+"/correct"
+		a.Text = "It was made under the wrong reference. Its pictures and data would be deleted."
 	case approval.SecondReview:
 		a.Title, a.Icon, a.Text = "Second review", "queue", "One reviewer has decided. A second must decide without seeing that decision."
 	case approval.Acceptance:
@@ -165,6 +168,9 @@ func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Reque
 			added, removed := s.Pending.Totals()
 			a.Text = fmt.Sprintf("Items: %d added, %d removed. CSCAs: %d added, %d removed.", len(s.Pending.Added), len(s.Pending.Removed), added, removed)
 		}
+	case approval.UserDeletion:
+		a.Title, a.Icon, a.Link = "Delete a former user", "erase", "/console/staff"
+		a.Text = "The name and login of " + v.Staff.Name(v.who.Tenant, r.User) + " would be deleted for good. The audit log keeps the ID."
 	case approval.TenantAction:
 		describeTenantRequest(a, r)
 	case approval.BackupChange:

@@ -44,6 +44,9 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 	if err := v.addAssignees(p, c); err != nil {
 		return nil, err
 	}
+	if err := v.addCustomerToCase(p, c); err != nil {
+		return nil, err
+	}
 	mayBlock := v.mayOpen("blockFace") && (hasEvidence(s.Session, state.SlotSelfie) || s.Session.DiscardSelfie)
 	switch {
 	case c.Claimed() && c.Holder.Id == v.who.Client:

@@ -35,7 +35,7 @@ func TestCaseShowsTheChip(t *testing.T) {
 	at, p := "/console/cases/"+a.Text(t, "case"), employ(t, n, home, "Rita Meyer", access.Reviewer)
 	p.post(t, at+"/claim", nil).want(t, 303)
 	page, portrait := p.get(t, at).want(t, 200).page, "/console/sessions/"+id+"/pictures/chip?purpose=review"
-	for _, text := range []string{"Suspected: wrong response", "Chip is not a copy", "Chip and print", "Waived: signed under the test CSCA", portrait} {
+	for _, text := range []string{"Suspected: wrong response", "Chip cloning: suspected", "Chip and print", "Waived: signed under the test CSCA", portrait} {
 		if !strings.Contains(page, text) {
 			t.Errorf("the page lacks %q", text)
 		}

@@ -135,6 +135,11 @@ func (v *requestContext) applyDecision(of string) (*review.Case, error) {
 		if d.Reason == "" {
 			return nil, problem.New(problem.BadValue, "a decision needs a reason").WithField("reason").WithAdvice("choose a reason (keyboard shortcut: g)")
 		}
+		if d.Reason == state.ReasonSameOnFile {
+			if err := v.checkLinkConfirmed(of); err != nil {
+				return nil, err
+			}
+		}
 		return v.Reviews.Decide(v.ctx(), v.who, of, d, v.idem)
 	case escalate:
 		return v.Reviews.Escalate(v.ctx(), v.who, of, note, v.idem)

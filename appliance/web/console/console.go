@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/batch"
@@ -73,6 +74,10 @@ type Config struct {
 	ReceiveTrust func(http.ResponseWriter, *http.Request) (change trust.Change, release func(), err error)
 	// ParseSession validates the request for a new session, as the API does.
 	ParseSession func(api.SessionRequest, time.Time) (session.Request, error)
+	// ExportCustomers is ExportSessions for customers.
+	ExportCustomers func(w http.ResponseWriter, r *http.Request, c access.Caller, q customers.Query, separator rune) error
+	// SendAttachment responds with an attachment as a download.
+	SendAttachment func(w http.ResponseWriter, r *http.Request, c access.Caller, session, attachment string) error
 	// ExportSessions streams the sessions that match a query as CSV, within the limit on concurrent exports.
 	ExportSessions func(w http.ResponseWriter, r *http.Request, c access.Caller, q session.Query, separator rune) error
 	// Endpoint returns the API's URL and the certificate to trust (DER), for somebody who has opened the console at host.

@@ -43,7 +43,7 @@ func (v *requestContext) showCustomer() error {
 	if err != nil {
 		return err
 	}
-	p.Name, p.Reference, p.Since, p.Erased, p.Linked = u.Label.Name, u.Reference, timeFromNs(u.CreatedNs), timeFromNs(u.ErasedNs), u.Linked
+	p.Name, p.Reference, p.Since, p.Erased = u.Label.Name, u.Reference, timeFromNs(u.CreatedNs), timeFromNs(u.ErasedNs)
 	p.MayAudit = v.mayOpen("openAudit")
 	if err := v.addSessions(p, u); err != nil {
 		return err
@@ -137,6 +137,9 @@ func (v *requestContext) addProfile(p *ui.Customer, u *customers.Profile) (err e
 	if u.Held {
 		p.Badges = append(p.Badges, ui.Status{Text: "Legal hold", Tone: "warn", Icon: "lock"})
 	}
+	if err := v.addRecord(p, u); err != nil {
+		return err
+	}
 	p.Report = kycReportForm("/console/customers/"+p.ID, p.Purpose)
 	holds, err := v.Reporting.Holds(v.ctx(), v.who, p.ID)
 	finishTimeline(p, holds)
@@ -172,6 +175,8 @@ func identitySource(u *customers.Profile) string {
 		return "The identity is damaged and cannot be read"
 	case u.Label.Source == "":
 		return "No name has been read or entered"
+	case u.Monitoring.GetAlertsOf() != "":
+		return "Kept for the alerts of a detached verification"
 	case u.Entered:
 		return "Entered or corrected by a reviewer"
 	case u.Document == nil:

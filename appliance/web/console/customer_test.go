@@ -65,7 +65,7 @@ func TestFindCustomers(t *testing.T) {
 			t.Errorf("the audit log has the search text: %v", l)
 		}
 	}
-	if shown != 7 || strings.Contains(strings.ToLower(n.Log()), "quellm") {
+	if shown != 9 || strings.Contains(strings.ToLower(n.Log()), "quellm") {
 		t.Errorf("6 searches and a list left %d events, or the node's log has the search text", shown)
 	}
 }

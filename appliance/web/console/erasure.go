@@ -49,6 +49,12 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 		}
 		p.Seen += strings.Repeat("*", len(p.TrueMatches))
 	}
+	if p.Identities, err = v.identitiesOf(u.Id); err != nil {
+		return nil, err
+	}
+	if n := len(p.Identities); n > 1 {
+		p.Seen += strings.Repeat("+", n)
+	}
 	p.Blocked, err = v.Faces.CountBlocked(v.ctx(), v.who, u.AllSessions)
 	return p, err
 }
@@ -92,7 +98,7 @@ func (v *requestContext) eraseIfConfirmed(p *ui.Erasure) error {
 	case in.Get("confirm") != p.ID:
 		return problem.New(problem.BadValue, "confirm that this person may be erased").WithField("confirm")
 	case !p.Held && p.Seen != "" && in.Get("seen") != p.Seen: // a hold is the better reason to give
-		return problem.New(problem.BadValue, "the open cases or true matches of this customer have changed, so nothing was erased").WithField("confirm").
+		return problem.New(problem.BadValue, "the open cases, true matches or identities of this customer have changed, so nothing was erased").WithField("confirm").
 			WithAdvice("read the warnings, and confirm again")
 	}
 	_, _, err := v.Subjects.Erase(v.ctx(), v.who, p.ID, in.Get("reason"))

@@ -21,6 +21,7 @@ func helpFor(path string) string {
 		{newVerificationPath, "docs/compliance/console.md#verify-a-customer-by-upload"},
 		{sendLinkPath, "docs/compliance/console.md#send-the-customer-a-link"},
 		{exportPath, "docs/compliance/console.md#export"},
+		{"/console/customers", "docs/compliance/customers.md"},
 		{"/console/sessions", "docs/compliance/console.md#find-a-customer"},
 		{"/console/find", "docs/compliance/console.md#find-a-customer"},
 		{"/console/customers", "docs/compliance/console.md#find-a-customer"},

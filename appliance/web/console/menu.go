@@ -58,6 +58,10 @@ func (v *requestContext) menu() (all []ui.MenuItem) {
 		switch m.operation {
 		case "openQueue":
 			item.Count = v.queueSize()
+		case "openSessions":
+			if v.mayOpen("openCustomers") { // tellers see only verifications
+				item.Path = customersPath
+			}
 		case "openApprovals":
 			item.Count = v.approvalCount()
 		}

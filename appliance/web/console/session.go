@@ -1,15 +1,12 @@
 package console
 
 import (
-	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/review/wording"
@@ -37,9 +34,8 @@ func (v *requestContext) showSession() error {
 	if session.IsStaff(v.who) { // branch staff can open neither
 		p.Case, p.Customer = s.Case, s.Subject
 	}
-	if s.State == state.Approved && s.Case == "" && v.who.HasRole(access.Compliance) {
-		p.Doubt, p.Key = state.CaseID(s.Id), rand.Text()
-	}
+	p.MayCorrect, p.CheckReference, p.Detached = s.State != state.Erased && !state.IsMonitoring(s.Session), s.CheckReference, s.DetachedNs != 0
+	p.AlertsOf = s.AlertsOf
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
 	if s.Branch != state.BranchStaff {
 		p.Branch = s.Branch
@@ -176,7 +172,7 @@ func decisionView(d *records.Decision) *ui.Decision {
 	out := &ui.Decision{Outcome: stateText(d.Outcome), Assurance: d.Assurance.String(), Rules: d.Rules, NotScreened: d.NotScreened(),
 		Location: d.Location.String()}
 	if d.Score != nil {
-		out.Score = fmt.Sprintf("%.0f of 100", *d.Score)
+		out.Score = wording.Score(*d.Score)
 	}
 	for _, r := range d.Reasons {
 		text := toSentence(wording.WithoutAdvice(r.Text))
@@ -203,7 +199,7 @@ func decisionView(d *records.Decision) *ui.Decision {
 
 // signalView formats a signal for display.
 func signalView(s *engine.Signal) ui.SignalRow {
-	m := ui.SignalRow{Name: ruleset.Label(s.Name), Note: wording.Note(s), Result: ui.Unavailable}
+	m := ui.SignalRow{Name: wording.Finding(s), Note: wording.Note(s), Result: ui.Unavailable}
 	switch s.Status {
 	case engine.Passed:
 		m.Result = ui.Passed

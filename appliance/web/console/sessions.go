@@ -58,7 +58,7 @@ func sessionStatus(s string) ui.Status {
 
 func (v *requestContext) showSessions() error {
 	in := v.r.URL.Query()
-	p := &ui.Search{Form: newForm(), SessionFilter: filterView(in), MayStart: v.mayOpen("openNewVerification")}
+	p := &ui.Search{Form: newForm(), SessionFilter: filterView(in), MayStart: v.mayOpen("openNewVerification"), Tabs: v.customerTabs("/console/sessions")}
 	if v.mayOpen("openExport") {
 		p.Export = exportPath + "?" + in.Encode()
 	}
@@ -191,16 +191,13 @@ func (v *requestContext) showExport() error {
 }
 
 func (v *requestContext) exportSessions() error {
-	in, separator := v.r.PostForm, ','
-	if in.Get("separator") == "semicolon" {
-		separator = ';'
-	}
+	in := v.r.PostForm
 	q, err := parseFilter(in)
 	if err == nil && v.requirePurpose(in.Get("purpose")) != nil {
 		err = problem.New(problem.BadValue, "choose the purpose of the export").WithField("purpose")
 	}
 	if err == nil {
-		err = v.ExportSessions(v.w, v.r, v.who, q, separator)
+		err = v.ExportSessions(v.w, v.r, v.who, q, csvSeparator(in))
 	}
 	if err != nil {
 		return &formError{exportTitle, v.exportPage(in), err}

@@ -33,8 +33,12 @@ func (v *requestContext) staffPage(after string) (*ui.Staff, error) {
 	}
 	p := &ui.Staff{Form: newForm(), Roles: v.roleOptions(nil)}
 	for _, u := range all {
+		if u.DeletedNs != 0 {
+			continue
+		}
 		p.People = append(p.People, ui.Person{ID: u.Id, Login: u.Login, Name: u.Name, State: u.State, Roles: v.roleOptions(u.Roles),
-			Branch: u.Branch, OwnBranch: u.OwnBranch, Logins: u.Logins, Disabled: u.State == staff.IsDisabled})
+			Branch: u.Branch, OwnBranch: u.OwnBranch, Logins: u.Logins, Disabled: u.State == staff.IsDisabled, DeletionProposed: u.Deletion != nil,
+			MayApproveDeletion: u.Deletion != nil && u.Deletion.By.GetId() != v.who.Client})
 	}
 	if len(all) == usersPerPage {
 		p.Next = "/console/staff?after=" + all[usersPerPage-1].Id
@@ -100,4 +104,8 @@ func (v *requestContext) finishUserAction(u *staff.User, err error) error {
 	}
 	p.Link, p.For = v.visitor().Origin+staff.LinkPath+u.Link, cmp.Or(u.Name, u.Login, u.Id)
 	return v.render("Staff and roles", p)
+}
+
+func (v *requestContext) deleteUser() error {
+	return v.finishUserAction(v.Staff.Delete(v.ctx(), v.who, v.r.PathValue("user"), v.r.PostForm.Get("step"), v.idem))
 }

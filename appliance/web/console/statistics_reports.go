@@ -122,7 +122,7 @@ func fillFraud(p *ui.Reports, f *figures) error {
 func scoreChart(h statistics.Histogram, earlier []statistics.Histogram) ui.Chart {
 	name := ruleset.Label(h.Score)
 	if h.Score == statistics.DecisionScore {
-		name = "Overall score"
+		name, h.Min, h.Max = "Overall score", h.Min/100, h.Max/100 // as in wording.Score
 	}
 	p := ui.Plot{Title: fmt.Sprintf("%s (pack %s)", name, h.Pack), Heading: "Score", Measure: ui.Shares, Empty: noVerifications}
 	edge := func(i int) float64 {

@@ -24,7 +24,7 @@ func (v *requestContext) webhooksPage() (*ui.Webhooks, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Webhooks{Integration: v.newIntegration(), WebhookForm: webhookForm("", nil, nil)}
+	p := &ui.Webhooks{Integration: v.newIntegration(), WebhookForm: webhookForm("", webhook.Subscription{})}
 	for _, w := range all {
 		p.Webhooks = append(p.Webhooks, v.webhookView(w))
 	}
@@ -77,18 +77,19 @@ func (v *requestContext) webhookView(w api.Webhook) api.Webhook {
 	return w
 }
 
-func webhookForm(address string, types, kinds []string) ui.WebhookForm {
-	f := ui.WebhookForm{URL: address}
+func webhookForm(address string, s webhook.Subscription) ui.WebhookForm {
+	f := ui.WebhookForm{URL: address, Reference: s.Reference}
 	texts := map[string]string{state.EventDecided: "A verification is decided", state.EventReturned: "Another picture is needed",
 		state.EventFailed: "A verification has failed", state.EventExpired: "A verification has expired", state.EventErased: "A verification is erased",
-		state.EventStaffAsked: "A customer asks for staff"}
+		state.EventStaffAsked: "A customer asks for staff", state.EventRectified: "A name is corrected", state.EventUnlinked: "Two records are separated",
+		state.EventConsentWithdrawn: "Consent is withdrawn", state.EventDue: "A review is due, or a document expires"}
 	names := map[string]string{state.KindIdentity: "Identity verifications", state.KindReauthentication: "Re-authentications",
 		state.KindDocument: "Document checks"}
 	for _, k := range state.WebhookKinds() {
-		f.Kinds = append(f.Kinds, ui.Option{Value: k, Text: names[k], Chosen: slices.Contains(kinds, k)})
+		f.Kinds = append(f.Kinds, ui.Option{Value: k, Text: names[k], Chosen: slices.Contains(s.Kinds, k)})
 	}
 	for _, t := range state.WebhookEventTypes() {
-		f.Events = append(f.Events, ui.Option{Value: t, Text: cmp.Or(texts[t], t), Chosen: slices.Contains(types, t)})
+		f.Events = append(f.Events, ui.Option{Value: t, Text: cmp.Or(texts[t], t), Chosen: slices.Contains(s.Types, t)})
 	}
 	return f
 }
@@ -132,7 +133,8 @@ func deliveryFailureText(code string) string {
 // webhookDetail returns a webhook's page without its deliveries. It has the secret only if that was just created.
 func (v *requestContext) webhookDetail(w *api.Webhook) (*ui.WebhookDetail, error) {
 	p := &ui.WebhookDetail{Integration: v.newIntegration(), Webhook: v.webhookView(*w),
-		WebhookForm: webhookForm(w.Url, opt.Strings[string](opt.Value(w.Events)), opt.Strings[string](opt.Value(w.Kinds)))}
+		WebhookForm: webhookForm(w.Url, webhook.Subscription{Kinds: opt.Strings[string](opt.Value(w.Kinds)), Reference: opt.Value(w.WithSubjectRef),
+			Types: append(opt.Strings[string](opt.Value(w.Events)), opt.Value(w.AdditionalEvents)...)})}
 	e, err := v.Policies.WebhookEffectOfVersion(v.who.Tenant, nil)
 	if err != nil {
 		return nil, err
@@ -146,7 +148,7 @@ func (v *requestContext) addWebhook(p *ui.Webhooks) error {
 	if err := v.checkFirstSubmission(); err != nil {
 		return err
 	}
-	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"], v.r.PostForm["kind"])
+	p.WebhookForm = webhookForm(v.typed("url"), v.subscription())
 	if err := v.checkDuplicate(&p.WebhookForm, ""); err != nil {
 		return err
 	}
@@ -162,7 +164,7 @@ func (v *requestContext) addWebhook(p *ui.Webhooks) error {
 }
 
 func (v *requestContext) changeWebhook(p *ui.WebhookDetail) error {
-	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"], v.r.PostForm["kind"])
+	p.WebhookForm = webhookForm(v.typed("url"), v.subscription())
 	if err := v.checkDuplicate(&p.WebhookForm, p.Webhook.Id); err != nil {
 		return err
 	}

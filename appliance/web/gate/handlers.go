@@ -38,6 +38,7 @@ func New(c Config) (*Handlers, error) {
 		Export: server.SendBundle, Alone: server.RunLimited, Receive: server.ReceiveList, ReceivePack: server.ReceivePack, Stopping: c.Stopping,
 		ExportSubject: server.SendSubjectExport, Reporting: c.Reporting, SendReport: rest.SendReport,
 		ReceiveForm: server.ReceiveForm, ParseSession: rest.ParseSessionRequest, ExportSessions: server.SendSessionExport, Backup: c.Backup,
+		ExportCustomers: server.SendCustomerExport, SendAttachment: server.SendAttachment,
 		ReceiveTrust: server.ReceiveTrust, ReceiveCustomers: server.ReceiveCustomers, SendScreening: server.SendScreening,
 	})
 	if err != nil {

@@ -172,7 +172,7 @@ func parseAuditRange(in *api.AuditRange) (out auditlog.Range, err error) {
 			return out, problem.New(problem.BadValue, "%s must be a size of the log", f.name).WithField(f.name)
 		}
 	}
-	out.From, out.To = in.From, in.To
+	out.From, out.To, out.Names = in.From, in.To, opt.Value(in.Names)
 	if out.After, out.Before, err = parseTimeRange(in.After, in.Before); err != nil {
 		return out, err
 	}

@@ -116,7 +116,7 @@ func (s *Server) getChip(r *request, id string, params api.GetChipParams) error 
 		return err
 	}
 	r.w.Header().Set("Content-Disposition", `attachment; filename="chip.zip"`)
-	s.sendEvidence(r, e, data)
+	s.sendEvidence(r.w, r.who, e.Class, data)
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"io"
 	"mime"
 	"net/http"
 	"regexp"
@@ -111,27 +112,42 @@ func (s *Server) findSessions(r *request, q session.Query, in *api.ListSessionsP
 		return nil, err
 	}
 	rows, last, err := s.Sessions.Find(r.ctx, r.who, q)
-	return s.sessionsPage(r, rows, opt.If(encodeCursor(last+mark), last != "")), err
+	return s.sessionsPage(r, rows, opt.If(encodeCursor(last+mark), last != ""), err)
 }
 
-func (s *Server) sessionsPage(r *request, rows []*command.Session, next *string) *api.Sessions {
+// sessionsPage converts a page of sessions, unless listing them has failed.
+func (s *Server) sessionsPage(r *request, rows []*command.Session, next *string, err error) (*api.Sessions, error) {
+	if err != nil {
+		return nil, err
+	}
+	references, err := s.Sessions.References(r.ctx, r.who, rows...)
 	said := s.responseOptionsFor(r)
-	all := convertAll(rows, func(row *command.Session) api.Session { return sessionResponse(&session.Session{Session: row}, said) })
-	return &api.Sessions{Sessions: all, Next: next}
+	return &api.Sessions{Next: next, Sessions: convertAll(rows, func(row *command.Session) api.Session {
+		out := sessionResponse(&session.Session{Session: row}, said)
+		out.SubjectRef = opt.Of(references[row.Id])
+		return out
+	})}, err
 }
 
 // SendSessionExport responds with the sessions that match a query, as CSV. It is for the console: programs page
 // through GET /v1/sessions.
 func (s *Server) SendSessionExport(w http.ResponseWriter, r *http.Request, c access.Caller, q session.Query, separator rune) error {
+	return s.sendCSV(w, r, c, "verifications", func(ctx context.Context) (func(io.Writer) error, error) {
+		return s.Sessions.Export(ctx, c, q, separator)
+	})
+}
+
+// sendCSV streams the file that export prepares. what begins the file's name.
+func (s *Server) sendCSV(w http.ResponseWriter, r *http.Request, c access.Caller, what string, export func(context.Context) (func(io.Writer) error, error)) error {
 	return s.withExportSlot(c.Tenant, func() error {
 		ctx, cancel := context.WithCancel(r.Context())
 		defer cancel()
 		defer context.AfterFunc(s.Stopping, cancel)()
-		write, err := s.Sessions.Export(ctx, c, q, separator)
+		write, err := export(ctx)
 		if err != nil {
 			return err
 		}
-		name := "verifications-" + s.Now().UTC().Format(time.DateOnly) + ".csv"
+		name := what + "-" + s.Now().UTC().Format(time.DateOnly) + ".csv"
 		w.Header().Set("Content-Type", "text/csv; charset=utf-8")
 		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
 		if err := write(&steadyWriter{w, http.NewResponseController(w)}); err != nil {

@@ -713,6 +713,20 @@ func (o operations) DisableUser(w http.ResponseWriter, req *http.Request, user s
 	})
 }
 
+func (o operations) DeleteUser(w http.ResponseWriter, req *http.Request, user string, params api.DeleteUserParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		var in api.DeletionStep
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.deleteUser(r, user, in)
+		return respond[api.User](r, out, err)
+	})
+}
+
 func (o operations) ResetUser(w http.ResponseWriter, req *http.Request, user string, params api.ResetUserParams) {
 	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
 		if err := r.requireNoBody(); err != nil {
@@ -1220,6 +1234,132 @@ func (o operations) EraseSubject(w http.ResponseWriter, req *http.Request, subje
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.eraseSubject(r, subject, params)
 		return respond[api.Erasure](r, out, err)
+	})
+}
+
+func (o operations) ListCustomers(w http.ResponseWriter, req *http.Request, params api.ListCustomersParams) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		if err := checkPurpose(&params.Purpose); err != nil {
+			return err
+		}
+		out, err := o.s.listCustomers(r, params)
+		return respond[api.Customers](r, out, err)
+	})
+}
+
+func (o operations) ExportCustomers(w http.ResponseWriter, req *http.Request, params api.ExportCustomersParams) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		if err := checkPurpose(&params.Purpose); err != nil {
+			return err
+		}
+		return o.s.exportCustomers(r, params)
+	})
+}
+
+func (o operations) GetCustomer(w http.ResponseWriter, req *http.Request, subject string, params api.GetCustomerParams) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		if err := checkPurpose(&params.Purpose); err != nil {
+			return err
+		}
+		out, err := o.s.getCustomer(r, subject)
+		return respond[api.Customer](r, out, err)
+	})
+}
+
+func (o operations) RateCustomer(w http.ResponseWriter, req *http.Request, subject string, params api.RateCustomerParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		if err := checkPurpose(&params.Purpose); err != nil {
+			return err
+		}
+		var in api.RatingRequest
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.rateCustomer(r, subject, in)
+		return respond[api.Customer](r, out, err)
+	})
+}
+
+func (o operations) ReviewCustomer(w http.ResponseWriter, req *http.Request, subject string, params api.ReviewCustomerParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		if err := checkPurpose(&params.Purpose); err != nil {
+			return err
+		}
+		var in api.ReviewRequest
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.reviewCustomer(r, subject, in)
+		return respond[api.Customer](r, out, err)
+	})
+}
+
+func (o operations) WithdrawConsent(w http.ResponseWriter, req *http.Request, subject string, params api.WithdrawConsentParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		if err := r.requireNoBody(); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.withdrawConsent(r, subject)
+		return respond[api.SubjectChange](r, out, err)
+	})
+}
+
+func (o operations) UnlinkSubject(w http.ResponseWriter, req *http.Request, subject string, params api.UnlinkSubjectParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		if err := r.requireNoBody(); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.unlinkSubject(r, subject)
+		return respond[api.SubjectChange](r, out, err)
+	})
+}
+
+func (o operations) DetachSession(w http.ResponseWriter, req *http.Request, session string, params api.DetachSessionParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		var in api.DeletionStep
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.detachSession(r, session, in)
+		return respond[api.Detachment](r, out, err)
+	})
+}
+
+func (o operations) AddAttachment(w http.ResponseWriter, req *http.Request, session string, params api.AddAttachmentParams) {
+	o.s.serve(w, req, 201, nil, func(r *request) error {
+		out, err := o.s.addAttachment(r, session, params)
+		return respond[api.Attachment](r, out, err)
+	})
+}
+
+func (o operations) GetAttachment(w http.ResponseWriter, req *http.Request, session string, attachment string, params api.GetAttachmentParams) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		if err := checkPurpose(&params.Purpose); err != nil {
+			return err
+		}
+		return o.s.getAttachment(r, session, attachment)
+	})
+}
+
+func (o operations) RemoveAttachment(w http.ResponseWriter, req *http.Request, session string, attachment string) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.removeAttachment(r, session, attachment)
+		return respond[api.Attachment](r, out, err)
 	})
 }
 

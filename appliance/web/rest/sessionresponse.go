@@ -42,7 +42,7 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 		Evidence:   convertAll(state.Pictures(x.Evidence), evidenceResponse),
 		Attempt:    opt.Of(int(x.Attempt)), Failure: opt.Of(x.Failure), Test: opt.Of(said.test),
 	}
-	out.Attended = opt.Of(x.Attended)
+	out.Attended, out.CheckReference, out.DetachedAt = opt.Of(x.Attended), opt.Of(x.CheckReference), opt.Time(x.DetachedNs)
 	if x.Batch {
 		out.Priority = api.SessionPriorityBatch
 	}

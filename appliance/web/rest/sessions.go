@@ -140,7 +140,7 @@ func (s *Server) listSessions(r *request, params api.ListSessionsParams) (*api.S
 		return nil, err
 	}
 	rows, err := s.Sessions.List(r.ctx, r.who, after, n)
-	return s.sessionsPage(r, rows, nextPage(rows, n, (*command.Session).GetId)), err
+	return s.sessionsPage(r, rows, nextPage(rows, n, (*command.Session).GetId), err)
 }
 
 func (s *Server) getSession(r *request, id string, params api.GetSessionParams) (*api.Session, error) {
@@ -167,7 +167,10 @@ func (s *Server) getSession(r *request, id string, params api.GetSessionParams) 
 	if params.IfNoneMatch != nil && *params.IfNoneMatch == tag {
 		r.status = http.StatusNotModified
 	}
-	return new(s.withAuditHead(r.who, sessionResponse(found, said))), nil
+	references, err := s.Sessions.References(r.ctx, r.who, found.Session)
+	out := s.withAuditHead(r.who, sessionResponse(found, said))
+	out.SubjectRef = opt.Of(references[id])
+	return &out, err
 }
 
 // parseUntil parses the "until" parameter.
@@ -232,7 +235,7 @@ func (s *Server) getEvidence(r *request, id string, slot api.Slot, params api.Ge
 	if err != nil {
 		return err
 	}
-	s.sendEvidence(r, e, data)
+	s.sendEvidence(r.w, r.who, e.Class, data)
 	return nil
 }
 
@@ -245,18 +248,6 @@ func selectEvidence(slot string, id *string) (string, error) {
 		return "", problem.New(problem.BadValue, "evidence must be the id of a piece of evidence").WithField("evidence")
 	}
 	return *id, nil
-}
-
-// sendEvidence writes the response and closes data.
-func (s *Server) sendEvidence(r *request, e *command.Evidence, data *replica.Reader) {
-	defer data.Close()
-	r.w.Header().Set("Content-Type", e.Class)
-	r.w.Header().Set("Content-Length", strconv.FormatInt(data.Size(), 10))
-	r.w.WriteHeader(http.StatusOK)
-	if _, err := io.Copy(r.w, data); err != nil {
-		s.Log.Error("the evidence could not be read completely", "request", r.who.Request, "error", err)
-		panic(http.ErrAbortHandler) // so that the client sees that the response is incomplete
-	}
 }
 
 func (s *Server) attendSession(r *request, id string) (*api.Session, error) {
@@ -491,4 +482,16 @@ func (s *Server) unlockSubject(r *request, id string) (*api.Unlocked, error) {
 		return nil, err
 	}
 	return &api.Unlocked{Subject: id}, nil
+}
+
+// sendEvidence writes the response and closes data.
+func (s *Server) sendEvidence(w http.ResponseWriter, c access.Caller, mediaType string, data *replica.Reader) {
+	defer data.Close()
+	w.Header().Set("Content-Type", mediaType)
+	w.Header().Set("Content-Length", strconv.FormatInt(data.Size(), 10))
+	w.WriteHeader(http.StatusOK)
+	if _, err := io.Copy(w, data); err != nil {
+		s.Log.Error("the evidence could not be read completely", "request", c.Request, "error", err)
+		panic(http.ErrAbortHandler) // so that the client sees that the response is incomplete
+	}
 }

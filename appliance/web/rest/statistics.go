@@ -86,6 +86,7 @@ func totalsResponse(t statistics.Totals, restricted bool) api.StatisticsTotals {
 	decided, verified := t.Decided() > 0, t.Verifications > 0
 	return api.StatisticsTotals{
 		Started: int64(t.Started), Verifications: int64(t.Verifications), Approved: int64(t.Approved), Review: int64(t.Review), Rejected: int64(t.Rejected),
+		Overdue: new(int64(t.Overdue)), OtherInTime: new(int64(t.OtherInTime)), OtherLate: new(int64(t.OtherLate)),
 		Retaken: int64(t.Retaken), Expired: int64(t.Expired), Failed: int64(t.Failed), Errors: int64(t.Errors),
 		Reauthentications: int64(t.Reauthentications), ReauthenticationsApproved: int64(t.ReauthenticationsApproved),
 		DocumentChecks: int64(t.DocumentChecks), DocumentChecksApproved: int64(t.DocumentChecksApproved), Cancelled: int64(t.Cancelled),

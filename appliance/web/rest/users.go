@@ -12,7 +12,7 @@ func userResponse(u *staff.User) api.User {
 	out := api.User{Id: u.Id, Name: opt.Of(u.Name), Login: opt.Of(u.Login), Roles: opt.Strings[api.Role](u.Roles),
 		State: api.UserState(u.State), SignedIn: u.Logins,
 		CreatedAt: timeFromNs(u.CreatedNs), CreatedBy: u.CreatedBy, DisabledAt: opt.Time(u.DisabledNs), Branch: opt.Of(u.Branch),
-		OwnBranch: opt.Of(u.OwnBranch)}
+		OwnBranch: opt.Of(u.OwnBranch), DeletionProposedBy: opt.Of(u.Deletion.GetBy().GetId()), DeletedAt: opt.Time(u.DeletedNs)}
 	if u.Link != "" {
 		out.Link, out.LinkExpiresAt = opt.Of(staff.LinkPath+u.Link), opt.Time(u.LinkUntilNs)
 	}
@@ -105,4 +105,8 @@ func (s *Server) checkProvider(r *request, in api.ProviderRequest) (*api.Provide
 
 func (s *Server) removeProvider(r *request) (*api.Provider, error) {
 	return providerResult(s.Staff.RemoveProvider(r.ctx, r.who))
+}
+
+func (s *Server) deleteUser(r *request, id string, in api.DeletionStep) (*api.User, error) {
+	return userResult(s.Staff.Delete(r.ctx, r.who, id, in.Step, r.idem))
 }

@@ -12,16 +12,21 @@ import (
 // maxResent limits the events in one resend request, as in the OpenAPI description.
 const maxResent = 200
 
-// parseSubscription returns the event types and the kinds of session that a webhook asks for.
-func parseSubscription(in api.WebhookRequest) (types, kinds []string, err error) {
-	types, kinds = opt.Strings[string](opt.Value(in.Events)), opt.Strings[string](opt.Value(in.Kinds))
-	switch {
-	case in.Events != nil && len(types) == 0:
+// parseSubscription returns what a webhook asks for.
+func parseSubscription(in api.WebhookRequest) (s webhook.Subscription, err error) {
+	s = webhook.Subscription{Types: opt.Strings[string](opt.Value(in.Events)), Kinds: opt.Strings[string](opt.Value(in.Kinds)),
+		Reference: opt.Value(in.WithSubjectRef)}
+	more := opt.Value(in.AdditionalEvents)
+	if in.Events == nil && len(more) > 0 {
+		s.Types = state.DefaultEventTypes()
+	}
+	switch s.Types = append(s.Types, more...); {
+	case in.Events != nil && len(s.Types) == 0:
 		err = problem.New(problem.BadValue, "events must name at least one event; leave it out for all").WithField("events")
-	case in.Kinds != nil && len(kinds) == 0:
+	case in.Kinds != nil && len(s.Kinds) == 0:
 		err = problem.New(problem.BadValue, "kinds must name at least one kind; leave it out for all").WithField("kinds")
 	}
-	return types, kinds, err
+	return s, err
 }
 
 func (s *Server) listWebhooks(r *request) (*api.Webhooks, error) {
@@ -30,22 +35,22 @@ func (s *Server) listWebhooks(r *request) (*api.Webhooks, error) {
 }
 
 func (s *Server) addWebhook(r *request, in api.WebhookRequest) (*api.Webhook, error) {
-	types, kinds, err := parseSubscription(in)
+	asked, err := parseSubscription(in)
 	if err != nil {
 		return nil, err
 	}
 	if err := r.checkKey(); err != nil {
 		return nil, err
 	}
-	return s.Webhooks.Add(r.ctx, r.who, in.Url, webhook.Subscription{Types: types, Kinds: kinds}, r.idem)
+	return s.Webhooks.Add(r.ctx, r.who, in.Url, asked, r.idem)
 }
 
 func (s *Server) changeWebhook(r *request, id string, in api.WebhookRequest) (*api.Webhook, error) {
-	types, kinds, err := parseSubscription(in)
+	asked, err := parseSubscription(in)
 	if err != nil {
 		return nil, err
 	}
-	return s.Webhooks.Change(r.ctx, r.who, id, in.Url, webhook.Subscription{Types: types, Kinds: kinds})
+	return s.Webhooks.Change(r.ctx, r.who, id, in.Url, asked)
 }
 
 func (s *Server) removeWebhook(r *request, id string) (*api.Webhook, error) {

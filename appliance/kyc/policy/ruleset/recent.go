@@ -15,6 +15,9 @@ type Feature struct {
 // where cases and "without" may name signals too. Nodes of earlier releases cannot compile such a set, and would stop
 // deciding for the tenant.
 func (r *Rules) FindRecentFeature(document []byte) Feature {
+	if r.risk.Sum() != nil {
+		return Feature{"the section risk", 6}
+	}
 	for _, signal := range append(VisibilitySignals(), SameFace, FaceOnFile, AdultPortrait) {
 		if bytes.Contains(document, []byte(signal)) {
 			return Feature{signal, 6}

@@ -44,6 +44,9 @@ After a restore or 'data recover', the log starts again at 0 in a new epoch. --e
 exports a closed epoch, by default up to its end. Use it to give an auditor the events
 of the closed log that they have not verified yet.
 
+--names adds the present names of the staff and API clients that act in the range. They
+are signed, but not encrypted. The auditor's verifier must be at least as new as the node.
+
 --disclose-to adds the personal data of the events, which the log itself holds only as
 hashes (commitments). The data is encrypted with the auditor's key ('gatehouse
 audit keygen'). It requires the role compliance and --purpose. Erased data is not
@@ -60,6 +63,7 @@ Example:
 			fs.StringVar(&o.recipient, "disclose-to", "", "include personal data, encrypted with the public key in this `FILE`")
 			fs.StringVar(&o.purpose, "purpose", "", "`WHY` personal data is disclosed; recorded in the audit log")
 			fs.StringVar(&o.out, "out", "", "write the bundle to this `FILE`")
+			fs.BoolVar(&o.names, "names", false, "include the names of the staff and API clients behind the actors' ids")
 			fs.BoolVar(&o.force, "force", false, "overwrite an existing file")
 			defineLogFlag(fs, &o.log)
 			fs.IntVar(&o.epoch, "epoch", 0, "export the log of epoch `N`, closed by a restore or 'data recover', instead of the current one")
@@ -71,7 +75,7 @@ Example:
 
 type exportOptions struct {
 	tenant, from, to, nonce, recipient, purpose, out string
-	force                                            bool
+	force, names                                     bool
 	cluster                                          string
 	epoch                                            int
 	log                                              api.Log
@@ -113,7 +117,8 @@ func (e *exportOptions) run(ctx context.Context, c *cli.Call, _ []string) error 
 
 // auditRange returns the range of the log that the flags select.
 func (e *exportOptions) auditRange() (part api.AuditRange, err error) {
-	part = api.AuditRange{Log: &e.log, Epoch: cli.NonZero(int64(e.epoch)), Cluster: cli.NonZero(e.cluster), Nonce: cli.NonZero(e.nonce)}
+	part = api.AuditRange{Log: &e.log, Epoch: cli.NonZero(int64(e.epoch)), Cluster: cli.NonZero(e.cluster), Nonce: cli.NonZero(e.nonce),
+		Names: cli.NonZero(e.names)}
 	if e.out == "" {
 		return part, cli.Usagef("requires --out FILE")
 	}

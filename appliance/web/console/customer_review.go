@@ -1,0 +1,199 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"slices"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/customers"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/id"
+	"gatehouse/store/state"
+	"gatehouse/ui"
+)
+
+const reviewTitle = "Risk and review"
+
+// addRecord adds the rating, the notes, the attachments and the identities to a profile.
+func (v *requestContext) addRecord(p *ui.Customer, u *customers.Profile) error {
+	p.MayWithdraw, p.MayUnlink = v.mayOpen("withdrawConsent"), v.mayOpen("unlinkSubject")
+	for _, other := range u.Linked {
+		link := ui.LinkedSubject{ID: other, Later: other}
+		if other == u.Person.Id {
+			link.Later = u.Id
+		}
+		p.Linked = append(p.Linked, link)
+	}
+	if u.Damaged || !v.mayOpen("openReview") {
+		return nil
+	}
+	r, err := v.Subjects.RecordOf(v.who, p.ID)
+	if errors.Is(err, problem.New(problem.Damaged, "")) { // the person can still be erased
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	p.Record, p.ConsentWithdrawn = new(v.customerRow(r)), r.ConsentWithdrawn
+	p.Timeline = append(p.Timeline, v.noteEntries(r)...)
+	if p.Identities, err = v.identities(r); err != nil {
+		return err
+	}
+	p.Attachments, err = v.attachments(r, r.Source, "")
+	return err
+}
+
+func (v *requestContext) noteEntries(r *customers.Record) (all []ui.TimelineEntry) {
+	for _, n := range r.Notes {
+		e := ui.TimelineEntry{At: n.At, By: v.actorLabel(n.By), Note: n.Text, Status: ui.Status{Text: "Periodic review recorded", Tone: "good", Icon: "check"}}
+		switch {
+		case n.Kind == customers.WithdrawalNote:
+			e.Status = ui.Status{Text: "Withdrawal of consent recorded", Tone: "warn", Icon: "file"}
+		case n.Kind == customers.RatingNote && n.Rating == "":
+			e.Status = ui.Status{Text: "Risk left to the rules", Icon: "shield"}
+		case n.Kind == customers.RatingNote:
+			e.Status, e.Detail = riskStatus(n.Rating), "The rules gave "+n.ByRules+". "
+			e.Text = "Risk set to " + n.Rating
+		}
+		if !n.NextReview.IsZero() {
+			e.Detail += "Next review brought forward to " + n.NextReview.Format(dayLayout) + "."
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// reviewPage serves the page and its forms, which carry the purpose in different places.
+func (v *requestContext) reviewPage() (*ui.Review, error) {
+	in := v.r.PostForm
+	if err := v.requirePurpose(cmp.Or(in.Get("purpose"), v.r.URL.Query().Get("purpose"), "review")); err != nil {
+		return nil, err
+	}
+	r, err := v.Subjects.Record(v.ctx(), v.who, v.r.PathValue("subject"))
+	if err != nil {
+		return nil, err
+	}
+	p := &ui.Review{Form: newForm(), CustomerRow: v.customerRow(r), Purpose: v.who.Purpose, MayRate: v.mayOpen("rateCustomer"), History: v.noteEntries(r),
+		Note: in.Get("note"), Reason: in.Get("reason"), Lives: linkLives("86400")}
+	slices.Reverse(p.History)
+	p.Ratings = []ui.Option{{Text: "As the rules say: " + r.Rating.ByRules}}
+	for _, rating := range ruleset.Ratings() {
+		p.Ratings = append(p.Ratings, ui.Option{Value: rating, Text: capitalise(rating)})
+	}
+	chosen := in.Get("rating")
+	if n := r.Rating.Override; n != nil && !in.Has("rating") {
+		chosen = n.Rating
+	}
+	p.Ratings = selectOption(chosen, p.Ratings...)
+	return p, nil
+}
+
+func (v *requestContext) showReview() error {
+	if err := v.requireRecentAuth(); err != nil {
+		return err
+	}
+	return show(reviewTitle, (*requestContext).reviewPage)(v)
+}
+
+func (v *requestContext) reviewCustomer(p *ui.Review) error {
+	next, err := parseDay("next_review", v.r.PostForm.Get("next_review"))
+	if err == nil {
+		_, err = v.Subjects.RecordReview(v.ctx(), v.who, p.ID, p.Note, next, v.idem)
+	}
+	return v.backToCustomer(p.ID, "reviewed", err)
+}
+
+func (v *requestContext) rateCustomer(p *ui.Review) error {
+	next, err := parseDay("next_review", v.r.PostForm.Get("next_review"))
+	if err == nil {
+		_, err = v.Subjects.Rate(v.ctx(), v.who, p.ID, v.r.PostForm.Get("rating"), p.Reason, next, v.idem)
+	}
+	return v.backToCustomer(p.ID, "rated", err)
+}
+
+// sendReviewLink starts a new verification of a customer on file, who takes the pictures on their own device.
+func (v *requestContext) sendReviewLink(p *ui.Review) error {
+	life, err := parseLinkLife(v.r.PostForm.Get("expires_in"))
+	if err != nil {
+		return err
+	}
+	made, _, err := v.Capture.Create(v.ctx(), v.who, session.Request{Kind: state.KindIdentity, Subject: p.ID, Retakes: true}, life, v.idem)
+	if err != nil {
+		return err
+	}
+	return v.redirect(progressPath(made.Id))
+}
+
+// backToCustomer returns err, or else shows the profile with what was done.
+func (v *requestContext) backToCustomer(subject, done string, err error) error {
+	if err != nil {
+		return err
+	}
+	return v.redirect("/console/customers/"+subject, "purpose", cmp.Or(v.who.Purpose, "compliance"), "done", done)
+}
+
+func (v *requestContext) withdrawConsent() error {
+	of := v.r.PathValue("subject")
+	if err := cmp.Or(v.checkConfirmed(), v.requirePurpose(v.r.PostForm.Get("purpose"))); err != nil {
+		return err
+	}
+	return v.backToCustomer(of, "consent-withdrawn", v.Subjects.WithdrawConsent(v.ctx(), v.who, of, v.idem))
+}
+
+// attachments returns the card of a person's attachments. New ones go to the session to, and the forms lead back to a
+// case, or else to the profile.
+func (v *requestContext) attachments(r *customers.Record, to, ofCase string) (*ui.Attachments, error) {
+	card := &ui.Attachments{Session: to, Case: ofCase, Purpose: cmp.Or(v.who.Purpose, "review"), MayRemove: v.mayOpen("removeAttachment"), Key: rand.Text()}
+	if v.who.Test != "" {
+		card.Session = ""
+	}
+	all, err := v.Subjects.AttachmentsOf(r)
+	for _, a := range all {
+		card.Files = append(card.Files, ui.Attachment{Path: "/console/sessions/" + a.Session.Id + "/attachments/" + a.Id, Name: a.Name, Bytes: a.Size,
+			Internal: a.Internal, By: v.actorLabel(a.By.GetId()), At: timeFromNs(a.AddedNs)})
+	}
+	return card, err
+}
+
+func (v *requestContext) addAttachment() error {
+	u := v.receiveUpload([]string{"name", "internal", "purpose", "case"}, []string{"file"})
+	defer u.release()
+	if mistake := u.mistakes["file"]; mistake != "" {
+		return problem.New(problem.TooLarge, "%s", mistake).WithAdvice("save it with a lower resolution, or in parts")
+	}
+	if err := cmp.Or(u.err(), v.requirePurpose(u.text("purpose"))); err != nil {
+		return err
+	}
+	a, err := v.Subjects.Attach(v.ctx(), v.who, v.r.PathValue("session"), customers.AttachmentInfo{Name: u.text("name"), Internal: u.text("internal") != ""},
+		bytes.NewReader(u.parts["file"]))
+	return v.afterAttachment(a, u.text("case"), "attached", err)
+}
+
+func (v *requestContext) removeAttachment() error {
+	if err := cmp.Or(v.checkConfirmed(), v.requirePurpose(v.r.PostForm.Get("purpose"))); err != nil {
+		return err
+	}
+	a, err := v.Subjects.RemoveAttachment(v.ctx(), v.who, v.r.PathValue("session"), v.r.PathValue("attachment"))
+	return v.afterAttachment(a, v.r.PostForm.Get("case"), "attachment-removed", err)
+}
+
+func (v *requestContext) afterAttachment(a *customers.Attachment, ofCase, done string, err error) error {
+	switch {
+	case err != nil:
+		return err
+	case id.Check(id.Case, ofCase) == nil:
+		return v.redirect("/console/cases/"+ofCase, "done", done)
+	}
+	return v.backToCustomer(a.Session.Subject, done, nil)
+}
+
+func (v *requestContext) downloadAttachment() error {
+	if err := v.requirePurpose(v.r.URL.Query().Get("purpose")); err != nil {
+		return err
+	}
+	return v.SendAttachment(v.w, v.r, v.who, v.r.PathValue("session"), v.r.PathValue("attachment"))
+}

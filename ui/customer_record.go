@@ -1,0 +1,102 @@
+package ui
+
+import "time"
+
+// Customers is the page that lists people, or those of them for whom something is due.
+type Customers struct {
+	Form
+	Found
+	Tabs     []Option // whose values are paths
+	Due      string   // review, document or empty
+	Filters  []Filter
+	Country  string
+	Applied  []Pair // the filters of this list, which its export repeats
+	Purposes []Option
+	MayStart bool
+	Next     string
+}
+
+func (*Customers) template() string { return "customers" }
+
+// Filter is a menu above a list.
+type Filter struct {
+	Name, Label string
+	Options     []Option
+}
+
+// DueDay is a day by which something must be done. Its text is empty if there is none.
+type DueDay struct {
+	Text       string
+	Past, Near bool
+}
+
+// LinkedSubject is another subject of the same person.
+type LinkedSubject struct {
+	ID    string
+	Later string // the one of the two that separating them unlinks
+}
+
+// CoveredIdentity is a name under which verifications were made for one customer.
+type CoveredIdentity struct {
+	Name, Birth string
+	Sessions    []string
+	Withheld    []string // those that the data copy leaves out
+}
+
+// Attachments is the card with a customer's files of due diligence.
+type Attachments struct {
+	Files        []Attachment
+	Session      string // that takes new ones; empty if none does
+	Case         string // whose page it is on, if any
+	Purpose, Key string
+	MayRemove    bool
+}
+
+// Attachment is a file of due diligence.
+type Attachment struct {
+	Path, Name, By string
+	Bytes          int64
+	Internal       bool
+	At             time.Time
+}
+
+// Kilobytes returns the file's size, rounded up.
+func (a Attachment) Kilobytes() int { return int((a.Bytes + 999) / 1000) }
+
+// Review is the page on which a customer is reviewed and rated.
+type Review struct {
+	Form
+	CustomerRow
+	Purpose        string
+	History        []TimelineEntry
+	MayRate        bool
+	Ratings, Lives []Option
+	Note, Reason   string // as typed
+}
+
+func (*Review) template() string { return "review" }
+
+// Correction is the page on which a verification is reopened or detached.
+type Correction struct {
+	Form
+	ID, Name, Reference string
+	Status              Status
+	Case                string // that reopening would open; empty if the user cannot
+	Rejected            bool
+	Identities          []CoveredIdentity
+	MayDetach           bool
+	ProposedBy          string // empty unless a detachment awaits approval
+	Proposed            time.Time
+	MayApprove          bool
+}
+
+func (*Correction) template() string { return "correction" }
+
+// DataCopy is the page that says whom a data copy covers.
+type DataCopy struct {
+	Form
+	ID, Name, Reference, Purpose string
+	Identities                   []CoveredIdentity
+}
+
+func (*DataCopy) template() string { return "data-copy" }
