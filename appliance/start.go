@@ -397,7 +397,7 @@ func (n *Node) openAPI() error {
 	for _, err := range fonts.Problems() {
 		n.Log.Warn("PDF reports will lack a font of --fonts-dir", "error", err)
 	}
-	reports := reporting.New(reporting.Config{Store: n.records, Reviews: n.kyc.Reviews, Screening: n.screening, AuditLog: n.auditLog,
+	reports := reporting.New(reporting.Config{Store: n.records, Customers: n.kyc.Subjects, Reviews: n.kyc.Reviews, Screening: n.screening, AuditLog: n.auditLog,
 		Pictures: n.kyc.Sessions, BlockReasons: n.kyc.Faces, Names: n.staff, Fonts: fonts, Version: n.Version,
 		Installation: reporting.Installation{Policies: n.policies, Staff: n.staff, Backup: n.archive, Keys: n.keyRotator,
 			NodeSettings: n.auditedSettings, SBOM: n.SBOM}})

@@ -3605,6 +3605,7 @@ paths:
         "410": {$ref: "#/components/responses/Erased"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/attachments/{attachment}:

@@ -238,6 +238,12 @@ func (g *generator) caseMove() {
 		return
 	}
 	s := g.pick(state.InReview)
+	var waiting []*command.Case
+	if g.view(func(v *state.View) { waiting, _ = v.Cases("ten_a", state.QueueReview, "", 1) }); len(waiting) > 0 && g.oneIn(8) {
+		s = g.find(waiting[0].Session)
+		g.stepAbout(s, g.claim(s.Id, who))
+		g.stepAbout(s, g.escalate(s.Id, who))
+	}
 	if g.oneIn(5) {
 		g.stepAbout(s, oneOf(g, g.assign(s.Id, who, oneOf(g, append(staff(), "")...)), g.noteCase(s.Id, who)))
 	}

@@ -222,7 +222,17 @@ func (a *applier) splitHolds(person, subject string) error {
 		case err != nil:
 			return err
 		case id == person:
-			if h.Object = subject; h.UntilNs != 0 {
+			// The reason is sealed for one of them, whose erasure must leave the other's hold readable.
+			other := &command.Hold{Tenant: h.Tenant, By: h.By, CreatedNs: h.CreatedNs, UntilNs: h.UntilNs, Object: subject, Subject: subject}
+			if h.Subject == subject {
+				other.Object, other.Subject = person, person
+				h, other = other, h
+				other.Object = subject
+			}
+			if err := a.store(holds, key(a.Tenant, person, person), h); err != nil {
+				return err
+			}
+			if h = other; h.UntilNs != 0 {
 				a.put(deadlines, holdDeadlineKey(h), nil)
 			}
 		case h.Subject == subject:

@@ -158,6 +158,9 @@ func (s *Retention) GetHold(ctx context.Context, c access.Caller, object string)
 
 // OpenReason decrypts the reason of a hold. It does not record the access in the audit log.
 func OpenReason(store *records.Store, h *command.Hold) (string, error) {
+	if len(h.Reason) == 0 { // after an unlinking or a restore
+		return "Taken over from a linked record", nil
+	}
 	u, err := store.SubjectKeyEvenIfLocked(h.Tenant, h.Subject)
 	if err != nil {
 		return "", err

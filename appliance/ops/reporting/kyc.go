@@ -3,6 +3,7 @@ package reporting
 import (
 	"time"
 
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/measurement"
@@ -37,6 +38,27 @@ type Customer struct {
 	CreatedAt         time.Time `json:"created_at"`
 	Relationship      string    `json:"relationship,omitempty"`
 	RelationshipSince time.Time `json:"relationship_since,omitzero"`
+	// Only reviewers and compliance get the rest.
+	Risk        string         `json:"risk,omitempty"`
+	RiskReason  string         `json:"risk_reason,omitempty"`
+	NextReview  time.Time      `json:"next_review,omitzero"`
+	Notes       []CustomerNote `json:"notes,omitempty"`
+	Attachments []Attachment   `json:"attachments,omitempty"`
+}
+
+// CustomerNote is a rating, a periodic review or a withdrawal of consent.
+type CustomerNote struct {
+	customers.Note
+	By Actor     `json:"by"`
+	At time.Time `json:"at"`
+}
+
+// Attachment names a file of due diligence.
+type Attachment struct {
+	Name    string    `json:"name"`
+	Session string    `json:"session"`
+	By      Actor     `json:"added_by"`
+	At      time.Time `json:"added_at"`
 }
 
 // Session is a verification or a monitoring record.

@@ -115,6 +115,9 @@ func (s *Service) customer(c access.Caller, subject, session string) (Customer, 
 		return Customer{}, err
 	}
 	out := Customer{Subject: subject, Reference: label.Reference, Identity: label.Identity, Source: label.Source, CreatedAt: timeFromNs(row.CreatedNs)}
+	if err := s.addRecord(c, &out); err != nil {
+		return Customer{}, err
+	}
 	err = s.Store.State.View(func(v *state.View) error {
 		person, _, err := v.PrimarySubject(row)
 		out.Linked = v.LinkedSubjects(c.Tenant, subject)
@@ -154,4 +157,24 @@ func (s *Service) loadResult(row *command.Session) (r *command.Result, err error
 		return nil, nil
 	}
 	return r, err
+}
+
+// addRecord adds the rating, the reviews and the attachments, if the caller may see them.
+func (s *Service) addRecord(c access.Caller, out *Customer) error {
+	r, err := s.Customers.RecordOf(c, out.Subject)
+	if errors.Is(err, problem.New(problem.Forbidden, "")) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	out.Risk, out.RiskReason, out.NextReview = r.Risk, r.RiskReason(), r.NextReview
+	for _, n := range r.Notes {
+		out.Notes = append(out.Notes, CustomerNote{n, s.actor(c, n.By), n.At})
+	}
+	attached, err := s.Customers.AttachmentsOf(r)
+	for _, a := range attached {
+		out.Attachments = append(out.Attachments, Attachment{a.Name, a.Session.Id, s.actor(c, a.By.GetId()), timeFromNs(a.AddedNs)})
+	}
+	return err
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/state"
@@ -43,6 +44,9 @@ func (r *KYC) layOut() *document.Document {
 	d.Summary = append(d.Summary, r.customerGrid())
 	if len(r.Sessions) != 1 {
 		add("Sessions", r.overview()...)
+	}
+	if lines := r.Customer.recordLines(); len(lines) > 0 {
+		add("Reviews and files", finePrint(1, lines...))
 	}
 	brief := map[string]bool{}
 	for _, x := range r.Sessions {
@@ -131,7 +135,21 @@ func (r *KYC) customerGrid() document.Grid {
 		source += " (session of " + formatDay(r.Sessions[i].CreatedAt) + ", " + wording.State(r.Sessions[i].State) + ")"
 	}
 	return grid(3, fact("Identity", source), code("Customer ID", u.Subject), code("Also on file as", strings.Join(u.Linked, "\n")),
-		fact("On file since", formatTime(u.CreatedAt)), fact("Relationship", join(" since ", words(u.Relationship), formatDay(u.RelationshipSince))))
+		fact("On file since", formatTime(u.CreatedAt)), fact("Relationship", join(" since ", words(u.Relationship), formatDay(u.RelationshipSince))),
+		fact("Risk", join(", next review ", join(": ", u.Risk, u.RiskReason), formatDay(u.NextReview))))
+}
+
+// recordLines lists the ratings, the periodic reviews and the attachments.
+func (u *Customer) recordLines() (all []string) {
+	for _, n := range u.Notes {
+		what := map[string]string{customers.RatingNote: "Risk set to " + cmp.Or(n.Rating, "that of the rules"), customers.ReviewNote: "Periodic review",
+			customers.WithdrawalNote: "Withdrawal of consent recorded"}[n.Kind]
+		all = append(all, join(": ", formatDay(n.At)+", "+what+" by "+n.By.String(), n.Text))
+	}
+	for _, a := range u.Attachments {
+		all = append(all, formatDay(a.At)+", File attached by "+a.By.String()+": "+a.Name)
+	}
+	return all
 }
 
 func (r *KYC) overview() []document.Block {

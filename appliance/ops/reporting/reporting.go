@@ -16,6 +16,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/records"
@@ -33,6 +34,7 @@ const maxConcurrent = 2
 // Config holds the dependencies of a Service.
 type Config struct {
 	Store        *records.Store
+	Customers    *customers.Service
 	Reviews      *review.Service
 	Screening    *screening.Service
 	AuditLog     *auditlog.Service

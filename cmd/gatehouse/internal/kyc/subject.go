@@ -130,6 +130,7 @@ func (o *subjectOptions) runExport(ctx context.Context, c *cli.Call, args []stri
 	if o.out == "" {
 		return cli.Usagef("requires --out FILE")
 	}
+	nameIdentities(ctx, c, args[0], c.Purpose)
 	return cli.SaveAndPrint(c, o.out, o.force, func(n *client.Client, w io.Writer) (*subjectExportResult, error) {
 		return &subjectExportResult{o.out}, n.ExportSubject(ctx, args[0], c.Purpose, w)
 	}, func(s *subjectExportResult) string {
@@ -152,6 +153,9 @@ func (o *subjectOptions) runRelationship(ctx context.Context, c *cli.Call, args 
 }
 
 func (o *subjectOptions) runErase(ctx context.Context, c *cli.Call, args []string) error {
+	if api.ErasureReason(o.reason).Valid() {
+		nameIdentities(ctx, c, args[0], "compliance")
+	}
 	if !api.ErasureReason(o.reason).Valid() || !o.yes {
 		return cli.Usagef("requires --reason (subject_request, retention, error or legal) and --yes, because it cannot be undone")
 	}
@@ -213,4 +217,22 @@ func describeSubjectMatches(m *api.SubjectMatches) string {
 		w.Printf("The data of %s cannot be read: run 'gatehouse data check'.\n", cli.Plural(m.Unreadable, "subject"))
 	}
 	return w.String()
+}
+
+// nameIdentities says on standard error whom an erasure or a data copy covers, if that is more than one identity. It leaves
+// all errors to the call that follows, so that an earlier release's node, or damaged data, prevents neither.
+func nameIdentities(ctx context.Context, c *cli.Call, subject string, why api.Purpose) {
+	n, err := c.Node.Client()
+	if err != nil {
+		return
+	}
+	record, err := n.Customer(ctx, subject, why)
+	if err != nil || len(cli.ValueOr(record.Identities, nil)) < 2 {
+		return
+	}
+	fmt.Fprintln(c.Err, "This record has several identities:")
+	for _, i := range *record.Identities {
+		fmt.Fprintf(c.Err, "  %s, born %s: %d sessions, of which the data copy leaves out %d\n", cli.OneLine(cli.ValueOr(i.Name, "no name")),
+			cli.OneLine(cli.ValueOr(i.BirthDate, "?")), len(i.Sessions), len(cli.ValueOr(i.Withheld, nil)))
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -53,7 +54,7 @@ Example:
 	}, {
 		Name: "webhook change", Args: "WEBHOOK URL [--event EVENT…] [--kind KIND…]", Online: true, Summary: "change a webhook's URL and events",
 		Manual: `
-Replaces the URL, the events and the kinds. The secret stays the same. Events that are
+Replaces the URL and all that the flags say. The secret stays the same. Events that are
 waiting go to the new URL. Without --event and --kind, all events are sent.
 
 Example:
@@ -159,17 +160,34 @@ func runWebhookResend(ctx context.Context, c *cli.Call, n *client.Client, args [
 
 // webhookEvents holds the flags that select what a webhook receives. The node validates their values.
 type webhookEvents struct {
-	types []api.WebhookEvent
-	kinds []api.SessionKind
+	types     []api.WebhookEvent
+	kinds     []api.SessionKind
+	reference bool
 }
 
 func (e *webhookEvents) define(fs *flag.FlagSet) {
-	cli.ListVar(fs, &e.types, "event", "send this `EVENT`; may be repeated (default: all)")
+	cli.ListVar(fs, &e.types, "event", "send this `EVENT`; may be repeated (default: the six about a session's progress)")
+	fs.BoolVar(&e.reference, "with-subject-ref", false, "add your reference for the customer to each event")
 	cli.ListVar(fs, &e.kinds, "kind", "only for sessions of this `KIND`: identity, reauthentication or document; may be repeated (default: all)")
 }
 
 func (e *webhookEvents) request(url string) api.WebhookRequest {
-	return api.WebhookRequest{Url: url, Events: cli.NonEmpty(e.types), Kinds: cli.NonEmpty(e.kinds)}
+	r := api.WebhookRequest{Url: url, Kinds: cli.NonEmpty(e.kinds)}
+	if e.reference {
+		r.WithSubjectRef = &e.reference
+	}
+	usual, additional := []api.WebhookEvent{}, []string(nil)
+	for _, t := range e.types {
+		if t.Valid() {
+			usual = append(usual, t)
+		} else {
+			additional = append(additional, string(t))
+		}
+	}
+	if r.AdditionalEvents = cli.NonEmpty(additional); len(e.types) > 0 {
+		r.Events = &usual
+	}
+	return r
 }
 
 func describeWebhook(h *api.Webhook) string {
@@ -178,9 +196,10 @@ func describeWebhook(h *api.Webhook) string {
 	w.Field("url", h.Url)
 	events := "all"
 	if h.Events != nil {
-		events = cli.JoinCommas(*h.Events)
+		events = strings.Trim(cli.JoinCommas(*h.Events)+", "+cli.JoinCommas(cli.ValueOr(h.AdditionalEvents, nil)), ", ")
 	}
 	w.Field("events", events)
+	w.FieldIf(cli.ValueOr(h.WithSubjectRef, false), "subject_ref", "added to each event")
 	if h.Kinds != nil {
 		w.Field("kinds", cli.JoinCommas(*h.Kinds))
 	}

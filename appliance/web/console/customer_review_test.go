@@ -1,0 +1,131 @@
+package console_test
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/engine/enginetest"
+)
+
+// A week in which a teller mistypes a reference, a reviewer joins two people, and compliance puts both right.
+func TestMistakesAreCorrected(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home, e := n.Tenant(t), appliancetest.Evidence(t)
+	teller, officer := employ(t, n, home, "Otto", access.Operator), employ(t, n, home, "Carla", access.Compliance)
+	branch := home.Key(t, access.Operator)
+	verify := func(reference string, seed uint64) (session, customer string) {
+		form := appliancetest.VerificationFormOf(t, reference, appliancetest.PassportOf(t, "obama", seed), enginetest.Asset(t, "samples/obama2.jpg"))
+		a := branch.Decided(t, branch.Do(t, "POST", "/v1/verifications?wait=30s", form))
+		return a.Text(t, "id"), "/console/customers/" + a.Text(t, "subject")
+	}
+	_, customer := verify("=K-1 <b>", 101)
+	own := find(t, officer.get(t, customer).want(t, 200).page, `<h1><bdi>(.+?)</bdi>`)
+
+	result := teller.upload(t, "POST", newVerification, verificationForm(t, e.Document, e.Selfie)).want(t, 303).header.Get("Location")
+	wrong := find(t, result, `(ses_\w+)`)
+	branch.Do(t, "GET", "/v1/sessions/"+wrong+"?wait=30s", nil).Want(t, 200)
+	correction := "/console/sessions/" + wrong + "/correct"
+	teller.post(t, "/console/sessions/"+wrong+"/detach", url.Values{"step": {"propose"}}).want(t, 303)
+	teller.get(t, result).want(t, 200).has(t, "Check the reference")
+	for _, path := range []string{result, correction, "/console/sessions", "/console/sessions/" + wrong} {
+		if page := teller.get(t, path).want(t, 200).page; strings.Contains(page, own) {
+			t.Errorf("%s tells the teller whose the reference is", path)
+		}
+	}
+	officer.get(t, customer+"/erase").want(t, 200).has(t, "This erases all of these identities", own, "Emeka")
+	officer.get(t, customer+"/export").want(t, 200).has(t, "left out of the data copy", own, "Emeka")
+	officer.get(t, "/console/approvals").want(t, 200).has(t, "Detach a verification", correction)
+	officer.post(t, "/console/sessions/"+wrong+"/detach", url.Values{"step": {"approve"}}).want(t, 400)
+	officer.post(t, "/console/sessions/"+wrong+"/detach", url.Values{"step": {"approve"}, "confirm": {"yes"}}).want(t, 303)
+	teller.get(t, "/console/sessions/"+wrong).want(t, 200).has(t, "It was detached")
+	if page := officer.get(t, customer+"?purpose=compliance").want(t, 200).page; strings.Contains(page, "Emeka") || strings.Contains(page, wrong) {
+		t.Error("the profile still has the stranger")
+	}
+
+	twin, other := verify("K-2", 7)
+	of := "/console/cases/cas_" + strings.TrimPrefix(twin, "ses_")
+	officer.post(t, of+"/claim", nil).want(t, 303)
+	link := find(t, officer.get(t, of).want(t, 200).has(t, "This is the same person as <bdi>"+own).page, `name="link" value="(\w+)"`)
+	decision := url.Values{"decision": {"approve"}, "approve": {"same_on_file"}}
+	officer.post(t, of+"/decide", decision).want(t, 400).has(t, "joins the applicant")
+	decision.Set("link", link)
+	officer.post(t, of+"/decide", decision).want(t, 303)
+	officer.get(t, "/console/customers").want(t, 200).has(t, "1 customer<")
+	officer.get(t, customer+"?purpose=compliance").want(t, 200).has(t, other+"/unlink", "Identities in this record")
+	officer.post(t, other+"/unlink", url.Values{"confirm": {"yes"}, "purpose": {"compliance"}}).want(t, 303)
+	officer.get(t, "/console/customers").want(t, 200).has(t, "2 customers")
+}
+
+func TestPeriodicReview(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home, e := n.Tenant(t), appliancetest.Evidence(t)
+	officer, branch := employ(t, n, home, "Carla", access.Compliance), home.Key(t, access.Operator)
+	a := branch.Decided(t, branch.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "K-1", e.Document, e.Selfie)))
+	customer, due := "/console/customers/"+a.Text(t, "subject"), "/console/customers?due=review"
+	officer.get(t, due).want(t, 200).has(t, "Nothing is due")
+	rating := url.Values{"rating": {"high"}, "reason": {"Cash <b>"}, "next_review": {"2001-01-01"}}
+	officer.post(t, customer+"/rating", rating).want(t, 400).has(t, "cannot be in the past", "Cash &lt;b&gt;")
+	rating.Set("next_review", n.Clock.Now().AddDate(0, 0, 2).Format("2006-01-02"))
+	officer.post(t, customer+"/rating", rating).want(t, 303)
+	officer.get(t, due).want(t, 200).has(t, customer+"/review", "High")
+	officer.post(t, "/console/customers", url.Values{"risk": {"high"}, "purpose": {"compliance"}, "separator": {"semicolon"}}).want(t, 200).has(t, ";K-1;Emeka")
+	progress := officer.post(t, customer+"/link", url.Values{"expires_in": {"900"}}).want(t, 303).header.Get("Location")
+	officer.get(t, progress).want(t, 200).has(t, "/capture")
+
+	officer.upload(t, "POST", "/console/sessions/"+a.Text(t, "id")+"/attachments",
+		uploadForm(t, map[string]string{"key": "k", "purpose": "review", "name": "Funds <b>", "file": "%PDF-1.7 funds"})).want(t, 303)
+	officer.post(t, customer+"/review", url.Values{"note": {"Income confirmed"}}).want(t, 303)
+	officer.post(t, customer+"/consent", url.Values{"confirm": {"yes"}, "purpose": {"compliance"}}).want(t, 303)
+	officer.get(t, due).want(t, 200).has(t, "Nothing is due")
+	profile := officer.get(t, customer+"?purpose=compliance").want(t, 200).has(t, "Periodic review recorded", "Funds &lt;b&gt;", "<dt>Withdrawn", "Cancelled")
+	file := officer.get(t, find(t, profile.page, `href="([^"]+/attachments/[^"]+)"`)).want(t, 200).has(t, "%PDF-1.7 funds")
+	if file.header.Get("Content-Type") != "application/octet-stream" || !strings.HasPrefix(file.header.Get("Content-Disposition"), "attachment") {
+		t.Errorf("a browser may show the file: %v", file.header)
+	}
+}
+
+// A leaver's case returns to the queue, and their name is deleted once no stored decision needs it.
+func TestLeaver(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home, e := n.Tenant(t), appliancetest.Evidence(t)
+	leaver := employ(t, n, home, "Rita", access.Reviewer)
+	user := find(t, string(home.Admin.Do(t, "GET", "/v1/users", nil).Want(t, 200).Body), `(usr_\w+)`)
+	admin, second := employ(t, n, home, "Olga", access.TenantAdmin), employ(t, n, home, "Paul", access.TenantAdmin)
+	branch, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
+	var sessions []*appliancetest.Response
+	for i, seed := range []uint64{7, 101, 102} { // one face under three names
+		form := appliancetest.VerificationFormOf(t, fmt.Sprint("K-", i), appliancetest.PassportOf(t, "obama", seed), e.Selfie)
+		sessions = append(sessions, branch.Decided(t, branch.Do(t, "POST", "/v1/verifications?wait=30s", form)))
+	}
+	decided, assigned := sessions[1].Text(t, "case"), "/v1/cases/"+sessions[2].Text(t, "case")
+	leaver.post(t, "/console/cases/"+decided+"/claim", nil).want(t, 303)
+	leaver.post(t, "/console/cases/"+decided+"/decide", url.Values{"decision": {"reject"}, "reject": {"withdrawn"}}).want(t, 303)
+	leaver.post(t, "/console/cases/"+sessions[2].Text(t, "case")+"/assign", url.Values{"assignee": {user}}).want(t, 200)
+	officer.Do(t, "POST", "/v1/cases/claim", nil, "Purpose: review").Want(t, 404)
+
+	step := func(name string) url.Values { return url.Values{"step": {name}} }
+	deletion := "/console/staff/" + user + "/delete"
+	admin.post(t, deletion, step("propose")).want(t, 409).has(t, "not disabled")
+	admin.post(t, "/console/staff/"+user+"/disable", nil).want(t, 303)
+	if got := officer.Do(t, "GET", assigned, nil, "Purpose: review").Want(t, 200).Text(t, "assigned_to"); got != "" {
+		t.Errorf("the case is still assigned to %s", got)
+	}
+	officer.Do(t, "POST", "/v1/cases/claim", nil, "Purpose: review").Want(t, 200)
+	admin.post(t, deletion, step("propose")).want(t, 409).has(t, "decisions are still kept")
+	officer.Do(t, "DELETE", "/v1/subjects/"+sessions[1].Text(t, "subject")+"?reason=retention", nil).Want(t, 200)
+	admin.post(t, deletion, step("propose")).want(t, 303)
+	admin.post(t, deletion, step("approve")).want(t, 403)
+	second.get(t, "/console/approvals").want(t, 200).has(t, "Delete a former user", "Rita")
+	second.post(t, deletion, step("approve")).want(t, 303)
+	if users := home.Admin.Do(t, "GET", "/v1/users", nil).Want(t, 200).Body; strings.Contains(string(users), "Rita") || !strings.Contains(string(users), user) {
+		t.Errorf("%s", users)
+	}
+	home.Admin.Do(t, "POST", "/v1/users/"+user+"/reset", nil).Want(t, 404)
+}
