@@ -123,7 +123,7 @@ func (v *requestContext) captureView(s *session.Session) (*ui.Capture, error) {
 	if state.NeedsSelfie(s.Kind) {
 		p.Steps = append(p.Steps, ui.CaptureStep{Text: "Challenge", Finished: state.IsChallengeOver(s.Session)})
 	}
-	if !v.mayOpen("issueLink") {
+	if !v.mayOpen("issueLink") && s.CreatedBy != v.who.Client { // a reviewer can start a customer's periodic review
 		return p, nil
 	}
 	link, err := v.Capture.Pending(v.who, s.Id)

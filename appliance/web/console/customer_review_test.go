@@ -107,7 +107,7 @@ func TestLeaver(t *testing.T) {
 	decided, assigned := sessions[1].Text(t, "case"), "/v1/cases/"+sessions[2].Text(t, "case")
 	leaver.post(t, "/console/cases/"+decided+"/claim", nil).want(t, 303)
 	leaver.post(t, "/console/cases/"+decided+"/decide", url.Values{"decision": {"reject"}, "reject": {"withdrawn"}}).want(t, 303)
-	leaver.post(t, "/console/cases/"+sessions[2].Text(t, "case")+"/assign", url.Values{"assignee": {user}}).want(t, 200)
+	leaver.post(t, "/console/cases/"+sessions[2].Text(t, "case")+"/assign", url.Values{"assignee": {user}}).want(t, 303)
 	officer.Do(t, "POST", "/v1/cases/claim", nil, "Purpose: review").Want(t, 404)
 
 	step := func(name string) url.Values { return url.Values{"step": {name}} }

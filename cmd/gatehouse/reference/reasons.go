@@ -60,7 +60,8 @@ Every [rule set](configuration.md#rule-set) must enforce these rules. Their own 
 ## Reasons that need no rule
 
 An alert gets the reason of its most serious category, in place of ‹` + ruleset.HitReason + `›. The face of another person's true match gives
-‹` + state.ReasonSameFace + `›, and an approval by the rules that compliance has reopened ‹` + state.ReasonDoubted + `›.`)
+‹` + state.ReasonSameFace + `›. A case that compliance opens on a decision of the rules has ‹` + state.ReasonDoubted + `› or
+‹` + state.ReasonAppealed + `›.`)
 	writeRules(p, rules, english, append(supplied, rules.DescribeImplicit()...))
 
 	p.text("## Refused pictures")
