@@ -2444,8 +2444,8 @@ type DetachSession struct {
 	Session string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
 	Step    string                 `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"` // propose, approve, withdraw
 	// Of an approval, if the session has alerts: the new subject and monitoring record that take them over.
-	Heir          *MonitoredCustomer `protobuf:"bytes,3,opt,name=heir,proto3" json:"heir,omitempty"`
-	Records       []*ScreeningRecord `protobuf:"bytes,4,rep,name=records,proto3" json:"records,omitempty"` // hit and note of each record of the session, sealed for the heir
+	Successor     *MonitoredCustomer `protobuf:"bytes,3,opt,name=successor,proto3" json:"successor,omitempty"`
+	Records       []*ScreeningRecord `protobuf:"bytes,4,rep,name=records,proto3" json:"records,omitempty"` // hit and note of each record of the session, sealed for the successor
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2494,9 +2494,9 @@ func (x *DetachSession) GetStep() string {
 	return ""
 }
 
-func (x *DetachSession) GetHeir() *MonitoredCustomer {
+func (x *DetachSession) GetSuccessor() *MonitoredCustomer {
 	if x != nil {
-		return x.Heir
+		return x.Successor
 	}
 	return nil
 }
@@ -18556,11 +18556,11 @@ const file_command_proto_rawDesc = "" +
 	"\x04note\x18\x02 \x01(\fR\x04note\x12+\n" +
 	"\x11withdraws_consent\x18\x03 \x01(\bR\x10withdrawsConsent\")\n" +
 	"\rUnlinkSubject\x12\x18\n" +
-	"\asubject\x18\x01 \x01(\tR\asubject\"\xb5\x01\n" +
+	"\asubject\x18\x01 \x01(\tR\asubject\"\xbf\x01\n" +
 	"\rDetachSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
-	"\x04step\x18\x02 \x01(\tR\x04step\x128\n" +
-	"\x04heir\x18\x03 \x01(\v2$.gatehouse.command.MonitoredCustomerR\x04heir\x12<\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\x12B\n" +
+	"\tsuccessor\x18\x03 \x01(\v2$.gatehouse.command.MonitoredCustomerR\tsuccessor\x12<\n" +
 	"\arecords\x18\x04 \x03(\v2\".gatehouse.command.ScreeningRecordR\arecords\"s\n" +
 	"\x06Attach\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x127\n" +
@@ -20416,7 +20416,7 @@ var file_command_proto_depIdxs = []int32{
 	148, // 20: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	24,  // 21: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
 	148, // 22: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	117, // 23: gatehouse.command.DetachSession.heir:type_name -> gatehouse.command.MonitoredCustomer
+	117, // 23: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
 	106, // 24: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
 	148, // 25: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
 	225, // 26: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal

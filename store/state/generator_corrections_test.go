@@ -21,7 +21,8 @@ func (g *generator) recordMove() {
 		do(command.Type_ATTACH, &command.Attach{Session: s.Id, Remove: attached[0].Id})
 	default:
 		id := g.name("evd")
-		do(command.Type_ATTACH, &command.Attach{Session: s.Id, Evidence: &command.Evidence{Id: id, Blob: fmt.Sprintf("%x", hash(id)), Stored: 10, About: []byte("sealed")}})
+		do(command.Type_ATTACH, &command.Attach{Session: s.Id, Evidence: &command.Evidence{Id: id, Blob: fmt.Sprintf("%x", hash(id)), Stored: 10,
+			About: []byte("sealed")}})
 	}
 }
 
@@ -38,14 +39,14 @@ func (g *generator) detachMove() {
 		raised, _ = v.RaisedHits("ten_a", s.Id)
 	})
 	if id := g.name("ses"); len(p.Records) > 0 && !g.oneIn(8) {
-		p.Heir = &command.MonitoredCustomer{Session: id, Identity: []byte("a"), Subject: &command.Subject{Id: "sub_" + id, Key: g.subjectKey("sub_" + id)}}
+		p.Successor = &command.MonitoredCustomer{Session: id, Identity: []byte("a"), Subject: &command.Subject{Id: "sub_" + id, Key: g.subjectKey("sub_" + id)}}
 		for _, h := range raised {
-			p.Heir.Raised = append(p.Heir.Raised, &command.Raised{List: h.List, Entry: h.Entry, Sum: h.Sum, Sealed: h.Sealed, Reason: "screening.hit",
+			p.Successor.Raised = append(p.Successor.Raised, &command.Raised{List: h.List, Entry: h.Entry, Sum: h.Sum, Sealed: h.Sealed, Reason: "screening.hit",
 				Triage: &command.Triage{Desk: state.QueueCompliance}})
 		}
 	}
-	if step(oneOf(g, staff()...), p) && p.Heir != nil && p.Step == state.StepApprove {
-		g.sessions = append(g.sessions, p.Heir.Session)
+	if step(oneOf(g, staff()...), p) && p.Successor != nil && p.Step == state.StepApprove {
+		g.sessions = append(g.sessions, p.Successor.Session)
 	}
 }
 

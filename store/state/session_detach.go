@@ -113,36 +113,36 @@ func (v *View) SessionRecords(s *command.Session) ([]*command.ScreeningRecord, e
 func (a *applier) passOnAlerts(s *command.Session, p *command.DetachSession) error {
 	records, keys, err := a.takeRecords(s)
 	switch {
-	case err != nil || p.Heir == nil && len(records) == 0:
+	case err != nil || p.Successor == nil && len(records) == 0:
 		return err
-	case len(records) != len(p.Records) || p.Heir == nil: // an alert has arrived meanwhile
+	case len(records) != len(p.Records) || p.Successor == nil: // an alert has arrived meanwhile
 		return refuse(ScreenAgain)
 	}
-	heir, err := a.createHeir(s, p.Heir)
+	successor, err := a.createSuccessor(s, p.Successor)
 	if err != nil {
 		return err
 	}
 	for i, r := range records {
 		a.del(screeningRecords, keys[i])
-		r.Subject, r.Session, r.Hit, r.Note = heir.Subject, heir.Id, p.Records[i].GetHit(), p.Records[i].GetNote()
+		r.Subject, r.Session, r.Hit, r.Note = successor.Subject, successor.Id, p.Records[i].GetHit(), p.Records[i].GetNote()
 		if err := a.appendRecord(r); err != nil {
 			return err
 		}
 	}
-	if err := a.moveJudgements(s.Subject, heir.Subject, records, p.Heir.Raised); err != nil {
+	if err := a.moveJudgements(s.Subject, successor.Subject, records, p.Successor.Raised); err != nil {
 		return err
 	}
-	for _, h := range p.Heir.Raised {
+	for _, h := range p.Successor.Raised {
 		if !isValidListName(h.List) || !isValidName(h.Entry) || !isHashOrEmpty(h.Sum) || len(h.Sum) == 0 || h.Reason == "" {
 			return refuse(Malformed)
 		}
-		h.Session = heir.Id
+		h.Session = successor.Id
 		if _, err := a.raiseHit(h, &command.RepeatScreening{Triage: h.Triage, Reason: h.Reason}, a.deriveEventID(0)); err != nil {
 			return err
 		}
 	}
-	addFact(a.Events[0], "alerts_kept_in", heir.Id)
-	return a.endMonitoring(&command.EndMonitoring{Session: heir.Id})
+	addFact(a.Events[0], "alerts_kept_in", successor.Id)
+	return a.endMonitoring(&command.EndMonitoring{Session: successor.Id})
 }
 
 // takeRecords returns the screening records of a session, in the order of the log, with their keys.
@@ -157,7 +157,7 @@ func (a *applier) takeRecords(s *command.Session) (all []*command.ScreeningRecor
 	return all, keys, err
 }
 
-func (a *applier) createHeir(of *command.Session, m *command.MonitoredCustomer) (*command.Session, error) {
+func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCustomer) (*command.Session, error) {
 	u := &command.Subject{Id: m.Subject.GetId(), Tenant: a.Tenant, Key: m.Subject.GetKey(), CreatedNs: a.ProposedAtNs}
 	switch {
 	case !isValidName(m.Session) || !isValidName(u.Id) || len(u.Key) == 0 || len(m.Identity) == 0:
@@ -176,9 +176,9 @@ func (a *applier) createHeir(of *command.Session, m *command.MonitoredCustomer) 
 		a.saveSession(s))
 }
 
-// moveJudgements gives the heir the judgements on the entries of the moved records and hits. The customer keeps those
+// moveJudgements gives the successor the judgements on the entries of the moved records and hits. The customer keeps those
 // on entries that their own sessions have alerted on too.
-func (a *applier) moveJudgements(subject, heir string, moved []*command.ScreeningRecord, raised []*command.Raised) error {
+func (a *applier) moveJudgements(subject, successor string, moved []*command.ScreeningRecord, raised []*command.Raised) error {
 	person := linkedSubjects(a, a.Tenant, subject)
 	all, err1 := loadJudgements(a, a.Tenant, person)
 	kept, err2 := loadScreeningHistory(a, a.Tenant, person)
@@ -192,7 +192,7 @@ func (a *applier) moveJudgements(subject, heir string, moved []*command.Screenin
 		if !mentions(kept, j) {
 			a.del(judgements, j.key(a.Tenant))
 		}
-		if err := a.copyJudgement(j, heir); err != nil {
+		if err := a.copyJudgement(j, successor); err != nil {
 			return err
 		}
 	}

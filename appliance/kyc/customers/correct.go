@@ -52,7 +52,7 @@ func (s *Service) Detach(ctx context.Context, c access.Caller, session, step str
 		}
 		p := &command.DetachSession{Session: row.Id, Step: step}
 		if step == state.StepApprove && row.State != state.Erased {
-			if err := s.addHeir(c, row, p); err != nil {
+			if err := s.addSuccessor(c, row, p); err != nil {
 				return "", err
 			}
 		}
@@ -68,12 +68,12 @@ func (s *Service) Detach(ctx context.Context, c access.Caller, session, step str
 			return "", err
 		}
 		_, err = s.cleanUp(c.Tenant, a)
-		return p.Heir.GetSession(), err
+		return p.Successor.GetSession(), err
 	}
 }
 
-// addHeir adds a new subject with the alerts and the screening history of a session, if it has any, sealed under its own key.
-func (s *Service) addHeir(c access.Caller, row *command.Session, p *command.DetachSession) error {
+// addSuccessor adds a new subject with the alerts and the screening history of a session, if it has any, sealed under its own key.
+func (s *Service) addSuccessor(c access.Caller, row *command.Session, p *command.DetachSession) error {
 	u, err := s.store.SubjectKey(row.Tenant, row.Subject)
 	if err != nil {
 		return err
@@ -87,26 +87,27 @@ func (s *Service) addHeir(c access.Caller, row *command.Session, p *command.Deta
 		return err
 	}
 	history, err := state.Read(s.store.State, func(v *state.View) ([]*command.ScreeningRecord, error) { return v.SessionRecords(row) })
-	if hits = cmp.Or(hits, &screening.Result{}); err != nil || len(history) == 0 && !slices.ContainsFunc(hits.Hits, func(h screening.Hit) bool { return h.Alert }) {
+	if hits = cmp.Or(hits, &screening.Result{}); err != nil || len(history) == 0 && !slices.ContainsFunc(hits.Hits,
+		func(h screening.Hit) bool { return h.Alert }) {
 		return err
 	}
 	t, err := s.store.TenantKey(row.Tenant)
 	if err != nil {
 		return err
 	}
-	p.Heir = &command.MonitoredCustomer{Subject: &command.Subject{Id: s.store.NewID(id.Subject)}, Session: s.store.NewID(id.Session)}
-	var heir *keys.Subject
-	if heir, p.Heir.Subject.Key, err = t.NewSubject(p.Heir.Subject.Id); err != nil {
+	p.Successor = &command.MonitoredCustomer{Subject: &command.Subject{Id: s.store.NewID(id.Subject)}, Session: s.store.NewID(id.Session)}
+	var successor *keys.Subject
+	if successor, p.Successor.Subject.Key, err = t.NewSubject(p.Successor.Subject.Id); err != nil {
 		return err
 	}
 	if len(h.Queries) == 0 { // the session only has a judgement on an alert of the customer's own
 		h.Queries = append(h.Queries, records.Identity{Name: "Name not read"}.Query())
 	}
-	if p.Heir.Identity, err = screening.SealIdentities(heir, p.Heir.Session, h.Queries...); err != nil {
+	if p.Successor.Identity, err = screening.SealIdentities(successor, p.Successor.Session, h.Queries...); err != nil {
 		return err
 	}
 	for _, r := range history {
-		moved, err := screening.ResealRecord(r, u, heir, p.Heir.Session)
+		moved, err := screening.ResealRecord(r, u, successor, p.Successor.Session)
 		if err != nil {
 			return err
 		}
@@ -115,9 +116,9 @@ func (s *Service) addHeir(c access.Caller, row *command.Session, p *command.Deta
 	if err := s.screening.ApplyJudgements(row.Tenant, row.Subject, hits); err != nil {
 		return err
 	}
-	alerts, err := s.screening.SealNewAlerts(c, heir, p.Heir.Subject.Id, p.Heir.Session, hits)
+	alerts, err := s.screening.SealNewAlerts(c, successor, p.Successor.Subject.Id, p.Successor.Session, hits)
 	for _, a := range alerts {
-		p.Heir.Raised = append(p.Heir.Raised, a.Raised)
+		p.Successor.Raised = append(p.Successor.Raised, a.Raised)
 	}
 	return err
 }

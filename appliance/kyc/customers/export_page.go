@@ -31,7 +31,8 @@ func (s *Service) explain(tenant string, p *personExport) (*document.Document, e
 	})
 	d := &document.Document{Title: "Your data", Subtitle: "What " + bank + " holds about you for identity verification", Issuer: bank,
 		Reference: p.Subject, Created: s.store.Now().UTC()}
-	facts := factsOf("Reference", p.Reference, "On file since", Date(p.Created), "Relationship", strings.TrimSpace(p.Relationship+" "+Date(p.RelationshipSince)))
+	facts := factsOf("Reference", p.Reference, "On file since", Date(p.Created), "Relationship",
+		strings.TrimSpace(p.Relationship+" "+Date(p.RelationshipSince)))
 	for _, at := range p.ConsentWithdrawn {
 		facts = append(facts, factsOf("Consent withdrawn", Date(at))...)
 	}
@@ -39,14 +40,14 @@ func (s *Service) explain(tenant string, p *personExport) (*document.Document, e
 		"The folders beside it hold your pictures and documents.")}
 	d.Sections = []document.Section{
 		{Title: "Purposes", Blocks: []document.Block{document.Paragraph("The data serves to establish and confirm who you are, to prevent fraud, " +
-			"and to meet the legal duties against money laundering, which include comparing customers with sanctions and similar lists. " +
+			"and to meet the legal obligations against money laundering, which include comparing customers with sanctions and similar lists. " +
 			"A template is computed from your face, to recognise you again and to prevent a second identity. " +
 			"Rules decide automatically from the checks of your document and face, and staff decide doubtful cases.")}},
 		{Title: "Recipients", Blocks: []document.Block{recipients(bank, active.Settings.Connectors)}},
 		{Title: "Retention", Blocks: retention(periods)},
 		{Title: "Your rights", Blocks: []document.Block{document.Paragraph("You can ask " + bank + " to correct or erase your data, to restrict its use, " +
 			"or to have a person review an automatic decision. You can withdraw your consent, and complain to your data protection authority. " +
-			"Legal duties may limit these rights. Every copy leaves out the checks against fraud and money laundering, and the notes of staff.")}},
+			"The law may limit these rights. Every copy leaves out the checks against fraud and money laundering, and the notes of staff.")}},
 	}
 	for _, x := range p.Sessions {
 		d.Sections = append(d.Sections, describeSession(x, active.Settings.Capture.Consent))

@@ -163,7 +163,10 @@ func (s *Service) readSubject(r *Record, row *command.Subject) error {
 		return err
 	}
 	r.Reference = cmp.Or(r.Reference, reference)
-	if ns := row.ConsentWithdrawnNs; ns != 0 && !slices.ContainsFunc(r.sessions, func(x *command.Session) bool { return x.Consent != nil && x.CreatedNs > ns }) {
+	if ns := row.ConsentWithdrawnNs; ns != 0 && !slices.ContainsFunc(r.sessions, func(x *command.Session) bool {
+		return x.Consent != nil &&
+			x.CreatedNs > ns
+	}) {
 		r.ConsentWithdrawn = later(r.ConsentWithdrawn, timeOf(ns))
 	}
 	for _, sealed := range row.Notes {

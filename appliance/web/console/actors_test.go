@@ -53,7 +53,8 @@ func TestBundleWithNames(t *testing.T) {
 	}
 	for _, form := range []url.Values{{"names": {"on"}}, {}} {
 		file := p.post(t, "/console/audit/export", form).want(t, 200).page
-		out, err := auditor.Verify(t.Context(), strings.NewReader(file), auditor.Options{Options: bundle.Options{Policy: policy, Now: time.Now()}, Report: true})
+		out, err := auditor.Verify(t.Context(), strings.NewReader(file), auditor.Options{Options: bundle.Options{Policy: policy, Now: time.Now()},
+			Report: true})
 		if err != nil || !out.Good {
 			t.Fatal(err, out)
 		}

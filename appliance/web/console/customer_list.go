@@ -77,7 +77,8 @@ func (v *requestContext) customersPage(in url.Values) *ui.Customers {
 	p := &ui.Customers{Form: newForm(), Due: in.Get("due"), Country: in.Get("country"), MayStart: v.mayOpen("openNewVerification"),
 		Tabs: v.customerTabs(strings.TrimSuffix(customersPath+"?due="+in.Get("due"), "?due=")), Purposes: purposeOptions("compliance")}
 	p.Filters = []ui.Filter{
-		{Name: "status", Label: "Status", Options: options("status", "Any status", customers.Statuses(), func(s string) string { return customerStatus(s).Text })},
+		{Name: "status", Label: "Status", Options: options("status", "Any status", customers.Statuses(),
+			func(s string) string { return customerStatus(s).Text })},
 		{Name: "risk", Label: "Risk", Options: options("risk", "Any risk", ruleset.Ratings(), func(s string) string { return capitalise(s) + " risk" })},
 		{Name: "match", Label: "True matches", Options: selectOption(in.Get("match"), ui.Option{Text: "Listed or not"}, ui.Option{Value: "pep", Text: "PEPs"},
 			ui.Option{Value: "other", Text: "Other true matches"})},

@@ -38,7 +38,8 @@ type bank struct {
 func newBank(t *testing.T) *bank {
 	t.Parallel()
 	home := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.WebhookNetworks = egress.Networks{netip.MustParsePrefix("127.0.0.1/32")} })).Home
-	b := &bank{T: t, Tenant: home, teller: home.Key(t, access.Operator), officer: home.NewKey(t, access.Compliance), colleague: home.NewKey(t, access.Compliance)}
+	b := &bank{T: t, Tenant: home, teller: home.Key(t, access.Operator), officer: home.NewKey(t, access.Compliance),
+		colleague: home.NewKey(t, access.Compliance)}
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var m struct {
 			Type string
@@ -167,7 +168,8 @@ func TestMistypedReference(t *testing.T) {
 		return bytes.Contains(b.officer.Do(t, "GET", "/v1/subjects/"+own.Subject+"/screening", nil, forCompliance).Body, []byte("monitoring_alert"))
 	})
 	b.post(b.officer, casePath(stranger.Id)+"/claim").Want(t, 200)
-	b.post(b.officer, casePath(stranger.Id)+"/hits", "list", "watch", "entry", "w-1", "judgement", "same", "rationale", "Name and birth date agree").Want(t, 200)
+	b.post(b.officer, casePath(stranger.Id)+"/hits", "list", "watch", "entry", "w-1", "judgement", "same", "rationale",
+		"Name and birth date agree").Want(t, 200)
 	b.vote(b.officer, stranger.Id, "rejected", "listed").Want(t, 200)
 	b.list("true_match=true", own.Subject)
 
@@ -185,13 +187,13 @@ func TestMistypedReference(t *testing.T) {
 		t.Errorf("a certificate claims an erasure: %s", a.Body)
 	}
 
-	heir := b.officer.Do(t, "GET", "/v1/sessions/"+kept, nil).Want(t, 200).Text(t, "subject")
-	b.list("true_match=true", heir)
+	successor := b.officer.Do(t, "GET", "/v1/sessions/"+kept, nil).Want(t, 200).Text(t, "subject")
+	b.list("true_match=true", successor)
 	if found := b.post(b.officer, "/v1/subject-searches", "text", other).Want(t, 200).Body; bytes.Contains(found, []byte(own.Subject)) ||
-		!bytes.Contains(found, []byte(heir)) {
+		!bytes.Contains(found, []byte(successor)) {
 		t.Errorf("the search for the stranger finds %s", found)
 	}
-	for subject, want := range map[string]bool{own.Subject: false, heir: true} {
+	for subject, want := range map[string]bool{own.Subject: false, successor: true} {
 		history := b.officer.Do(t, "GET", "/v1/subjects/"+subject+"/screening", nil, forCompliance).Want(t, 200).Body
 		if bytes.Contains(history, []byte("Name and birth date agree")) != want {
 			t.Errorf("the history of %s: %s", subject, history)
@@ -278,7 +280,8 @@ func TestLinkIsUndone(t *testing.T) {
 	b.post(b.officer, "/v1/subjects/"+first.Subject+"/unlink").Want(t, 400)
 	b.post(b.officer, "/v1/subjects/"+second.Subject+"/unlink").Want(t, 200)
 	b.officer.Do(t, "DELETE", "/v1/subjects/"+second.Subject+"?reason=error", nil).Refused(t, "on-hold")
-	if reason := b.officer.Do(t, "GET", "/v1/holds/"+second.Subject, nil, forCompliance).Want(t, 200).Text(t, "reason"); !strings.Contains(reason, "linked record") {
+	if reason := b.officer.Do(t, "GET", "/v1/holds/"+second.Subject, nil, forCompliance).Want(t, 200).Text(t, "reason"); !strings.Contains(reason,
+		"linked record") {
 		t.Errorf("the copy of the hold has the reason %q", reason)
 	}
 	b.officer.Do(t, "DELETE", "/v1/holds/"+first.Subject, nil).Want(t, 200)

@@ -138,7 +138,8 @@ func (s *Server) SendSessionExport(w http.ResponseWriter, r *http.Request, c acc
 }
 
 // sendCSV streams the file that export prepares. what begins the file's name.
-func (s *Server) sendCSV(w http.ResponseWriter, r *http.Request, c access.Caller, what string, export func(context.Context) (func(io.Writer) error, error)) error {
+func (s *Server) sendCSV(w http.ResponseWriter, r *http.Request, c access.Caller, what string,
+	export func(context.Context) (func(io.Writer) error, error)) error {
 	return s.withExportSlot(c.Tenant, func() error {
 		ctx, cancel := context.WithCancel(r.Context())
 		defer cancel()

@@ -63,7 +63,8 @@ func BenchmarkRegister(b *testing.B) {
 	for i := range 1_000_000 {
 		reg.put(fmt.Sprintf("sub_%026d", i), randomRow(r))
 	}
-	for name, f := range map[string]Filter{"all": {}, "PEPs": {Traits: Traits{PEP: true}}, "high risk in one country": {Traits: Traits{Risk: "high", Country: "AUT"}},
+	for name, f := range map[string]Filter{"all": {}, "PEPs": {Traits: Traits{PEP: true}}, "high risk in one country": {Traits: Traits{Risk: "high",
+		Country: "AUT"}},
 		"expiring": {Due: DocumentDue, Until: 30}, "due 0.1 %": {Due: ReviewDue, Until: 1}, "due 1 %": {Due: ReviewDue, Until: 17},
 		"due 10 %": {Due: ReviewDue, Until: 179}} {
 		b.Run(name, func(b *testing.B) {
