@@ -59,6 +59,7 @@ type Case struct {
 	Seen                  string // the case's version when it was shown
 
 	Kind           SessionKind
+	AlertsOf       string // the detached session whose alerts these are
 	Monitoring     bool   // the customer is from a file, and was not verified
 	Origin         string // set if ongoing monitoring has found an alert
 	Screening      ScreeningHistory

@@ -32,8 +32,8 @@ type DueDay struct {
 
 // LinkedSubject is another subject of the same person.
 type LinkedSubject struct {
-	ID    string
-	Later string // the one of the two that separating them unlinks
+	ID, Name string
+	Later    string // the one of the two that separating them unlinks
 }
 
 // CoveredIdentity is a name under which verifications were made for one customer.
@@ -84,6 +84,7 @@ type Correction struct {
 	Case                string // that reopening would open; empty if the user cannot
 	Rejected            bool
 	Identities          []CoveredIdentity
+	Held                bool // a legal hold prevents the approval; never set for a teller
 	MayDetach           bool
 	ProposedBy          string // empty unless a detachment awaits approval
 	Proposed            time.Time

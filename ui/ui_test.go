@@ -20,7 +20,8 @@ func every() []Page {
 		&NewVerification{}, &Progress{}, &Export{}, &Relationship{}, &Blocklist{}, &Blocking{}, &Unblocking{},
 		&Backups{}, &BackupSetup{}, &BackupSecret{}, &RestorePoints{}, &StorageTier{},
 		&Columns{}, &FileSummary{}, &Entries{}, &EntryPage{},
-		&FullRescreening{}, &FileScreening{}, &Models{}, &Promotion{}, &DemoSignIn{}, &Erasure{}}
+		&FullRescreening{}, &FileScreening{}, &Models{}, &Promotion{}, &DemoSignIn{}, &Erasure{},
+		&Customers{}, &Review{}, &Correction{}, &DataCopy{}}
 }
 
 const hostile = `"'><script>alert(1)</script><img src=x onerror=alert(1)>{{.}}&lt;`

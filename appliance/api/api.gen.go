@@ -2208,11 +2208,14 @@ type CustomerNote struct {
 	At time.Time `json:"at"`
 	By string    `json:"by"`
 
-	// Kind rating, review or consent_withdrawn
+	// Kind rating, review, consent_withdrawn, unlinked or detached
 	Kind       string  `json:"kind"`
 	NextReview *string `json:"next_review,omitempty"`
-	Rating     *string `json:"rating,omitempty"`
-	Text       *string `json:"text,omitempty"`
+
+	// Object The other subject of an unlinking, or the detached session
+	Object *string `json:"object,omitempty"`
+	Rating *string `json:"rating,omitempty"`
+	Text   *string `json:"text,omitempty"`
 }
 
 // Customers defines model for Customers.

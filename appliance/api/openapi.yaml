@@ -3555,7 +3555,7 @@ paths:
       description: |
         One person proposes, and a second from compliance approves. The session's pictures, face and data are then deleted, with the
         re-authentications that its face has passed, and its state is `erased`. The customer's key stays, so there is no erasure
-        certificate. Alerts move to a record of their own. A legal hold on the customer prevents it.
+        certificate. Alerts move to a record of their own. A legal hold on the customer prevents the approval.
       parameters:
         - {$ref: "#/components/parameters/IdempotencyKey"}
       requestBody:
@@ -6568,7 +6568,8 @@ components:
       type: object
       required: [kind, by, at]
       properties:
-        kind: {type: string, description: "rating, review or consent_withdrawn"}
+        kind: {type: string, description: "rating, review, consent_withdrawn, unlinked or detached"}
+        object: {type: string, description: "The other subject of an unlinking, or the detached session"}
         by: {type: string}
         at: {type: string, format: date-time}
         text: {type: string}

@@ -9801,12 +9801,15 @@ func (x *Subject) GetDue() []byte {
 	return nil
 }
 
-// Note is a rating, a periodic review or a withdrawal of consent. Which of them is sealed too.
+// Note is a rating, a periodic review or a withdrawal of consent. Which of them is sealed too. The state adds its own
+// for an unlinking or a detachment, with action and object instead.
 type Note struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	By            *Actor                 `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`
 	AtNs          int64                  `protobuf:"varint,2,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
 	Sealed        []byte                 `protobuf:"bytes,3,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	Action        string                 `protobuf:"bytes,4,opt,name=action,proto3" json:"action,omitempty"` // unlinked, detached
+	Object        string                 `protobuf:"bytes,5,opt,name=object,proto3" json:"object,omitempty"` // the other subject, or the session
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9860,6 +9863,20 @@ func (x *Note) GetSealed() []byte {
 		return x.Sealed
 	}
 	return nil
+}
+
+func (x *Note) GetAction() string {
+	if x != nil {
+		return x.Action
+	}
+	return ""
+}
+
+func (x *Note) GetObject() string {
+	if x != nil {
+		return x.Object
+	}
+	return ""
 }
 
 // Renewal gives the people of some shards other keys: wrapped by erasure keys of a new
@@ -19170,11 +19187,13 @@ const file_command_proto_rawDesc = "" +
 	"\ferased_index\x18= \x01(\x04R\verasedIndex\x12.\n" +
 	"\x05notes\x18\xf0\x01 \x03(\v2\x17.gatehouse.command.NoteR\x05notes\x121\n" +
 	"\x14consent_withdrawn_ns\x18\xf1\x01 \x01(\x03R\x12consentWithdrawnNs\x12\x11\n" +
-	"\x03due\x18\xf2\x01 \x01(\fR\x03due\"]\n" +
+	"\x03due\x18\xf2\x01 \x01(\fR\x03due\"\x8d\x01\n" +
 	"\x04Note\x12(\n" +
 	"\x02by\x18\x01 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
 	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\x12\x16\n" +
-	"\x06sealed\x18\x03 \x01(\fR\x06sealed\"\xf9\x01\n" +
+	"\x06sealed\x18\x03 \x01(\fR\x06sealed\x12\x16\n" +
+	"\x06action\x18\x04 \x01(\tR\x06action\x12\x16\n" +
+	"\x06object\x18\x05 \x01(\tR\x06object\"\xf9\x01\n" +
 	"\aRenewal\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x04R\x05until\x121\n" +

@@ -193,6 +193,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Subject.due":                  6,
 	"Note.by":                      6,
 	"Note.at_ns":                   6,
+	"Note.action":                  6,
+	"Note.object":                  6,
 	"Note.sealed":                  6,
 	"Session.detached_ns":          6,
 	"Session.alerts_of":            6,

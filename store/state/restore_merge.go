@@ -77,7 +77,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 		h.dropDeletedTenants, h.reportCluster, h.reportSubjects, h.reportTokenIssuers,
 		h.mergeTrust, h.mergeClients, h.mergeTokenClients, h.dropTrustProposals, h.mergeMembers, h.mergeMeta, h.mergeTier,
 		h.mergeLogs, h.mergeUsers, h.mergeWebhooks, h.mergeProviders, h.keepTenantAdmins,
-		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeHolds, h.mergeSubjects, h.mergeDetachments, h.mergeErasures, h.mergeOpenings,
+		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeDetachments, h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,
 		h.reportPictures, h.reportLostRows,
 	} {
 		if err := do(); err != nil {
@@ -448,9 +448,9 @@ func (m *restoreMerger) mergeSubjects() error {
 				u.Key = now.Key
 				err = a.store(subjects, k, u)
 			}
-			if (len(now.Notes) != len(u.Notes) || now.ConsentWithdrawnNs != u.ConsentWithdrawnNs) && err == nil { // nobody will withdraw their consent again
-				m.report.add(notesKept, u.Tenant, u.Id, "Later ratings, reviews and withdrawals of consent stay.")
-				u.Notes, u.ConsentWithdrawnNs = now.Notes, now.ConsentWithdrawnNs
+			if (len(now.Notes) != len(u.Notes) || now.ConsentWithdrawnNs != u.ConsentWithdrawnNs || !bytes.Equal(now.Due, u.Due)) && err == nil {
+				m.report.add(notesKept, u.Tenant, u.Id, "Later ratings, reviews, reminders and withdrawals of consent stay.")
+				u.Notes, u.ConsentWithdrawnNs, u.Due = now.Notes, now.ConsentWithdrawnNs, now.Due // nobody will withdraw their consent again
 				err = a.store(subjects, k, u)
 			}
 			// Keep the newest relationship, because the bank will not report it again.

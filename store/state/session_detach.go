@@ -1,8 +1,9 @@
 package state
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
+	"math"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -31,13 +32,14 @@ func (a *applier) detachSession(p *command.DetachSession) error {
 	if err != nil {
 		return err
 	}
-	if a.hasAnyHold(u) {
+	if p.Step == StepApprove && a.hasAnyHold(u) { // a teller may propose, and must not learn of a hold
 		return refuse(OnHold)
 	}
 	if err := a.stepDeletion(s.Id, p.Step); err != nil || p.Step != StepApprove {
 		return err
 	}
-	if err := a.passOnAlerts(s, p); err != nil {
+	a.noteCorrection(u, NoteDetached, s.Id)
+	if err := cmp.Or(a.store(subjects, key(u.Tenant, u.Id), u), a.passOnAlerts(s, p)); err != nil {
 		return err
 	}
 	for _, id := range recentSessionsOfPerson(a, a.Tenant, s.Subject) { // whoever has passed as that face is the same stranger
@@ -111,7 +113,7 @@ func (v *View) SessionRecords(s *command.Session) ([]*command.ScreeningRecord, e
 // passOnAlerts moves the alerts, judgements and screening history of a session to a subject of their own, whose
 // monitoring record has the stranger's name and nothing else. Alerts that still stand open a case there.
 func (a *applier) passOnAlerts(s *command.Session, p *command.DetachSession) error {
-	records, keys, err := a.takeRecords(s)
+	records, err := a.takeRecords(s)
 	switch {
 	case err != nil || p.Successor == nil && len(records) == 0:
 		return err
@@ -123,38 +125,61 @@ func (a *applier) passOnAlerts(s *command.Session, p *command.DetachSession) err
 		return err
 	}
 	for i, r := range records {
-		a.del(screeningRecords, keys[i])
 		r.Subject, r.Session, r.Hit, r.Note = successor.Subject, successor.Id, p.Records[i].GetHit(), p.Records[i].GetNote()
 		if err := a.appendRecord(r); err != nil {
 			return err
 		}
 	}
-	if err := a.moveJudgements(s.Subject, successor.Subject, records, p.Successor.Raised); err != nil {
+	judged, err := a.takeJudgements(s.Subject, records, p.Successor.Raised)
+	for _, j := range judged {
+		err = errors.Join(err, a.copyJudgement(j, successor.Subject))
+	}
+	if err != nil {
+		return err
+	}
+	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	if err != nil {
 		return err
 	}
 	for _, h := range p.Successor.Raised {
+		if c.GetState() == CaseOpen && h.Triage != nil { // an alert that has been waiting gets no new time
+			h.Triage.WithinNs = min(h.Triage.WithinNs, max(1, c.DueNs-a.monotonicTime()))
+		}
+	}
+	addFact(a.Events[0], "alerts_kept_in", successor.Id)
+	return a.raiseOnce(successor.Id, p.Successor.Raised)
+}
+
+// raiseOnce raises the alerts that a monitoring record has taken over, and ends its monitoring.
+func (a *applier) raiseOnce(session string, alerts []*command.Raised) error {
+	for _, h := range alerts {
 		if !isValidListName(h.List) || !isValidName(h.Entry) || !isHashOrEmpty(h.Sum) || len(h.Sum) == 0 || h.Reason == "" {
 			return refuse(Malformed)
 		}
-		h.Session = successor.Id
+		h.Session = session
 		if _, err := a.raiseHit(h, &command.RepeatScreening{Triage: h.Triage, Reason: h.Reason}, a.deriveEventID(0)); err != nil {
 			return err
 		}
 	}
-	addFact(a.Events[0], "alerts_kept_in", successor.Id)
-	return a.endMonitoring(&command.EndMonitoring{Session: successor.Id})
+	return a.endMonitoring(&command.EndMonitoring{Session: session})
 }
 
-// takeRecords returns the screening records of a session, in the order of the log, with their keys.
-func (a *applier) takeRecords(s *command.Session) (all []*command.ScreeningRecord, keys [][]byte, err error) {
-	a.scan(screeningRecords, append(key(s.Tenant, s.Subject), 0), nil, func(k, _ []byte) bool {
-		var r *command.ScreeningRecord
-		if r, err = load[command.ScreeningRecord](a, screeningRecords, k); r.GetSession() == s.Id {
-			all, keys = append(all, r), append(keys, bytes.Clone(k))
+// takeRecords deletes the screening records of a session, and returns them in the order of the log.
+func (a *applier) takeRecords(s *command.Session) (all []*command.ScreeningRecord, err error) {
+	prefix := append(key(s.Tenant, s.Subject), 0)
+	numbers, _ := a.keySuffixes(screeningRecords, prefix, "", math.MaxInt)
+	for _, n := range numbers {
+		k := slices.Concat(prefix, []byte(n))
+		r, err := load[command.ScreeningRecord](a, screeningRecords, k)
+		if err != nil {
+			return nil, err
 		}
-		return err == nil
-	})
-	return all, keys, err
+		if r.Session == s.Id {
+			a.del(screeningRecords, k)
+			all = append(all, r)
+		}
+	}
+	return all, nil
 }
 
 func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCustomer) (*command.Session, error) {
@@ -176,27 +201,21 @@ func (a *applier) createSuccessor(of *command.Session, m *command.MonitoredCusto
 		a.saveSession(s))
 }
 
-// moveJudgements gives the successor the judgements on the entries of the moved records and hits. The customer keeps those
-// on entries that their own sessions have alerted on too.
-func (a *applier) moveJudgements(subject, successor string, moved []*command.ScreeningRecord, raised []*command.Raised) error {
+// takeJudgements returns a person's judgements on the entries of some records and hits. It deletes them, unless the
+// person's remaining history has the entry too.
+func (a *applier) takeJudgements(subject string, moved []*command.ScreeningRecord, raised []*command.Raised) ([]Judged, error) {
 	person := linkedSubjects(a, a.Tenant, subject)
 	all, err1 := loadJudgements(a, a.Tenant, person)
 	kept, err2 := loadScreeningHistory(a, a.Tenant, person)
-	if err := errors.Join(err1, err2); err != nil {
-		return err
-	}
+	all = slices.DeleteFunc(all, func(j Judged) bool {
+		return !mentions(moved, j) && !slices.ContainsFunc(raised, func(h *command.Raised) bool { return h.List == j.List && h.Entry == j.Entry })
+	})
 	for _, j := range all {
-		if !mentions(moved, j) && !slices.ContainsFunc(raised, func(h *command.Raised) bool { return h.List == j.List && h.Entry == j.Entry }) {
-			continue
-		}
 		if !mentions(kept, j) {
 			a.del(judgements, j.key(a.Tenant))
 		}
-		if err := a.copyJudgement(j, successor); err != nil {
-			return err
-		}
 	}
-	return nil
+	return all, errors.Join(err1, err2)
 }
 
 // mentions reports whether a history has a record about the entry of a judgement.
@@ -209,21 +228,4 @@ func (a *applier) copyJudgement(j Judged, subject string) error {
 	own := proto.CloneOf(j.Judgement)
 	own.AcceptedIn, own.Reversal = "", nil
 	return a.store(judgements, key(a.Tenant, subject, j.List, j.Entry), own)
-}
-
-// mergeDetachments repeats the detachments that happened after the restore time. The screening history of that time
-// stays with the customer, because the subject that took it over is gone.
-func (m *restoreMerger) mergeDetachments() error {
-	return eachRow(m.newestRows, sessions, func(k []byte, now *command.Session) error {
-		if now.DetachedNs == 0 {
-			return nil
-		}
-		s, err := loadOptional[command.Session](m.rows, sessions, k)
-		if s == nil || s.State == Erased {
-			return err
-		}
-		m.report.add(sessionDetached, s.Tenant, s.Id, "The session stays detached. Its alerts of that time are in the screening history of "+s.Subject+" again.")
-		a := m.newApplier(s.Tenant)
-		return errors.Join(a.detach(s), m.flushWrites(&a.tx))
-	})
 }

@@ -83,8 +83,11 @@ func (a *applier) unlink(u *command.Subject, e *command.Event) error {
 	if u.Person = ""; first.Relationship == RelationshipActive {
 		u.Relationship, u.RelationshipNs = first.Relationship, first.RelationshipNs
 	}
-	return errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.splitHolds(first.Id, u.Id), a.shareJudgements(first.Id, u.Id),
-		a.shareJudgements(u.Id, first.Id), a.rescheduleDeletions(first), a.rescheduleDeletions(u), a.notifyOfSubject(u.Id, EventUnlinked, nil))
+	a.noteCorrection(u, NoteUnlinked, first.Id)
+	a.noteCorrection(first, NoteUnlinked, u.Id)
+	return errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.store(subjects, key(a.Tenant, first.Id), first),
+		a.splitHolds(first.Id, u.Id), a.shareJudgements(first.Id, u.Id), a.shareJudgements(u.Id, first.Id),
+		a.rescheduleDeletions(first), a.rescheduleDeletions(u), a.notifyOfSubject(u.Id, EventUnlinked, nil))
 }
 
 // shareJudgements gives a person the judgements that were stored with another one while they were linked, if they have

@@ -51,6 +51,19 @@ func (a *applier) noteSubject(p *command.NoteSubject) error {
 	return a.withdrawConsent(u.Id)
 }
 
+// Actions of the notes that the state adds itself.
+const (
+	NoteUnlinked = "unlinked"
+	NoteDetached = "detached"
+)
+
+// noteCorrection records in a subject's row that something has left it. The caller stores the row.
+func (a *applier) noteCorrection(u *command.Subject, action, object string) {
+	if len(u.Notes) < MaxSubjectNotes { // the audit log has it anyway
+		u.Notes = append(u.Notes, &command.Note{By: a.Actor, AtNs: a.ProposedAtNs, Action: action, Object: object})
+	}
+}
+
 // withdrawConsent ends what rests on a person's consent alone: collecting pictures, and re-authentication with the face
 // on file. Screening, holds, the blocklist and the duplicate search rest on the law, and go on.
 func (a *applier) withdrawConsent(subject string) error {

@@ -69,7 +69,7 @@ func (s *Service) Attach(ctx context.Context, c access.Caller, session string, i
 	case err != nil:
 		return nil, err
 	case row.State == state.Erased:
-		return nil, proposal.Refusal(state.SubjectErased)
+		return nil, records.ErasedError(row)
 	case c.Test != "":
 		return nil, problem.New(problem.Forbidden, "a test tenant stores no real files, and so no attachments")
 	case !state.AcceptsAttachments(row):
@@ -149,7 +149,7 @@ func (s *Service) findAttachment(ctx context.Context, c access.Caller, session, 
 		return nil, err
 	}
 	if row.State == state.Erased {
-		return nil, proposal.Refusal(state.SubjectErased)
+		return nil, records.ErasedError(row)
 	}
 	all, err := s.attachments(row)
 	if i := slices.IndexFunc(all, func(a *Attachment) bool { return a.Id == attachment }); i >= 0 {

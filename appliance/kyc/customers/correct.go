@@ -3,7 +3,6 @@ package customers
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"gatehouse/appliance/base/access"
@@ -62,8 +61,6 @@ func (s *Service) Detach(ctx context.Context, c access.Caller, session, step str
 		switch {
 		case records.IsListsChanged(err) || records.ShouldRetry(ctx, err):
 			continue
-		case errors.Is(err, problem.New(problem.OnHold, "")) && requireStaff(c) != nil: // a teller must not learn of a hold
-			return "", problem.New(problem.SessionClosed, "the verification cannot be detached from here").WithAdvice("tell compliance its ID")
 		case err != nil:
 			return "", err
 		}

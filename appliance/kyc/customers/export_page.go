@@ -93,7 +93,13 @@ func describeSession(x *sessionExport, texts map[string]policy.ConsentText) docu
 		state.KindMonitoring: "Customer data"}[x.Kind], "Verification")
 	facts := factsOf("Outcome", strings.Replace(x.State, state.InReview, "being reviewed", 1), "Reasons", strings.Join(x.Reasons, "; "), "Branch", x.Branch,
 		"Expected name", x.Expected.Name, "Expected date of birth", x.Expected.Birth)
-	for _, values := range []map[string]string{x.Document, x.Metadata} {
+	read := maps.Clone(x.Document)
+	for pair := range slices.Chunk([]string{"surname", "Surname", "given_names", "Given names", "birth", "Date of birth", "nationality", "Nationality",
+		"number", "Document number", "issuer", "Issued by", "expiry", "Valid until", "optional", "Further data on the document"}, 2) {
+		facts = append(facts, factsOf(pair[1], read[pair[0]])...)
+		delete(read, pair[0])
+	}
+	for _, values := range []map[string]string{read, x.Metadata} {
 		for _, name := range slices.Sorted(maps.Keys(values)) {
 			facts = append(facts, factsOf(strings.ToUpper(name[:1])+inWords(name[1:]), values[name])...)
 		}

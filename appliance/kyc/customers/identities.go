@@ -63,11 +63,12 @@ func (s *Service) readVisits(r *Record) (all []*visit, err error) {
 		}
 		all = append(all, v)
 	}
-	own, approved := r.Identity, false
+	// Of linked subjects, the one that was asked for says who the customer is.
+	own, ownSubject, approved := r.Identity, "", false
 	for _, v := range all {
 		if v.shown == state.Approved && state.VerifiesPerson(v.Session) {
-			if approved = true; r.onboarded.IsZero() && v.Name != "" { // only an alert keeps the record from going by it
-				own = v.Identity
+			if approved = true; v.Name != "" && (v.Subject == r.asked || ownSubject != r.asked) {
+				own, ownSubject = v.Identity, v.Subject
 			}
 		}
 	}

@@ -43,6 +43,7 @@ type Record struct {
 	records.Label // of the person's first subject
 	directory.Traits
 	Since  time.Time
+	Held   bool      // the person or one of their sessions is on legal hold
 	Number string    // of the newest approved document
 	Expiry time.Time // of that document; zero if it is unknown, or never
 	Rating Rating
@@ -52,6 +53,7 @@ type Record struct {
 	// ConsentWithdrawn is when consent was withdrawn, unless a newer session has a new one.
 	ConsentWithdrawn time.Time
 
+	asked    string // the subject by which the person was named
 	facts    ruleset.RiskFacts
 	first    *command.Subject
 	sessions []*command.Session // the newest first
@@ -64,7 +66,7 @@ func timeOf(ns int64) time.Time { return time.Unix(0, ns).UTC() }
 
 // readRecord builds the record of the person to whom a subject belongs. It records no access.
 func (s *Service) readRecord(tenant, subject string, periods []policy.RiskPeriod) (*Record, error) {
-	r := &Record{}
+	r := &Record{asked: subject}
 	var subjects []*command.Subject
 	err := s.store.State.View(func(v *state.View) error {
 		for _, one := range append([]string{subject}, v.LinkedSubjects(tenant, subject)...) {
@@ -111,6 +113,9 @@ func (s *Service) readRecord(tenant, subject string, periods []policy.RiskPeriod
 func (r *Record) readStanding(v *state.View) error {
 	judged, err := v.Judgements(r.first.Tenant, r.first.Id)
 	if err != nil {
+		return err
+	}
+	if _, r.Held, err = v.PrimarySubject(r.first); err != nil {
 		return err
 	}
 	r.PEP = judged.IsPEP()
@@ -170,9 +175,11 @@ func (s *Service) readSubject(r *Record, row *command.Subject) error {
 		r.ConsentWithdrawn = later(r.ConsentWithdrawn, timeOf(ns))
 	}
 	for _, sealed := range row.Notes {
-		n := Note{By: sealed.By.GetId(), At: timeOf(sealed.AtNs)}
-		if err := records.OpenJSON(u, notePlace(row.Id), sealed.Sealed, &n); err != nil {
-			return records.DamagedError(err, "a note on subject "+row.Id)
+		n := Note{Kind: sealed.Action, Object: sealed.Object, By: sealed.By.GetId(), At: timeOf(sealed.AtNs)}
+		if n.Kind == "" {
+			if err := records.OpenJSON(u, notePlace(row.Id), sealed.Sealed, &n); err != nil {
+				return records.DamagedError(err, "a note on subject "+row.Id)
+			}
 		}
 		r.Notes = append(r.Notes, n)
 	}
@@ -223,6 +230,11 @@ func (s *Service) readSessions(r *Record) error {
 		}
 		if r.Identity = h.Current(); r.Name != "" {
 			r.Source, r.Branch, r.Number = x.Id, x.Branch, r.Identity.Number
+			if x.Subject != r.Subject { // the reference must go with the name
+				if r.Reference, err = s.store.Reference(x.Tenant, x.Subject); err != nil {
+					return err
+				}
+			}
 			if approved = cmp.Or(approved, x); len(h.Queries) > 0 && len(h.Queries[0].Nationalities) > 0 {
 				r.Country = h.Queries[0].Nationalities[0]
 			}

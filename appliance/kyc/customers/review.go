@@ -46,6 +46,9 @@ type Note struct {
 	// NextReview brings the next review forward.
 	NextReview time.Time `json:"next_review,omitzero"`
 
+	// Object is the other subject of a note of the kind state.NoteUnlinked, or the session of state.NoteDetached.
+	Object string `json:"object,omitempty"`
+
 	By string    `json:"-"`
 	At time.Time `json:"-"`
 }
@@ -194,6 +197,16 @@ func (s *Service) noteOnRecord(ctx context.Context, c access.Caller, subject str
 // WithdrawConsent records that a person has withdrawn their consent. That cancels their unfinished sessions and ends
 // re-authentication. It deletes nothing, and does not end screening, a hold, a blocklist entry or the duplicate search.
 func (s *Service) WithdrawConsent(ctx context.Context, c access.Caller, subject string, idem *proposal.Idempotency) error {
+	if err := s.store.Cluster.Read(ctx); err != nil {
+		return err
+	}
+	// A repetition changes nothing. Damaged data must not prevent the withdrawal.
+	if periods, err := s.policies.RiskPeriods(c.Tenant); err == nil {
+		if r, err := s.readRecord(c.Tenant, subject, periods); err == nil && !r.ConsentWithdrawn.IsZero() &&
+			!slices.ContainsFunc(r.sessions, state.IsCancellable) {
+			return nil
+		}
+	}
 	return s.addNote(ctx, c, subject, Note{Kind: WithdrawalNote}, audit.ConsentWithdraw, idem)
 }
 

@@ -17,6 +17,7 @@ func (s *Service) annotate(cases ...*Case) error {
 			return err
 		}
 		c.Monitoring, c.CreatedBy, c.Branch = state.IsMonitoring(row), row.CreatedBy, branchOf(row)
+		c.AlertsOf = row.AlertsOf
 	}
 	return s.markUnscreened(cases...)
 }

@@ -65,6 +65,7 @@ type Case struct {
 	Diligence []string
 	// Monitoring means that the session is a monitoring record. Only Get sets its Customer and Reference.
 	Monitoring bool
+	AlertsOf   string // the detached session whose alerts the record keeps, if any
 	Customer   *records.Customer
 	Reference  string
 }
@@ -210,7 +211,7 @@ func (s *Service) loadCase(tenant, of string) (row *command.Case, now int64, err
 		if errors.Is(err, state.ErrNotFound) {
 			err = proposal.Refusal(state.NoCase)
 			if of, none := v.Session(tenant, id.WithKind(id.Session, of)); none == nil && of.State == state.Erased {
-				err = proposal.Refusal(state.SubjectErased)
+				err = records.ErasedError(of)
 			}
 		}
 		return err

@@ -153,8 +153,8 @@ func (s *Service) Hits(ctx context.Context, c *Case) (r *screening.Result, origi
 	if errors.Is(err, screening.ErrLoading) {
 		return &screening.Result{Missing: screening.ErrLoading.Error()}, "", nil
 	}
-	if err != nil {
-		return nil, "", err
+	if err != nil || c.AlertsOf != "" { // monitoring has not found those
+		return r, "", err
 	}
 	var since int64
 	label := "Customer"

@@ -44,6 +44,8 @@ type Customer struct {
 	NextReview  time.Time      `json:"next_review,omitzero"`
 	Notes       []CustomerNote `json:"notes,omitempty"`
 	Attachments []Attachment   `json:"attachments,omitempty"`
+	// Strangers holds the sessions that may show another person.
+	Strangers []string `json:"may_show_another_person,omitempty"`
 }
 
 // CustomerNote is a rating, a periodic review or a withdrawal of consent.

@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -29,7 +30,7 @@ func (s *Service) OfSession(ctx context.Context, c access.Caller, of string, f F
 			return nil, err
 		}
 		if row.State == state.Erased {
-			return nil, proposal.Refusal(state.SubjectErased)
+			return nil, records.ErasedError(row)
 		}
 		return s.collectKYC(ctx, c, row.Subject, of, f)
 	})
@@ -171,6 +172,15 @@ func (s *Service) addRecord(c access.Caller, out *Customer) error {
 	out.Risk, out.RiskReason, out.NextReview = r.Risk, r.RiskReason(), r.NextReview
 	for _, n := range r.Notes {
 		out.Notes = append(out.Notes, CustomerNote{n, s.actor(c, n.By), n.At})
+	}
+	identities, err := s.Customers.IdentitiesOf(r)
+	if err != nil {
+		return err
+	}
+	for _, i := range identities {
+		if i.Name != "" && i.Name != r.Name {
+			out.Strangers = append(out.Strangers, i.Withheld...)
+		}
 	}
 	attached, err := s.Customers.AttachmentsOf(r)
 	for _, a := range attached {

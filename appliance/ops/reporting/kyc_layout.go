@@ -39,6 +39,10 @@ func (r *KYC) layOut() *document.Document {
 		d.Summary = append(d.Summary, document.Notice{Tone: document.Warning, Title: "Not for the customer",
 			Text: "This report shows suspicions and screening alerts. The data copy is what answers a subject access request."})
 	}
+	if others := r.Customer.Strangers; len(others) > 0 && r.Session == "" {
+		d.Summary = append(d.Summary, document.Notice{Tone: document.Warning, Title: "This record may include another person",
+			Text: "The result and the findings of these sessions, which have another name, may not be about the customer below: " + strings.Join(others, ", ")})
+	}
 	shown := r.identified()
 	d.Summary = append(append(d.Summary, r.identityGrid(shown)), shown.mainPictures()...)
 	d.Summary = append(d.Summary, r.customerGrid())
@@ -143,7 +147,8 @@ func (r *KYC) customerGrid() document.Grid {
 func (u *Customer) recordLines() (all []string) {
 	for _, n := range u.Notes {
 		what := map[string]string{customers.RatingNote: "Risk set to " + cmp.Or(n.Rating, "that of the rules"), customers.ReviewNote: "Periodic review",
-			customers.WithdrawalNote: "Withdrawal of consent recorded"}[n.Kind]
+			customers.WithdrawalNote: "Withdrawal of consent recorded", state.NoteUnlinked: "Separated from " + n.Object,
+			state.NoteDetached: "Session " + n.Object + " detached"}[n.Kind]
 		all = append(all, join(": ", formatDay(n.At)+", "+what+" by "+n.By.String(), n.Text))
 	}
 	for _, a := range u.Attachments {

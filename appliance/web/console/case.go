@@ -87,7 +87,7 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 		Source: v.actorName(s.CreatedBy), State: caseBadge(c, s), Priority: int(c.Triage.GetPriority()), Queue: queueName(c.Desk),
 		Decision: decisionView(s.Decision), Seen: caseRevision(c), NotScreened: slices.Contains(c.Reasons, review.NotScreened),
 		HasLink: s.Ticket != nil, Presence: missingPresence(s.Session),
-		Kind: kindView(s.Kind), Monitoring: c.Monitoring, AlsoDecides: c.Followers, SameFaceAs: c.SameFaceAs,
+		Kind: kindView(s.Kind), Monitoring: c.Monitoring, AlertsOf: c.AlertsOf, AlsoDecides: c.Followers, SameFaceAs: c.SameFaceAs,
 		MayNote: v.Reviews.CanAssign(), Steps: v.activity(c, s)}
 	if p.Decision != nil {
 		p.Attempt = len(c.Before) + 1
@@ -147,6 +147,9 @@ func (v *requestContext) activity(c *review.Case, s *session.Session) []ui.Histo
 	all := []ui.HistoryEntry{{At: timeFromNs(s.CreatedNs), Text: "Verification started"}}
 	if c.Monitoring {
 		all[0].Text = "Monitoring started"
+	}
+	if c.AlertsOf != "" {
+		all[0].Text = "Verification detached"
 	}
 	all = append(all, ui.HistoryEntry{At: timeFromNs(c.OpenedNs), Text: "Entered the queue"})
 	for i, one := range c.Steps {

@@ -63,6 +63,7 @@ func (v *requestContext) correctionPage() (*ui.Correction, error) {
 	v.who.Purpose = "compliance"
 	r, err := v.Subjects.Record(v.ctx(), v.who, s.Subject)
 	if err == nil {
+		p.Held = r.Held
 		p.Identities, err = v.identities(r)
 	}
 	return p, err

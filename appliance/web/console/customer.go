@@ -73,7 +73,7 @@ func (v *requestContext) addSessions(p *ui.Customer, u *customers.Profile) error
 		p.Sessions = slices.Insert(p.Sessions, 0, row)
 		p.Timeline = append(p.Timeline, v.sessionTimeline(s, row)...)
 		maps.Copy(metadata, s.Metadata)
-		if c := s.Consent; c != nil {
+		if c := s.Consent; c != nil && (p.Consent == nil || s.State == state.Approved) { // a stranger may have given the others
 			p.Consent = &ui.Consent{At: timeFromNs(c.GivenAtNs), Channel: capitalise(c.Channel), Text: c.TextVersion}
 		}
 		if s.Id == u.Label.Source {

@@ -28,6 +28,13 @@ func (v *requestContext) addRecord(p *ui.Customer, u *customers.Profile) error {
 		}
 		p.Linked = append(p.Linked, link)
 	}
+	labels, err := v.Subjects.Labels(v.ctx(), v.who, "customer", u.Linked...)
+	if err != nil {
+		return err
+	}
+	for i, link := range p.Linked {
+		p.Linked[i].Name = labels[link.ID].Name
+	}
 	if u.Damaged || !v.mayOpen("openReview") {
 		return nil
 	}
@@ -51,6 +58,10 @@ func (v *requestContext) noteEntries(r *customers.Record) (all []ui.TimelineEntr
 	for _, n := range r.Notes {
 		e := ui.TimelineEntry{At: n.At, By: v.actorLabel(n.By), Note: n.Text, Status: ui.Status{Text: "Periodic review recorded", Tone: "good", Icon: "check"}}
 		switch {
+		case n.Kind == state.NoteUnlinked:
+			e.Status, e.Detail = ui.Status{Text: "Separated from another customer", Icon: "people"}, "ID "+n.Object
+		case n.Kind == state.NoteDetached:
+			e.Status, e.Session = ui.Status{Text: "Verification under the wrong reference detached", Icon: "erase"}, n.Object
 		case n.Kind == customers.WithdrawalNote:
 			e.Status = ui.Status{Text: "Withdrawal of consent recorded", Tone: "warn", Icon: "file"}
 		case n.Kind == customers.RatingNote && n.Rating == "":

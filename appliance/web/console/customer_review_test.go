@@ -59,6 +59,7 @@ func TestMistakesAreCorrected(t *testing.T) {
 	officer.get(t, customer+"?purpose=compliance").want(t, 200).has(t, other+"/unlink", "Identities in this record")
 	officer.post(t, other+"/unlink", url.Values{"confirm": {"yes"}, "purpose": {"compliance"}}).want(t, 303)
 	officer.get(t, "/console/customers").want(t, 200).has(t, "2 customers")
+	officer.get(t, customer+"?purpose=compliance").want(t, 200).has(t, "Separated from another customer", "wrong reference detached")
 }
 
 func TestPeriodicReview(t *testing.T) {
@@ -110,7 +111,7 @@ func TestLeaver(t *testing.T) {
 	leaver.post(t, "/console/cases/"+sessions[2].Text(t, "case")+"/assign", url.Values{"assignee": {user}}).want(t, 303)
 	officer.Do(t, "POST", "/v1/cases/claim", nil, "Purpose: review").Want(t, 404)
 
-	step := func(name string) url.Values { return url.Values{"step": {name}} }
+	step := func(name string) url.Values { return url.Values{"step": {name}, "confirm": {"yes"}} }
 	deletion := "/console/staff/" + user + "/delete"
 	admin.post(t, deletion, step("propose")).want(t, 409).has(t, "not disabled")
 	admin.post(t, "/console/staff/"+user+"/disable", nil).want(t, 303)

@@ -39,10 +39,22 @@ func (v *requestContext) sessionTimeline(s *session.Session, row ui.SessionRow) 
 		e.Status = ui.Status{Text: "Sent to review", Tone: "warn", Icon: "queue"}
 	}
 	all = append(all, e)
-	for _, vote := range s.Votes {
-		_, reason, _ := strings.Cut(wording.Step(vote.Action, vote.Outcome, vote.Reason), ": ")
-		all = append(all, ui.TimelineEntry{Status: sessionStatus(vote.Outcome), At: timeFromNs(vote.AtNs),
-			By: v.Staff.Name(v.who.Tenant, vote.By.GetId()), Detail: reason})
+	steps, notes := s.Votes, []string(nil)
+	if s.Case == state.CaseID(s.Id) && session.IsStaff(v.who) { // its earlier decisions and corrections too
+		if c, err := v.Reviews.CaseOf(v.who, s.Case); err == nil { // the case's own page reports damage
+			steps, notes = c.Steps, c.Notes
+		}
+	}
+	for i, step := range steps {
+		what, reason, _ := strings.Cut(wording.Step(step.Action, step.Outcome, step.Reason), ": ")
+		e := ui.TimelineEntry{Status: sessionStatus(step.Outcome), At: timeFromNs(step.AtNs), By: v.actorLabel(step.By.GetId()), Detail: reason}
+		if step.Action != state.StepDecide {
+			e.Status, e.Session = ui.Status{Text: capitalise(what), Icon: "edit"}, s.Id
+		}
+		if notes != nil {
+			e.Note = notes[i]
+		}
+		all = append(all, e)
 	}
 	if s.MonitoringEndedNs != 0 {
 		all = append(all, ui.TimelineEntry{Status: ui.Status{Text: "Monitoring ended", Icon: "list"}, At: timeFromNs(s.MonitoringEndedNs)})

@@ -98,8 +98,8 @@ func (v *requestContext) eraseIfConfirmed(p *ui.Erasure) error {
 	case in.Get("confirm") != p.ID:
 		return problem.New(problem.BadValue, "confirm that this person may be erased").WithField("confirm")
 	case !p.Held && p.Seen != "" && in.Get("seen") != p.Seen: // a hold is the better reason to give
-		return problem.New(problem.BadValue, "the open cases, true matches or identities of this customer have changed, so nothing was erased").WithField("confirm").
-			WithAdvice("read the warnings, and confirm again")
+		return problem.New(problem.BadValue, "the open cases, true matches or identities of this customer have changed, so nothing was erased").
+			WithField("confirm").WithAdvice("read the warnings, and confirm again")
 	}
 	_, _, err := v.Subjects.Erase(v.ctx(), v.who, p.ID, in.Get("reason"))
 	return err

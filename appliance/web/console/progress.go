@@ -64,7 +64,9 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) (*ui.Progre
 		state.Expired:   "The pictures did not arrive in time. Start a new verification.",
 		state.Failed:    "The verification could not be completed. Start a new one, and tell your administrator if it fails again.",
 	}[s.State]
-	p.Text = cmp.Or(kindOutcome(s), p.Text)
+	if p.Text = cmp.Or(kindOutcome(s), p.Text); s.DetachedNs != 0 {
+		p.Text = "The reference was wrong. Verify this person again, under their own."
+	}
 	if state.NeedsSelfie(s.Kind) && !s.Attended {
 		p.Attended = u.value(attendedField)
 	}

@@ -257,7 +257,7 @@ func (v *requestContext) ownReason(code string) string {
 			v.reasons = p.Rules.Texts()
 		}
 	}
-	return cmp.Or(v.reasons[code], code)
+	return cmp.Or(v.reasons[code], review.ShortReason(code)) // the mandatory rules are not among the tenant's
 }
 
 // claimNextCase claims the most urgent case that the user may take.

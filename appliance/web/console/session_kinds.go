@@ -31,6 +31,9 @@ func kindStatus(kind, at string) ui.Status {
 }
 
 func statusOf(s *command.Session) ui.Status {
+	if s.DetachedNs != 0 {
+		return ui.Status{Text: "Detached", Icon: "erase"}
+	}
 	if state.AwaitsStaff(s) {
 		return ui.Status{Text: "Asks for staff", Tone: "warn", Icon: "help"}
 	}

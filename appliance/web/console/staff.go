@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/id"
+	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
@@ -107,5 +108,14 @@ func (v *requestContext) finishUserAction(u *staff.User, err error) error {
 }
 
 func (v *requestContext) deleteUser() error {
-	return v.finishUserAction(v.Staff.Delete(v.ctx(), v.who, v.r.PathValue("user"), v.r.PostForm.Get("step"), v.idem))
+	step := v.r.PostForm.Get("step")
+	if step == state.StepApprove {
+		if err := v.checkConfirmed(); err != nil {
+			return v.finishUserAction(nil, err)
+		}
+	}
+	if _, err := v.Staff.Delete(v.ctx(), v.who, v.r.PathValue("user"), step, v.idem); err != nil {
+		return v.finishUserAction(nil, err)
+	}
+	return v.redirect("/console/staff", "done", "user-"+step)
 }

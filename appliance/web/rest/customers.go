@@ -68,7 +68,7 @@ func (s *Server) wholeRecord(r *request, c *customers.Record, err error) (*api.C
 		return api.CustomerIdentity{Name: opt.Of(i.Name), BirthDate: opt.Of(i.Birth), Sessions: i.Sessions, Withheld: opt.Slice(i.Withheld)}
 	}))
 	out.Notes = opt.Slice(convertAll(c.Notes, func(n customers.Note) api.CustomerNote {
-		return api.CustomerNote{Kind: n.Kind, By: n.By, At: n.At, Text: opt.Of(n.Text), Rating: opt.Of(n.Rating),
+		return api.CustomerNote{Kind: n.Kind, Object: opt.Of(n.Object), By: n.By, At: n.At, Text: opt.Of(n.Text), Rating: opt.Of(n.Rating),
 			NextReview: opt.Of(customers.Date(n.NextReview))}
 	}))
 	out.Attachments = opt.Slice(convertAll(attached, attachmentResponse))

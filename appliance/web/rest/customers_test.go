@@ -37,7 +37,8 @@ type bank struct {
 
 func newBank(t *testing.T) *bank {
 	t.Parallel()
-	home := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.WebhookNetworks = egress.Networks{netip.MustParsePrefix("127.0.0.1/32")} })).Home
+	allow := func(c *appliance.Config) { c.WebhookNetworks = egress.Networks{netip.MustParsePrefix("127.0.0.1/32")} }
+	home := appliancetest.Start(t, appliancetest.Config(allow)).Home
 	b := &bank{T: t, Tenant: home, teller: home.Key(t, access.Operator), officer: home.NewKey(t, access.Compliance),
 		colleague: home.NewKey(t, access.Compliance)}
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -175,9 +176,9 @@ func TestMistypedReference(t *testing.T) {
 
 	detach := "/v1/sessions/" + stranger.Id + "/detachment"
 	b.post(b.officer, detach, "step", "approve").Refused(t, "not-found")
-	b.post(b.teller, detach, "step", "propose").Want(t, 200)
-	b.post(b.teller, detach, "step", "approve").Refused(t, "forbidden")
 	b.officer.Do(t, "PUT", "/v1/holds/"+own.Subject, appliancetest.JSON(map[string]string{"reason": "court"})).Want(t, 200)
+	b.post(b.teller, detach, "step", "propose").Want(t, 200) // a refusal would tell the teller of the hold
+	b.post(b.teller, detach, "step", "approve").Refused(t, "forbidden")
 	b.post(b.officer, detach, "step", "approve").Refused(t, "on-hold")
 	b.officer.Do(t, "DELETE", "/v1/holds/"+own.Subject, nil).Want(t, 200)
 	kept := b.post(b.officer, detach, "step", "approve").Want(t, 200).Text(t, "alerts_kept_in")
@@ -239,7 +240,8 @@ func TestDecisionsAreCorrected(t *testing.T) {
 
 func TestAppealTakesFourEyes(t *testing.T) {
 	b := newBank(t)
-	rules := "format: 1\nname: strict\nversion: '1'\nextends: default\nrules: [{id: nobody, when: 'score >= 0', outcome: rejected, reason: nobody, text: Nobody}]"
+	rules := "format: 1\nname: strict\nversion: '1'\nextends: default\n" +
+		"rules: [{id: nobody, when: 'score >= 0', outcome: rejected, reason: nobody, text: Nobody}]"
 	b.publishRules(rules)
 	s := b.verify("K-1", "obama", 7, "obama2", "rejected")
 	b.post(b.Key(t, access.Reviewer), casePath(s.Id)+"/reopen", "note", "appeal").Refused(t, "forbidden")
@@ -269,6 +271,11 @@ func TestLinkIsUndone(t *testing.T) {
 	second := b.verify("K-2", "obama", 101, "obama2", "review")
 	b.vote(b.officer, second.Id, "approved", "same_on_file").Want(t, 200)
 	b.list("", first.Subject)
+	for _, s := range []api.Session{first, second} { // with another name and date of birth, the link may be wrong
+		if copied := b.dataCopy(s.Subject)["person.json"]; !strings.Contains(copied, s.Id) || !strings.Contains(copied, `"withheld_sessions": 1`) {
+			t.Errorf("the data copy of %s: %s", s.Subject, copied)
+		}
+	}
 	b.post(b.officer, casePath(second.Id)+"/reopen", "note", "twins").Want(t, 200)
 	b.vote(b.officer, second.Id, "approved", "other_on_file").Want(t, 200)
 	b.list("", second.Subject, first.Subject)
@@ -299,7 +306,8 @@ func TestRiskAndReview(t *testing.T) {
 		t.Fatalf("%+v", c)
 	}
 	b.teller.Do(t, "GET", "/v1/customers", nil, forCompliance).Refused(t, "forbidden")
-	b.publishRules("format: 1\nname: risk\nversion: '1'\nextends: default\nrisk: {rules: [{rating: medium, when: 'document_type == \"passport\"', text: Travels}]}")
+	b.publishRules("format: 1\nname: risk\nversion: '1'\nextends: default\n" +
+		"risk: {rules: [{rating: medium, when: 'document_type == \"passport\"', text: Travels}]}")
 	b.list("risk=medium&country="+strings.ToLower(*c.Country), s.Subject)
 	b.list("risk=low")
 	b.list("due=review")
@@ -364,6 +372,9 @@ func TestAttachmentsAndConsent(t *testing.T) {
 
 	b.post(b.teller, "/v1/subjects/"+s.Subject+"/consent-withdrawal").Want(t, 200)
 	b.hears("type", "subject.consent_withdrawn", "subject", s.Subject)
+	if b.post(b.officer, "/v1/subjects/"+s.Subject+"/consent-withdrawal").Want(t, 200); len(*b.record(s.Subject).Notes) != 1 {
+		t.Error("one withdrawal was recorded twice")
+	}
 	b.post(b.teller, "/v1/subjects/sub_none/consent-withdrawal").Want(t, 404)
 	b.teller.Do(t, "POST", "/v1/sessions", appliancetest.JSON(map[string]any{"kind": "reauthentication", "subject_ref": "K-1",
 		"consent": map[string]any{"text_version": "1", "channel": "app", "given_at": s.CreatedAt}})).Refused(t, "no-face-on-file")

@@ -176,9 +176,10 @@ func (r *Rules) Subset(signals ...string) *Rules {
 // JSON returns the effective rules and score bands, including inherited ones.
 func (r *Rules) JSON() ([]byte, error) {
 	all := struct {
-		Rules     []rule      `json:"rules"`
-		Otherwise []scoreBand `json:"otherwise"`
-	}{Otherwise: r.otherwise}
+		Rules     []rule        `json:"rules"`
+		Otherwise []scoreBand   `json:"otherwise"`
+		Risk      *riskDocument `json:"risk,omitempty"`
+	}{Otherwise: r.otherwise, Risk: r.risk.source}
 	for _, c := range r.rules {
 		c.fillDefaults(c.Outcome, r.english)
 		all.Rules = append(all.Rules, c.rule)

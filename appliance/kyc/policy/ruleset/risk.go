@@ -41,9 +41,9 @@ type riskDocument struct {
 	Rules []riskRule `json:"rules"`
 	// Months is the time between the reviews of a customer, by rating.
 	Months struct {
-		Low    *int `json:"low"`
-		Medium *int `json:"medium"`
-		High   *int `json:"high"`
+		Low    *int `json:"low,omitempty"`
+		Medium *int `json:"medium,omitempty"`
+		High   *int `json:"high,omitempty"`
 	} `json:"review_months"`
 }
 
@@ -55,7 +55,7 @@ type riskRule struct {
 
 // Risk rates customers, and says how often they are reviewed. It is safe for concurrent use.
 type Risk struct {
-	rules    []riskRule
+	source   *riskDocument // nil if the rule set has none
 	programs []cel.Program
 	months   map[string]int
 	sum      []byte
@@ -111,11 +111,11 @@ func compileRisk(s *riskDocument, d *strictyaml.Document) (*Risk, error) {
 		if err != nil {
 			d.AddMistake(fmt.Sprintf("risk/rules/%d", i), "rule %d on risk: %v", i+1, err)
 		}
-		r.rules, r.programs = append(r.rules, rule), append(r.programs, p)
+		r.programs = append(r.programs, p)
 	}
 	canonical, err := json.Marshal(s)
 	sum := sha256.Sum256(canonical)
-	r.sum = sum[:]
+	r.source, r.sum = s, sum[:]
 	return r, err
 }
 
@@ -171,7 +171,7 @@ func (r *Risk) Rate(f RiskFacts) (rating string, why []string) {
 	variables := map[string]any{varNationality: f.Nationality, varIssuer: f.Issuer, varDocumentType: f.DocumentType, "branch": f.Branch, "metadata": f.Metadata}
 	for i, p := range r.programs {
 		if out, _, err := p.Eval(variables); err == nil && out.Value() == true {
-			raise(r.rules[i].Rating, r.rules[i].Text)
+			raise(r.source.Rules[i].Rating, r.source.Rules[i].Text)
 		}
 	}
 	return rating, why

@@ -151,3 +151,12 @@ func (s *Store) RemoveBlobs(names []string) (removed int, err error) {
 	}
 	return removed, nil
 }
+
+// ErasedError says why an erased session has no data.
+func ErasedError(row *command.Session) error {
+	if row.DetachedNs != 0 {
+		return problem.New(problem.SubjectErased, "the verification was detached from its customer, and its data was deleted").
+			WithAdvice("verify that person again, under their own reference")
+	}
+	return problem.New(problem.SubjectErased, "the person was erased")
+}

@@ -6,6 +6,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -22,7 +23,7 @@ func (s *Service) Attend(ctx context.Context, c access.Caller, session string) e
 		return err
 	}
 	if row.State == state.Erased {
-		return problem.New(problem.SubjectErased, "the person was erased")
+		return records.ErasedError(row)
 	}
 	e, err := s.attendanceEvent(c, row)
 	if err != nil {

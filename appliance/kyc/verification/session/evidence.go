@@ -238,7 +238,7 @@ func (s *Service) openEvidence(ctx context.Context, c access.Caller, session, wh
 		return nil, nil, err
 	}
 	if row.State == state.Erased {
-		return nil, nil, problem.New(problem.SubjectErased, "the person was erased")
+		return nil, nil, records.ErasedError(row)
 	}
 	e, err := s.findEvidence(row, which, fits)
 	if err != nil {

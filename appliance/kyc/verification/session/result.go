@@ -35,7 +35,7 @@ func (s *Service) Result(ctx context.Context, c access.Caller, session string) (
 	result, err := state.Read(s.store.State, func(v *state.View) (*command.Result, error) { return v.Result(c.Tenant, row.Id) })
 	switch {
 	case row.State == state.Erased:
-		return nil, problem.New(problem.SubjectErased, "the person was erased")
+		return nil, records.ErasedError(row)
 	case errors.Is(err, state.ErrNotFound):
 		if row.State == state.Failed || row.State == state.Expired {
 			return nil, problem.New(problem.NotFound, "the session is %s and has no result", row.State).WithAdvice("begin a new session")

@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/verification"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -33,7 +34,7 @@ func (s *Service) submit(ctx context.Context, c access.Caller, session string, i
 		return err
 	}
 	if row.State == state.Erased {
-		return problem.New(problem.SubjectErased, "the person was erased")
+		return records.ErasedError(row)
 	}
 	asItIs := state.AwaitsStaff(row) // staff may leave unusable pictures to a reviewer
 	if row.State == state.Collecting && row.BackMissing != "" && !asItIs {

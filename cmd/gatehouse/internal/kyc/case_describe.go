@@ -21,7 +21,7 @@ func describeCases(all *api.Cases) string {
 			late = "  assigned to " + cli.OneLine(*c.AssignedTo) + late
 		}
 		if cli.ValueOr(c.Monitored, false) {
-			late = "  from a file, " + notVerified + late
+			late = "  only screened, " + notVerified + late
 		}
 		w.Printf("%s  P%d  due %s  %-14s  %s%s\n", cli.OneLine(c.Id), c.Priority, cli.FormatTime(c.DueAt),
 			cli.OneLine(cli.ValueOr(c.ClaimedBy, "free")), cli.OneLine(strings.Join(c.Reasons, ", ")), late)
@@ -38,7 +38,7 @@ func describeCase(c *api.Case) string {
 	describe := describeReview
 	if cli.ValueOr(c.Monitored, false) {
 		describe = describeMonitoringReview
-		w.Field(notVerified, "a monitoring record from a file; approving clears its alerts and confirms no identity")
+		w.Field(notVerified, "a monitoring record from a file or a detached session; approving clears its alerts and confirms no identity")
 	}
 	w.Optional("reference", c.SubjectRef)
 	w.Field("session", c.Session)

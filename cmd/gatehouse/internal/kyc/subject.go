@@ -52,9 +52,10 @@ Example:
 		Name: "subject export", Args: "SUBJECT --purpose WHY --out FILE", Online: true, Summary: "export a person's data for a subject access request",
 		Manual: `
 Writes a ZIP archive that only this user can read (mode 0600). The file is written
-completely or not at all. It contains the person's reference, sessions, consents,
-metadata and outcomes, the data read from the documents, and the pictures. Scores and
-other measurements are left out. The access and its purpose are logged before the node
+completely or not at all. It contains a readable page, your-data.html, and the
+person's sessions, consents, outcomes, document data, pictures and attachments. It
+leaves out whatever would reveal a suspicion, and sessions that may show another
+person. The access and its purpose are logged before the node
 sends the first byte.
 
 Example:

@@ -20,11 +20,13 @@ Adds a webhook. The node sends a signed request (Standard Webhooks) to the URL w
 a session of this tenant changes. The command prints the webhook's secret once. The
 receiver needs the secret to verify the signatures.
 
-A request contains ids, the state and the outcome, but no personal data. The receiver
-fetches any other data with its own credential.
+A request contains ids, the state and the outcome, and with --with-subject-ref your
+reference. The receiver fetches any other data with its own credential.
 
 Events: session.decided, session.returned (another picture is needed), session.failed,
-session.expired, session.erased, session.staff_asked. Without --event, all are sent.
+session.expired, session.erased, session.staff_asked. Without --event, these are sent.
+Only on request: session.rectified, subject.unlinked, subject.consent_withdrawn,
+subject.due (a periodic review, or the expiry of a document).
 An approved document check verifies no person: if the receiver does not read the kind
 of each event, add --kind identity.
 

@@ -1,0 +1,63 @@
+package state
+
+import (
+	"errors"
+
+	"gatehouse/store/command"
+)
+
+// mergeDetachments repeats the detachments that happened after the restore time, like the erasures.
+func (m *restoreMerger) mergeDetachments() error {
+	var detached []*command.Session
+	successors := map[string]*command.Session{}
+	err := eachRow(m.newestRows, sessions, func(k []byte, now *command.Session) error {
+		if now.AlertsOf != "" && now.State != Erased {
+			successors[now.AlertsOf] = now
+		}
+		if now.DetachedNs == 0 {
+			return nil
+		}
+		s, err := loadOptional[command.Session](m.rows, sessions, k)
+		if s != nil && s.State != Erased {
+			detached = append(detached, s)
+		}
+		return err
+	})
+	for _, s := range detached {
+		if err != nil {
+			break
+		}
+		m.report.add(sessionDetached, s.Tenant, s.Id, "The session stays detached, and its alerts stay in their own record.")
+		a := m.newApplier(s.Tenant)
+		records, err1 := a.takeRecords(s)
+		_, err2 := a.takeJudgements(s.Subject, records, nil)
+		err = errors.Join(err1, err2, a.detach(s), m.keepSuccessor(a, successors[s.Id]), m.flushWrites(&a.tx))
+	}
+	return err
+}
+
+// keepSuccessor copies the monitoring record that has taken over a detached session's alerts, if there is one. The alerts
+// that were not cleared open a new case.
+func (m *restoreMerger) keepSuccessor(a *applier, now *command.Session) error {
+	u, err := loadOptional[command.Subject](m.newestRows, subjects, key(now.GetTenant(), now.GetSubject()))
+	if u == nil || u.ErasedNs != 0 {
+		return err
+	}
+	row := key(now.Tenant, now.Id)
+	a.put(identities, row, m.newestRows.get(identities, row))
+	a.put(sessionsBySubject, key(now.Tenant, u.Id, now.Id), nil)
+	for _, t := range []table{judgements, screeningRecords} {
+		m.newestRows.scan(t, append(key(now.Tenant, u.Id), 0), nil, func(k, v []byte) bool { a.put(t, k, v); return true })
+	}
+	var alerts []*command.Raised
+	if now.State == InReview || now.State == Rejected {
+		alerts, err = loadRaisedHits(m.newestRows, now.Tenant, now.Id)
+	}
+	for _, h := range alerts {
+		h.Triage = &command.Triage{Priority: 2, Desk: QueueCompliance}
+	}
+	u.Person = "" // the person whom it was linked to since may be gone
+	s := &command.Session{Id: now.Id, Tenant: now.Tenant, Subject: u.Id, Kind: KindMonitoring, State: Monitored, AlertsOf: now.AlertsOf,
+		CreatedBy: now.CreatedBy, CreatedNs: now.CreatedNs, ExpiresNs: now.ExpiresNs}
+	return errors.Join(err, a.store(subjects, key(u.Tenant, u.Id), u), a.saveSession(s), a.raiseOnce(s.Id, alerts))
+}
