@@ -104,6 +104,7 @@ func hold(t *testing.T, options ...appliancetest.Option) *held {
 	h.have["chipped"], h.have["abandoned"] = h.all.Create(t), h.all.Create(t)
 	h.have["remote"] = h.all.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Want(t, 201).Text(t, "id")
 	h.all.PutChip(t, h.have["chipped"], appliancetest.Chip(t)).Want(t, 200)
+	h.have["attachment"] = h.ask(t, only("addAttachment")[0], "first").Want(t, 201).Text(t, "id")
 	h.have["client"] = n.Home.NewKey(t, access.Monitor).ID
 	h.have["entry"] = h.all.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Stranger},
 		appliancetest.Part{Name: "reason", Bytes: []byte("x")})).Want(t, 201).Text(t, "id")
@@ -133,6 +134,8 @@ func audited() (all []access.Route) {
 		case "suspendTenant", "resumeTenant", "requestTenantAction", "approveTenantAction": // need another tenant: TestTenantRoutesNeedTheirLeaf
 			continue
 		case "setTenantKey", "removeTenantKey": // need an HSM; see TestTenantKey
+			continue
+		case "unlinkSubject", "deleteUser": // need a link or a leaver
 			continue
 		case "controlRescreening": // needs data of an earlier release
 			continue

@@ -68,6 +68,8 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = JSON(Request(""))
 	case "putEvidence":
 		body = &Body{Kind: "image/jpeg", Bytes: p.Document}
+	case "addAttachment":
+		body, headers = &Body{Kind: "application/pdf", Bytes: []byte("%PDF-1.7")}, []string{"File-Name: funds.pdf"}
 	case "putChip":
 		body = Form(t, ChipParts(Chip(t))...)
 	case "verify":
@@ -275,7 +277,7 @@ func UnknownIDs() map[string]string {
 		"held": id.New(id.Subject, now, rand.Reader), "connector": "registry", "export": id.New(id.Request, now, rand.Reader),
 		"standby": id.New(id.Node, now, rand.Reader), "proposal": id.New(id.Request, now, rand.Reader),
 		"member": id.New(id.Node, now, rand.Reader), "witness": "nobody", "checkpoint": "none",
-		"list": "nothing", "version": id.New(id.List, now, rand.Reader)}
+		"list": "nothing", "attachment": "nothing", "version": id.New(id.List, now, rand.Reader)}
 }
 
 // Witness returns a log witness, whose key a policy may pin.

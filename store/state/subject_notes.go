@@ -159,7 +159,7 @@ func (a *applier) noteRiskPeriod(kind string, s *command.Standing) error {
 // RiskPeriods returns the versions of a tenant's rules that have rated its customers, the oldest first. The first is
 // the built-in one, from the time at which this cluster began to schedule the tenant's reviews.
 func (v *View) RiskPeriods(tenant string) ([]*command.RiskPeriod, error) {
-	t, err1 := v.Tenant(tenant)
+	t, err1 := loadOptional[command.Tenant](v, tenants, key(tenant))
 	s, err2 := loadOptional[command.Standing](v, policyStatuses, key(tenant, Rules))
 	first := &command.RiskPeriod{SinceNs: max(int64(metaUint64(v, metaReviewsSince)), t.GetImported().GetAtNs())}
 	if !v.SupportsCustomerRecords() { // it begins with the finalisation, so nothing is due yet

@@ -69,7 +69,7 @@ func newBank(t *testing.T) *bank {
 	log, err := auditlog.Open(auditlog.Config{Backend: st.Backend, Dir: t.TempDir()})
 	b.must(nil, err)
 	b.Service = reporting.New(reporting.Config{Store: st, Reviews: review.New(st, lists, policies, nil), Screening: lists, AuditLog: log,
-		Pictures: b, Names: b, Version: "test"})
+		Customers: customers.New(st, policies, lists, nil, nil, nil), Pictures: b, Names: b, Version: "test"})
 	b.subject = st.NewID(id.Subject)
 	return b
 }

@@ -23,7 +23,7 @@ func nothing() map[string]string {
 		"user":   id.New(id.User, now, rand.Reader),
 		"client": id.New(id.Client, now, rand.Reader), "webhook": id.New(id.Webhook, now, rand.Reader),
 		"entry":   id.New(id.Block, now, rand.Reader),
-		"picture": "selfie", "seq": "0", "list": "nothing", "link": "nothing", "asset": "nothing.js"}
+		"picture": "selfie", "seq": "0", "list": "nothing", "link": "nothing", "attachment": "nothing", "asset": "nothing.js"}
 }
 
 // try requests a route as a console page would.
@@ -36,14 +36,16 @@ func (p *person) try(t testing.TB, r access.Route, have map[string]string) *answ
 	switch r.Operation {
 	case "openPicture":
 		return p.get(t, path+"?purpose=review", "Sec-Fetch-Dest: image")
-	case "openCustomer":
+	case "openCustomer", "downloadAttachment":
 		return p.get(t, path+"?purpose=review")
+	case "addAttachment":
+		return p.upload(t, "POST", path, uploadForm(t, map[string]string{"key": "k", "purpose": "review", "name": "x", "file": "%PDF-1.7"}))
 	}
 	if r.Method == "GET" {
 		return p.get(t, path)
 	}
 	return p.post(t, path, url.Values{"role": {"reviewer"}, "decision": {"escalate"}, "after": {"x"}, "reason": {"error"}, "rationale": {"x"},
-		"purpose": {"legal"}})
+		"purpose": {"legal"}, "confirm": {"yes"}, "step": {"propose"}})
 }
 
 // isOpen reports whether a route needs no login.

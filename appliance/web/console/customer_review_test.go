@@ -109,7 +109,7 @@ func TestLeaver(t *testing.T) {
 	leaver.post(t, "/console/cases/"+decided+"/claim", nil).want(t, 303)
 	leaver.post(t, "/console/cases/"+decided+"/decide", url.Values{"decision": {"reject"}, "reject": {"withdrawn"}}).want(t, 303)
 	leaver.post(t, "/console/cases/"+sessions[2].Text(t, "case")+"/assign", url.Values{"assignee": {user}}).want(t, 303)
-	officer.Do(t, "POST", "/v1/cases/claim", nil, "Purpose: review").Want(t, 404)
+	officer.Do(t, "POST", "/v1/cases/next", nil, "Purpose: review").Want(t, 404)
 
 	step := func(name string) url.Values { return url.Values{"step": {name}, "confirm": {"yes"}} }
 	deletion := "/console/staff/" + user + "/delete"
@@ -118,7 +118,7 @@ func TestLeaver(t *testing.T) {
 	if got := officer.Do(t, "GET", assigned, nil, "Purpose: review").Want(t, 200).Text(t, "assigned_to"); got != "" {
 		t.Errorf("the case is still assigned to %s", got)
 	}
-	officer.Do(t, "POST", "/v1/cases/claim", nil, "Purpose: review").Want(t, 200)
+	officer.Do(t, "POST", "/v1/cases/next", nil, "Purpose: review").Want(t, 200)
 	admin.post(t, deletion, step("propose")).want(t, 409).has(t, "decisions are still kept")
 	officer.Do(t, "DELETE", "/v1/subjects/"+sessions[1].Text(t, "subject")+"?reason=retention", nil).Want(t, 200)
 	admin.post(t, deletion, step("propose")).want(t, 303)

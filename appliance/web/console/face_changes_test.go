@@ -31,10 +31,10 @@ func TestAnotherFaceInTheConsole(t *testing.T) {
 	p.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303)
 	p.get(t, report).want(t, 200).has(t, "/console/sessions/"+customer, "/console/sessions/"+stranger, "By a reviewer")
 
-	p.get(t, "/console/sessions/"+customer).want(t, 200).has(t, "Return to review")
+	p.get(t, "/console/sessions/"+customer).want(t, 200).has(t, "Correct…")
 	at = "/console/cases/" + id.WithKind(id.Case, customer)
 	p.post(t, at+"/reopen", nil).want(t, 303)
-	p.get(t, at).want(t, 200).has(t, "Approval doubted")
+	p.get(t, at).want(t, 200).has(t, "Opened by compliance")
 }
 
 // A rejection as listed shows on the customer's pages although no alert was judged.

@@ -168,6 +168,9 @@ func TestWithoutScript(t *testing.T) {
 	others = append(others, "changeEntry")                                                      // see TestListAsABankHasIt
 	others = append(others, "enableTier", "disableTier")                                        // see TestStorageTier
 	others = append(others, "changeTrust", "removeTrust", "approveTrust")                       // see TestTrustStore
+	// See TestMistakesAreCorrected, TestPeriodicReview and TestLeaver.
+	others = append(others, "openCustomers", "exportCustomers", "openReview", "reviewCustomer", "rateCustomer", "sendReviewLink", "withdrawConsent",
+		"unlinkSubject", "openCorrection", "detachSession", "addAttachment", "downloadAttachment", "removeAttachment", "openDataCopy", "deleteUser")
 	left := map[string]bool{}
 	for _, l := range home.Leaves(t) {
 		left[l.Req.Route+" "+l.Action] = true

@@ -255,6 +255,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			continue
 		case "setTenantKey", "removeTenantKey": // they need an HSM: TestTenantKey
 			continue
+		case "unlinkSubject", "deleteUser": // they need a link or a leaver: TestLinkIsUndone, TestLeaver
+			continue
 		case "judgeHit": // it needs a hit: TestListedPerson
 			continue
 		case "controlRescreening": // it needs data of an earlier release: TestRescreeningAfterUpgrade
@@ -298,6 +300,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			have["seal"] = a.Text(t, "slot.id")
 		case "addBlocked":
 			have["entry"] = a.Text(t, "id")
+		case "addAttachment":
+			have["attachment"] = a.Text(t, "id")
 		case "addWebhook":
 			have["webhook"] = a.Text(t, "id")
 		case "claimNextCase":

@@ -197,6 +197,8 @@ func TestExamples(t *testing.T) {
 	send(admin, "enableBackup", map[string]string{"target": t.TempDir(), "keys_target": t.TempDir(), "secret": secret.Text()}).Want(t, 200)
 	send(admin, "changeBackupSecret", map[string]string{"secret": secret.Text()}).Want(t, 200)
 	send(admin, "enableTier", map[string]string{"target": t.TempDir()}).Want(t, 200)
+	send(admin, "deleteUser", map[string]string{"user": clerk}).Want(t, 409)           // the account is not disabled
+	send(staff, "reviewCustomer", map[string]string{"subject": somebody}).Want(t, 400) // the customer was never verified
 	have := map[string]string{"tenant": tenant, "client": made.Text(t, "client.id"), "subject": somebody, "held": somebody, "user": user, "member": self}
 	all := n.As(admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(map[string]any{"name": "all", "roles": access.Roles()})).Want(t, 201).Text(t, "key"))
 	for _, r := range access.Routes() {

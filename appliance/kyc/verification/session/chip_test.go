@@ -6,6 +6,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/policy"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"
@@ -15,7 +16,11 @@ import (
 // Until the upgrade is finalised, a session has no nonce and accepts no chip.
 func TestChipBeforeTheUpgrade(t *testing.T) {
 	cluster := kyctest.NewAt(t, 4)
-	s, c := New(Config{Store: cluster.Store}), kyctest.Caller(kyctest.Bank, "branch", access.Operator)
+	policies, err := policy.New(policy.Config{Backend: cluster.Store.Backend})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, c := New(Config{Store: cluster.Store, Policies: policies}), kyctest.Caller(kyctest.Bank, "branch", access.Operator)
 	made, err := s.Create(t.Context(), c, Request{Kind: "identity", Consent: &command.Consent{}}, nil)
 	if err != nil || made.ChipNonce != nil {
 		t.Fatalf("%v, %v", made, err)
