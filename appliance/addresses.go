@@ -4,37 +4,13 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"path/filepath"
-	"slices"
 
 	"gatehouse/appliance/web/https"
 )
 
-// certificateConfig returns the settings of the API's certificate.
-func (c *Config) certificateConfig() *https.CertificateConfig {
-	return &https.CertificateConfig{CertFile: c.Certificate, KeyFile: c.Key, Dir: filepath.Join(c.Data, "tls"),
-		Names: c.certificateNames(), PeerHost: hostOf(c.Peer),
-		Log: c.Log, Now: c.Now, Rand: c.Rand}
-}
-
-// certificateNames returns the host names and IP addresses by which clients reach the API.
-func (c *Config) certificateNames() []string {
-	names := slices.Clone(c.Names)
-	addresses := []string{c.Listen, c.Console}
-	if c.Capture.Certificate == "" {
-		addresses = append(addresses, c.Capture.Listen)
-	}
-	for _, address := range addresses {
-		if host, _, err := net.SplitHostPort(address); err == nil && host != "" && !slices.Contains(names, host) {
-			names = append(names, host)
-		}
-	}
-	return slices.DeleteFunc(names, func(n string) bool { return net.ParseIP(n).IsUnspecified() })
-}
-
-// advertisedAPI returns the API's URL, with a host name that its certificate covers, and that certificate.
+// advertisedAPI returns the API's URL, with a host name that its certificate covers, and that certificate's chain.
 // Both are empty if there is no such name.
-func (n *Node) advertisedAPI() (address string, certificate []byte) {
+func (n *Node) advertisedAPI() (address string, chain [][]byte) {
 	served, err := n.cert.Get(nil)
 	if err != nil {
 		return "", nil
@@ -46,7 +22,7 @@ func (n *Node) advertisedAPI() (address string, certificate []byte) {
 	}
 	for _, host := range hosts {
 		if host != "" && served.Leaf.VerifyHostname(host) == nil {
-			return "https://" + net.JoinHostPort(host, fmt.Sprint(at.Port)), served.Leaf.Raw
+			return "https://" + net.JoinHostPort(host, fmt.Sprint(at.Port)), served.Certificate
 		}
 	}
 	return "", nil
@@ -68,7 +44,7 @@ func (n *Node) apiEndpoint(host string) (address string, trusted []byte, err err
 	if own, _ := n.advertisedAPI(); own != "" && (elsewhere || served.Leaf.VerifyHostname(name) != nil) {
 		address = own
 	}
-	// The end of the chain is the bank's CA if the certificate file has it, and that outlives a renewal.
+	// The end of the chain is the CA if the certificate file has it, and that outlives a renewal.
 	return address, served.Certificate[len(served.Certificate)-1], nil
 }
 

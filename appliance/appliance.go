@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/base/proposal"
@@ -103,6 +104,8 @@ type Node struct {
 	webhooks    *webhook.Notifier
 	connectors  *connector.Service
 	staff       *staff.Service
+	admin       *admin.Service
+	goLive      *health.GoLive
 	metrics     *health.Metrics
 	cert        *https.Certificate
 	api         *https.Server
@@ -175,15 +178,6 @@ func (n *Node) ConsoleAddress() string {
 
 // ListensOnAll reports whether the API listens on all addresses of this server.
 func (n *Node) ListensOnAll() bool { return n.api.ListensOnAll() }
-
-// Fingerprint returns the SHA-256 of the API's certificate.
-func (n *Node) Fingerprint() string { return n.cert.Fingerprint() }
-
-// CertificateFile returns the path of the certificate that clients pin.
-func (n *Node) CertificateFile() string { return n.cert.File() }
-
-// MissingNames returns the configured names that the node's self-signed certificate does not include.
-func (n *Node) MissingNames() []string { return n.cert.MissingNames(n.certificateConfig()) }
 
 // Sealed reports whether the node is waiting to be unsealed.
 func (n *Node) Sealed() bool { return n.seal.Sealed() }

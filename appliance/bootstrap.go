@@ -14,6 +14,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -57,6 +58,9 @@ func (n *Node) bootstrap(ctx context.Context) error {
 	} else {
 		found := &command.Found{Cluster: n.cluster, Node: n.proposer.Node, SetupCode: hash[:], Version: command.Version,
 			Pack: n.models.Founding(), Demo: n.Demo}
+		if found.ApiAuthority, err = membership.NewAPIAuthority(n.seal, n.cluster); err != nil && !errors.Is(err, keys.ErrSealed) {
+			return err
+		}
 		err = n.proposeAsNode(ctx, command.Type_FOUND, found,
 			&command.Event{Action: string(audit.ClusterFound), ObjectType: "cluster", ObjectId: n.cluster, Result: string(audit.OK)})
 	}

@@ -51,7 +51,7 @@ func (c *CaptureConfig) validate() (all settingErrors) {
 	case c.Listen == "":
 		all.add("capture-certificate", errors.New("--capture-certificate needs --capture, because the API's listener serves the API's certificate"))
 	default:
-		_, err := https.OpenCertificate(&https.CertificateConfig{CertFile: c.Certificate, KeyFile: c.Key})
+		_, err := https.NewCertificate(nil, c.Key, c.Certificate).Get(nil)
 		setting := "capture-certificate"
 		if missing := (*fs.PathError)(nil); errors.As(err, &missing) && missing.Path == c.Key {
 			setting = "capture-key"
@@ -63,8 +63,7 @@ func (c *CaptureConfig) validate() (all settingErrors) {
 
 func (c *CaptureConfig) warnings(now time.Time) (all settingErrors) {
 	if c.Certificate != "" {
-		cert, _ := https.LocateCertificate(&https.CertificateConfig{CertFile: c.Certificate, KeyFile: c.Key})
-		if end := cert.Expiry(); !end.IsZero() && end.Before(now) {
+		if end := https.NewCertificate(nil, c.Key, c.Certificate).Expiry(); !end.IsZero() && end.Before(now) {
 			all.add("capture-certificate", fmt.Errorf("%s expired on %s: phones will reject it", c.Certificate, end.Format(time.DateOnly)))
 		}
 	}
@@ -79,10 +78,7 @@ func (n *Node) listenForCaptures() (err error) {
 	front := &n.capture
 	front.cert = n.cert
 	if n.Capture.Certificate != "" {
-		front.cert, err = https.OpenCertificate(&https.CertificateConfig{CertFile: n.Capture.Certificate, KeyFile: n.Capture.Key, Log: n.Log})
-		if err != nil {
-			return err
-		}
+		front.cert = https.NewCertificate(n.Log, n.Capture.Key, n.Capture.Certificate) // validate has read it
 	}
 	if n.Capture.Listen != "" {
 		if front.server, err = https.Listen(n.Capture.Listen); err != nil {

@@ -32,7 +32,7 @@ type Config struct {
 	Capture CaptureConfig
 	// Manual is the built manual, whose site the node serves. It may be nil.
 	Manual fs.FS
-	// Certificate and Key are the bank's TLS files. If empty, the node uses a self-signed certificate.
+	// Certificate and Key are the bank's TLS files. If empty, the node uses the files in its data directory.
 	Certificate, Key string
 	// SealFile is the path of the first slot's key file: where to create it or, on later starts, where it was
 	// moved to. By default it is created next to the data directory, so that a copy of the directory does not
@@ -141,8 +141,10 @@ func (n *Node) settingsDigest() string {
 // and no addresses of hosts.
 func (n *Node) auditedSettings() map[string]string {
 	certificate := "the organisation's own"
-	if n.Certificate == "" {
+	if n.describeSetup().SelfSigned && n.Certificate == "" {
 		certificate = "self-signed"
+	} else if n.cert.File() == n.apiFiles().Own() {
+		certificate = "from the cluster's CA"
 	}
 	seal := n.seal.Status()
 	var slots []string

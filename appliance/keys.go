@@ -1,6 +1,7 @@
 package appliance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +12,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/base/datadir"
+	"gatehouse/appliance/offline"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
 )
@@ -180,4 +183,14 @@ func (n *Node) forgetTenant(tenant string) error {
 	n.dropPlaintext(tenant)
 	n.kyc.Subjects.Directory.ForgetTenant(tenant)
 	return n.faces.ForgetTenant(tenant)
+}
+
+// issueEmergency adds the API's address to an emergency credential.
+func (n *Node) issueEmergency(ctx context.Context, in admin.Emergency) (*offline.EmergencyKey, error) {
+	made, err := n.admin.IssueEmergency(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	address, _ := n.advertisedAPI()
+	return &offline.EmergencyKey{Enrolled: made, Server: cmp.Or(address, "https://"+n.Address())}, nil
 }

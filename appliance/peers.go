@@ -20,6 +20,7 @@ import (
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
+	"gatehouse/cluster/pki"
 )
 
 // handOverTimeout limits how long a stopping node waits for a new leader.
@@ -156,9 +157,29 @@ func (n *Node) localReport() membership.Report {
 			r.Workers = s.Workers
 		}
 	}
-	r.API, r.APICertificate = n.advertisedAPI()
+	if address, chain := n.advertisedAPI(); address != "" {
+		if r.API, r.APICertificate = address, chain[0]; len(chain) > 1 {
+			r.APIIssuer = chain[len(chain)-1]
+		}
+	}
+	r.Setup = n.describeSetup()
 	n.addWatchdogReport(&r)
 	return r
+}
+
+// describeSetup returns how the node is protected and watched.
+func (n *Node) describeSetup() *membership.Setup {
+	s := &membership.Setup{HSM: n.HSM.IsSet(), Specimens: n.AcceptSpecimens || n.Demo}
+	for _, slot := range n.seal.Status().Slots {
+		s.Slots = append(s.Slots, slot.Kind)
+	}
+	if served, err := n.cert.Get(nil); err == nil {
+		s.SelfSigned = pki.IsSelfSigned(served.Leaf)
+	}
+	if n.open.Load() {
+		s.KeyBesideData, s.Scraped = n.goLive.Observed()
+	}
+	return s
 }
 
 // minPeerApplied returns the last entry that all other members have applied. An unreachable member may lack

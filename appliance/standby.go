@@ -7,9 +7,11 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/manual"
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/web/https"
@@ -34,10 +36,10 @@ func RunStandby(ctx context.Context, c Config, listening func(address string)) (
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	cert, err := https.OpenCertificate(c.certificateConfig()) // clients can pin it before they need it
-	if err != nil {
+	if err := s.RenewCertificate(c.apiFiles()); err != nil {
 		return nil, err
 	}
+	cert, _ := c.apiCertificate()
 	server, err := https.Listen(c.Listen)
 	if err != nil {
 		return nil, err
@@ -53,6 +55,17 @@ func RunStandby(ctx context.Context, c Config, listening func(address string)) (
 			c.Log.Error("the standby no longer serves its probes and metrics", "error", err)
 		}
 	}()
+	var renewing sync.WaitGroup
+	defer renewing.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	renewing.Go(func() {
+		for range task.Every(ctx, renewEvery, nil) {
+			if err := s.RenewCertificate(c.apiFiles()); err != nil {
+				c.Log.Warn("the standby's certificate could not be renewed", "error", err)
+			}
+		}
+	})
 	listening(server.Address())
 	return s.Run(ctx)
 }

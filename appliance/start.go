@@ -90,6 +90,9 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	if n.raft.IsLeader() { // single-node cluster
 		return n.stopIfFenced(n.finishOpen(ctx))
 	}
+	if err := n.renewCertificate(); err != nil {
+		return errors.Join(err, <-n.loaded)
+	}
 	return nil
 }
 
@@ -115,15 +118,13 @@ func (n *Node) lockDirectory() (err error) {
 	return nil
 }
 
-// listen opens the API's certificate, binds the ports of the API, the console and the capture page, and measures the
+// listen binds the ports of the API, the console and the capture page, and measures the
 // free disk space.
 func (n *Node) listen() (err error) {
-	if n.cert, err = https.OpenCertificate(n.certificateConfig()); err != nil {
-		return err
-	}
+	n.cert, _ = n.apiCertificate() // validate has read it; a new one needs the state
 	if names := n.MissingNames(); len(names) > 0 {
 		n.Log.Warn("clients cannot connect by these names, because the node's certificate does not include them", "names", names,
-			"next", "delete "+n.cert.File()+" and restart the node to have a new one made, which every client must then trust in place of this one")
+			"next", "switch to the cluster's CA, which adds new names by itself: see 'gatehouse help cluster ca'")
 	}
 	if n.api, err = https.Listen(n.Listen); err != nil {
 		return err
@@ -271,6 +272,10 @@ func (n *Node) finishOpen(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := n.renewCertificate(); err != nil {
+		return err
+	}
+	n.goLive.LocateKeyFiles(ctx)
 	n.open.Store(true)
 	n.replica.Wake() // fetch what the node missed while it was down
 	return nil
@@ -388,10 +393,12 @@ func (n *Node) openAPI() error {
 	}
 	exports := tenantmove.NewExporter(tenantmove.ExporterConfig{Backend: n.backend, AuditLog: n.auditLog, Blobs: n.replica, Dir: n.Data,
 		HasSpace: n.hasSpace, Version: n.Version})
-	administration := admin.New(admin.Config{Backend: n.backend, HSM: n.hsm, Name: n.Name,
+	n.goLive = &health.GoLive{Sources: sources, Policies: n.policies, Data: n.Data, Now: n.Now}
+	n.admin = admin.New(admin.Config{Backend: n.backend, HSM: n.hsm, Name: n.Name, Finalise: n.members.Finalise,
 		Distributor: n.distributor, Opened: n.onUnsealed, Closing: n.jobs.Pause, Closed: n.onSealed})
 	n.hsmSlots = hsmseal.New(hsmseal.Config{Counter: hsmseal.Counter{Backend: n.backend, Peers: n.rpc}, Keys: n.seal, Settings: n.HSM, Client: n.hsm,
-		Unseal: administration.AutoUnseal, Alarm: func(problem string) { n.setAlarm(watch.HSMFailing, problem) }, Fatal: n.fail, Log: n.Log})
+		Unseal: n.admin.AutoUnseal, Enforce: n.admin.EnforceSealPolicy,
+		Alarm: func(problem string) { n.setAlarm(watch.HSMFailing, problem) }, Fatal: n.fail, Log: n.Log})
 	tokens := idp.NewTokens(idp.TokenConfig{Backend: n.backend, Allow: n.ProviderNetworks, Dialer: n.EgressDialer})
 	fonts := document.NewFonts(n.Font, n.FontsDir)
 	for _, err := range fonts.Problems() {
@@ -405,8 +412,8 @@ func (n *Node) openAPI() error {
 	handlers, err := gate.New(gate.Config{Endpoint: n.apiEndpoint, Rate: requestRate, Concurrent: maxConcurrentRequests, Config: rest.Config{
 		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.AcceptSpecimens, AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
 		Backup: n.archive, Members: n.members, Keys: n.keyRotator, Engine: n.engine, Sources: sources, Metrics: n.metrics, Log: n.Log, Now: n.Now,
-		TenantKeys: n.tenantKeys, Tier: n.tier, Admin: administration, HSM: n.hsmSlots, Tokens: tokens, Reporting: reports,
-		CaptureEndpoint: n.captureEndpoint, Imports: imports, TenantExports: exports,
+		TenantKeys: n.tenantKeys, Tier: n.tier, Admin: n.admin, HSM: n.hsmSlots, Tokens: tokens, Reporting: reports,
+		CaptureEndpoint: n.captureEndpoint, Imports: imports, TenantExports: exports, GoLive: n.goLive,
 		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: func() int { return 4 * n.engine.Workers() },
 	}})
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
@@ -58,6 +59,9 @@ func (n *Node) serviceTasks() []task.Task {
 	tasks := []task.Task{
 		task.Loop("model packs", n.models.Run),
 		task.Loop("HSM slots", n.hsmSlots.Run),
+		task.Periodic("API certificate", task.Schedule{On: task.EveryNode, Every: renewEvery}, n.keepCertificate),
+		task.Periodic("key files", task.Schedule{On: task.EveryNode, Every: healthCheckInterval}, n.goLive.LocateKeyFiles),
+		task.Loop("emergency access", func(ctx context.Context) { offline.ServeEmergency(ctx, n.Data, n.Log, n.issueEmergency) }),
 		task.Loop("tenant keys", n.tenantKeys.Run),
 		task.Loop("galleries", n.faces.Run),
 		task.Loop("customer index", n.kyc.Subjects.Directory.Run),

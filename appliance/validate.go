@@ -16,7 +16,6 @@ import (
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/membership"
-	"gatehouse/appliance/web/https"
 	"gatehouse/ui/document"
 )
 
@@ -75,7 +74,7 @@ func (c *Config) validate() (*datadir.NodeFile, settingErrors) {
 	} else if err == nil && !standby {
 		all.add("seal-file", c.checkFirstKeyFile())
 	}
-	if cert, exists := https.LocateCertificate(c.certificateConfig()); exists && (c.Certificate != "" || err == nil) {
+	if cert, exists := c.apiCertificate(); exists && (c.Certificate != "" || err == nil) {
 		_, err := cert.Get(nil)
 		setting := "certificate"
 		if missing := (*fs.PathError)(nil); errors.As(err, &missing) && missing.Path == c.Key {
@@ -172,11 +171,11 @@ func (c *Config) collectWarnings(node *datadir.NodeFile) (all settingErrors) {
 			all.add("seal-file", fmt.Errorf("the key file %s cannot be read: %w: the node may start sealed", c.SealFile, err))
 		}
 	}
-	if cert, exists := https.LocateCertificate(c.certificateConfig()); exists {
+	if cert, exists := c.apiCertificate(); exists {
 		if end := cert.Expiry(); !end.IsZero() && end.Before(c.Now()) {
 			all.add("certificate", fmt.Errorf("%s expired on %s: clients will reject it", cert.File(), end.Format(time.DateOnly)))
 		}
-		if names := cert.MissingNames(c.certificateConfig()); len(names) > 0 {
+		if names := c.missingNames(cert); len(names) > 0 {
 			all.add("name", fmt.Errorf("the node's certificate does not include %s: see 'gatehouse manual docs/operations/configure.md'",
 				strings.Join(names, ", ")))
 		}

@@ -2,6 +2,8 @@ package ui
 
 import (
 	"time"
+
+	"gatehouse/appliance/api"
 )
 
 // Verdict is the cluster's overall health, shown at the top of its page.
@@ -140,3 +142,8 @@ type TenantRequest struct {
 	Own              bool
 	At, Expires      time.Time
 }
+
+// GoLive is the page that says what is left to do before the first real customer.
+type GoLive struct{ *api.GoLive }
+
+func (*GoLive) template() string { return "go-live" }

@@ -16,7 +16,7 @@ func every() []Page {
 	return []Page{&MessagePage{}, &SignIn{}, &Invitation{}, &Account{}, &StepUpPage{}, &Staff{}, &Queue{}, &Case{}, &Search{},
 		&Clients{}, &ClientDetail{}, &Webhooks{}, &WebhookDetail{}, &SingleSignOn{}, &Connectors{},
 		&Overview{}, &Reports{}, &FaceChanges{}, &Tariff{}, &Trust{}, &Tenants{},
-		&Session{}, &Customer{}, &Cluster{}, &Galleries{}, &Lists{}, &ListDetail{}, &SealedPage{}, &Audit{}, &Retention{}, &Policy{}, &Approvals{},
+		&Session{}, &Customer{}, &Cluster{}, &GoLive{}, &Galleries{}, &Lists{}, &ListDetail{}, &SealedPage{}, &Audit{}, &Retention{}, &Policy{}, &Approvals{},
 		&NewVerification{}, &Progress{}, &Export{}, &Relationship{}, &Blocklist{}, &Blocking{}, &Unblocking{},
 		&Backups{}, &BackupSetup{}, &BackupSecret{}, &RestorePoints{}, &StorageTier{},
 		&Columns{}, &FileSummary{}, &Entries{}, &EntryPage{},

@@ -2012,6 +2012,32 @@ type Cluster struct {
 	Quorum bool `json:"quorum"`
 }
 
+// ClusterCA defines model for ClusterCA.
+type ClusterCA struct {
+	// Certificate The CA that issues the nodes' API certificates (PEM); absent while they are self-signed
+	Certificate *string `json:"certificate,omitempty"`
+
+	// NextCertificate The CA that will do so after the switch (PEM)
+	NextCertificate *string `json:"next_certificate,omitempty"`
+
+	// Nodes Empty for a tenant that does not run the cluster, and while a node has not announced its address
+	Nodes []ClusterNode `json:"nodes"`
+}
+
+// ClusterCAChange defines model for ClusterCAChange.
+type ClusterCAChange struct {
+	Step string `json:"step"`
+}
+
+// ClusterNode defines model for ClusterNode.
+type ClusterNode struct {
+	// Certificate Its certificate, followed by the last of its issuers (PEM)
+	Certificate string `json:"certificate"`
+
+	// Server Address of its API, as https://HOST:PORT
+	Server string `json:"server"`
+}
+
 // CompareForm defines model for CompareForm.
 type CompareForm struct {
 	A []byte `json:"a"`
@@ -2713,6 +2739,26 @@ type GalleryTask struct {
 // GalleryTaskName defines model for GalleryTaskName.
 type GalleryTaskName string
 
+// GoLive defines model for GoLive.
+type GoLive struct {
+	Items []GoLiveItem `json:"items"`
+
+	// Ready All items have passed
+	Ready bool `json:"ready"`
+}
+
+// GoLiveItem defines model for GoLiveItem.
+type GoLiveItem struct {
+	// Fix The command that fixes the problem
+	Fix *string `json:"fix,omitempty"`
+
+	// Name A code, such as `retention`
+	Name    string  `json:"name"`
+	Ok      bool    `json:"ok"`
+	Problem *string `json:"problem,omitempty"`
+	Title   string  `json:"title"`
+}
+
 // HitJudgement Give either `list` and `entry`, or `group`
 type HitJudgement struct {
 	Entry string `json:"entry,omitempty"`
@@ -2760,7 +2806,10 @@ type Holds struct {
 // Invitation defines model for Invitation.
 type Invitation struct {
 	ExpiresAt time.Time `json:"expires_at"`
-	Token     string    `json:"token"`
+
+	// HsmRequired The new node must join with the settings of its HSM
+	HsmRequired *bool  `json:"hsm_required,omitempty"`
+	Token       string `json:"token"`
 }
 
 // InvitationRequest defines model for InvitationRequest.
@@ -3046,7 +3095,7 @@ type Member struct {
 	// Api Address of its API, as https://HOST:PORT
 	Api *string `json:"api,omitempty"`
 
-	// ApiCertificate Certificate with which its API answers (PEM)
+	// ApiCertificate Certificate with which its API answers, followed by the last of its issuers (PEM)
 	ApiCertificate       *string    `json:"api_certificate,omitempty"`
 	AppliedIndex         *int64     `json:"applied_index,omitempty"`
 	CertificateExpiresAt *time.Time `json:"certificate_expires_at,omitempty"`
@@ -4174,6 +4223,9 @@ type ScreeningSource struct {
 type Seal struct {
 	Hsm *SealHSM `json:"hsm,omitempty"`
 
+	// HsmRequired The cluster requires an HSM of all nodes
+	HsmRequired *bool `json:"hsm_required,omitempty"`
+
 	// Manual An operator has sealed the node, so its HSM does not unseal it automatically
 	Manual       *bool      `json:"manual,omitempty"`
 	Sealed       bool       `json:"sealed"`
@@ -4195,8 +4247,15 @@ type SealHSM struct {
 	Token string `json:"token"`
 }
 
+// SealPolicy defines model for SealPolicy.
+type SealPolicy struct {
+	RequireHsm bool `json:"require_hsm"`
+}
+
 // SealSlot defines model for SealSlot.
 type SealSlot struct {
+	// Cluster The slot unseals every node
+	Cluster   *bool     `json:"cluster,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
 
 	// HsmKey Label of the key in the HSM
@@ -4456,6 +4515,9 @@ type SlotAdded struct {
 
 // SlotRequest defines model for SlotRequest.
 type SlotRequest struct {
+	// Cluster The shares unseal every node, also future ones
+	Cluster *bool `json:"cluster,omitempty"`
+
 	// HsmKey Label of an existing AES key; by default the node generates and rotates its own
 	HsmKey     *string      `json:"hsm_key,omitempty"`
 	Kind       SealSlotKind `json:"kind"`
@@ -6520,6 +6582,9 @@ type RotateClientKeyJSONRequestBody = RotationRequest
 // SetClientLimitsJSONRequestBody defines body for SetClientLimits for application/json ContentType.
 type SetClientLimitsJSONRequestBody = ClientLimits
 
+// ChangeClusterCAJSONRequestBody defines body for ChangeClusterCA for application/json ContentType.
+type ChangeClusterCAJSONRequestBody = ClusterCAChange
+
 // InviteNodeJSONRequestBody defines body for InviteNode for application/json ContentType.
 type InviteNodeJSONRequestBody = InvitationRequest
 
@@ -6624,6 +6689,9 @@ type ScreenFileMultipartRequestBody = CustomerFileForm
 
 // UnsealNodeJSONRequestBody defines body for UnsealNode for application/json ContentType.
 type UnsealNodeJSONRequestBody = UnsealRequest
+
+// SetSealPolicyJSONRequestBody defines body for SetSealPolicy for application/json ContentType.
+type SetSealPolicyJSONRequestBody = SealPolicy
 
 // AddSlotJSONRequestBody defines body for AddSlot for application/json ContentType.
 type AddSlotJSONRequestBody = SlotRequest

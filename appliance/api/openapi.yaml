@@ -237,6 +237,22 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/go-live:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: checkGoLive
+      x-roles: [platform_admin, tenant_admin, compliance]
+      x-client: GoLive
+      tags: [administration]
+      summary: What is left to do before the first real customer
+      description: Checks the caller's tenant. The tenant that runs the cluster also gets the items about the nodes.
+      responses:
+        "200": {description: The items, content: {application/json: {schema: {$ref: "#/components/schemas/GoLive"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/setup:
     parameters: [{$ref: "#/components/parameters/Version"}]
     post:
@@ -349,6 +365,34 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/seal/policy:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    put:
+      operationId: setSealPolicy
+      x-roles: [platform_admin]
+      x-audit: seal.policy
+      x-client: SetSealPolicy
+      tags: [administration]
+      summary: Require an HSM of all nodes, or no longer
+      description: |
+        Every node must have the HSM's settings. It then adds an HSM slot by itself, and removes
+        its key files, for which the cluster must have shares. No node can join with a key file.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/SealPolicy"}
+            example: {require_hsm: false}
+      responses:
+        "200": {description: Status of the seal, content: {application/json: {schema: {$ref: "#/components/schemas/Seal"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/seal/slots:
@@ -489,6 +533,48 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/cluster/ca:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: getClusterCA
+      x-roles: [platform_admin, tenant_admin, operator, reviewer, compliance, auditor, monitor]
+      x-traits: [local]
+      x-client: ClusterCA
+      tags: [administration]
+      summary: What a client must trust, and where the nodes are
+      responses:
+        "200": {description: The CA and the nodes, content: {application/json: {schema: {$ref: "#/components/schemas/ClusterCA"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: changeClusterCA
+      x-roles: [platform_admin]
+      x-audit: key.rotate
+      x-client: ChangeClusterCA
+      tags: [administration]
+      summary: Create the next CA of the API's certificates, or switch to it
+      description: |
+        After the switch, each node gets a new certificate for its key within seconds. Clients
+        that do not trust the next CA by then can no longer connect.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ClusterCAChange"}
+            example: {step: create}
+      responses:
+        "200": {description: The CA and the nodes, content: {application/json: {schema: {$ref: "#/components/schemas/ClusterCA"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/cluster/finalise:
@@ -5847,7 +5933,7 @@ components:
         round_trip_ms: {type: number, format: double, description: "From the node that answers: the shortest of the last 30 probes"}
         certificate_expires_at: {type: string, format: date-time}
         api: {type: string, description: "Address of its API, as https://HOST:PORT"}
-        api_certificate: {type: string, description: Certificate with which its API answers (PEM)}
+        api_certificate: {type: string, description: "Certificate with which its API answers, followed by the last of its issuers (PEM)"}
         error: {type: string, description: Why the node does not answer}
     Location:
       type: object
@@ -5869,6 +5955,7 @@ components:
       properties:
         token: {type: string}
         expires_at: {type: string, format: date-time}
+        hsm_required: {type: boolean, description: The new node must join with the settings of its HSM}
     TransferRequest:
       type: object
       additionalProperties: false
@@ -6464,6 +6551,50 @@ components:
         warning: {type: string}
         manual: {type: boolean, description: "An operator has sealed the node, so its HSM does not unseal it automatically"}
         hsm: {$ref: "#/components/schemas/SealHSM"}
+        hsm_required: {type: boolean, description: The cluster requires an HSM of all nodes}
+    SealPolicy:
+      type: object
+      required: [require_hsm]
+      additionalProperties: false
+      properties:
+        require_hsm: {type: boolean}
+    ClusterCA:
+      type: object
+      required: [nodes]
+      properties:
+        certificate: {type: string, description: "The CA that issues the nodes' API certificates (PEM); absent while they are self-signed"}
+        next_certificate: {type: string, description: The CA that will do so after the switch (PEM)}
+        nodes:
+          type: array
+          description: Empty for a tenant that does not run the cluster, and while a node has not announced its address
+          items: {$ref: "#/components/schemas/ClusterNode"}
+    ClusterNode:
+      type: object
+      required: [server, certificate]
+      properties:
+        server: {type: string, description: "Address of its API, as https://HOST:PORT"}
+        certificate: {type: string, description: "Its certificate, followed by the last of its issuers (PEM)"}
+    ClusterCAChange:
+      type: object
+      required: [step]
+      additionalProperties: false
+      properties:
+        step: {type: string, pattern: "^(create|switch)$"}
+    GoLive:
+      type: object
+      required: [ready, items]
+      properties:
+        ready: {type: boolean, description: All items have passed}
+        items: {type: array, items: {$ref: "#/components/schemas/GoLiveItem"}}
+    GoLiveItem:
+      type: object
+      required: [name, title, ok]
+      properties:
+        name: {type: string, description: "A code, such as `retention`"}
+        title: {type: string}
+        ok: {type: boolean}
+        problem: {type: string}
+        fix: {type: string, description: The command that fixes the problem}
     SealHSM:
       type: object
       required: [token, failed_logins]
@@ -6483,6 +6614,7 @@ components:
         shares: {type: integer}
         hsm_token: {type: string}
         hsm_key: {type: string, description: Label of the key in the HSM}
+        cluster: {type: boolean, description: The slot unseals every node}
     SlotRequest:
       type: object
       required: [kind]
@@ -6494,6 +6626,7 @@ components:
         passphrase: {type: string, minLength: 15, maxLength: 1024}
         threshold: {type: integer, minimum: 2, maximum: 16}
         shares: {type: integer, minimum: 2, maximum: 16}
+        cluster: {type: boolean, description: "The shares unseal every node, also future ones"}
     SlotAdded:
       type: object
       required: [slot]

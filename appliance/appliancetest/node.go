@@ -216,11 +216,14 @@ func (n *Node) Certificate(t testing.TB) *x509.Certificate {
 	return c
 }
 
-// Roots returns a pool that holds the node's certificate.
+// Roots returns a pool that holds the node's certificate file.
 func (n *Node) Roots(t testing.TB) *x509.CertPool {
 	t.Helper()
+	b, err := os.ReadFile(n.node.CertificateFile())
 	pool := x509.NewCertPool()
-	pool.AddCert(n.Certificate(t))
+	if !pool.AppendCertsFromPEM(b) {
+		t.Fatalf("the node's certificate cannot be read: %v", err)
+	}
 	return pool
 }
 

@@ -24,6 +24,11 @@ func (c *Client) Support(ctx context.Context) (*api.Support, error) {
 	return doJSON[api.Support](ctx, c, request{method: http.MethodGet, path: []string{"v1", "support"}})
 }
 
+// GoLive calls GET /v1/go-live: What is left to do before the first real customer.
+func (c *Client) GoLive(ctx context.Context) (*api.GoLive, error) {
+	return doJSON[api.GoLive](ctx, c, request{method: http.MethodGet, path: []string{"v1", "go-live"}})
+}
+
 // Setup calls POST /v1/setup: Exchange the one-time setup code for the first administrator's credential.
 func (c *Client) Setup(ctx context.Context, key string, body api.SetupRequest) (*api.Enrolled, error) {
 	return doJSON[api.Enrolled](ctx, c, request{method: http.MethodPost, path: []string{"v1", "setup"}}.withKey(key).withJSON(body))
@@ -48,6 +53,11 @@ func (c *Client) Unseal(ctx context.Context, body api.UnsealRequest) (*api.Seal,
 // ResetHSMLogins calls POST /v1/seal/hsm/reset: Allow HSM logins again after wrong PINs.
 func (c *Client) ResetHSMLogins(ctx context.Context) (*api.Seal, error) {
 	return doJSON[api.Seal](ctx, c, request{method: http.MethodPost, path: []string{"v1", "seal", "hsm", "reset"}})
+}
+
+// SetSealPolicy calls PUT /v1/seal/policy: Require an HSM of all nodes, or no longer.
+func (c *Client) SetSealPolicy(ctx context.Context, body api.SealPolicy) (*api.Seal, error) {
+	return doJSON[api.Seal](ctx, c, request{method: http.MethodPut, path: []string{"v1", "seal", "policy"}}.withJSON(body))
 }
 
 // AddSlot calls POST /v1/seal/slots: Add another way to unseal.
@@ -78,6 +88,16 @@ func (c *Client) Transfer(ctx context.Context, body api.TransferRequest) (*api.C
 // RotateAuthority calls POST /v1/cluster/authority/rotate: Replace the authority that certifies the nodes.
 func (c *Client) RotateAuthority(ctx context.Context) (*api.Cluster, error) {
 	return doJSON[api.Cluster](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cluster", "authority", "rotate"}})
+}
+
+// ClusterCA calls GET /v1/cluster/ca: What a client must trust, and where the nodes are.
+func (c *Client) ClusterCA(ctx context.Context) (*api.ClusterCA, error) {
+	return doJSON[api.ClusterCA](ctx, c, request{method: http.MethodGet, path: []string{"v1", "cluster", "ca"}})
+}
+
+// ChangeClusterCA calls POST /v1/cluster/ca: Create the next CA of the API's certificates, or switch to it.
+func (c *Client) ChangeClusterCA(ctx context.Context, body api.ClusterCAChange) (*api.ClusterCA, error) {
+	return doJSON[api.ClusterCA](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cluster", "ca"}}.withJSON(body))
 }
 
 // Finalise calls POST /v1/cluster/finalise: Enable the features that all nodes support; after this, no node can go back to an earlier release.

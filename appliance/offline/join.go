@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/appliance/ops/tenantkey"
 	"gatehouse/store/command"
 	"gatehouse/store/disk"
 	"gatehouse/store/id"
@@ -89,8 +90,8 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 		return nil, err
 	}
 	node := id.New(id.Node, time.Now(), rand.Reader)
-	w, err := membership.Join(ctx, token, membership.JoinRequest{Node: node, Name: j.Name, Address: j.Peer, Request: request, Receiver: receiver.Public(),
-		Release: j.Version, Commands: command.Version, Needs: minVersion(sealer.Method()), Clock: time.Now().UTC()})
+	w, err := requestAdmission(ctx, token, sealer, membership.JoinRequest{Node: node, Name: j.Name, Address: j.Peer, Request: request,
+		Receiver: receiver.Public(), Release: j.Version, Commands: command.Version, Needs: minVersion(sealer.Method()), Clock: time.Now().UTC()})
 	if err != nil {
 		return nil, err
 	}
@@ -105,9 +106,15 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 	if err := directory.Set(w.Index, w.Members, w.Trusted); err != nil {
 		return nil, err
 	}
-	_, err = keys.Receive(j.Data, token.Cluster, receiver, w.Keys, node, rand.Reader, sealer.FirstSlot(ctx))
+	k, err := keys.Receive(j.Data, token.Cluster, receiver, w.Keys, node, rand.Reader, sealer.FirstSlot(ctx))
 	if err != nil {
 		return nil, err
+	}
+	defer k.Seal()
+	if host, _, _ := net.SplitHostPort(j.Peer); w.APIAuthority != nil { // clients trust the node before it has the state, and if it starts sealed
+		if err := (membership.APIFiles{Data: j.Data, Names: []string{host}}).Renew(w.APIAuthority, k, time.Now()); err != nil {
+			return nil, err
+		}
 	}
 	f := &datadir.NodeFile{Format: datadir.NodeFormat, Cluster: token.Cluster, Node: node, UID: os.Getuid(), SealFile: j.SealFile,
 		Peer: j.Peer, PeerListen: j.Listen, Name: j.Name, Joined: true}
@@ -119,6 +126,21 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 		return nil, err
 	}
 	return &JoinResult{token.Cluster, node, j.Data, w.Members}, disk.SyncDir(j.Data)
+}
+
+// requestAdmission asks to join. If the cluster has protected tenants, the node first proves that it could serve them.
+func requestAdmission(ctx context.Context, token *membership.Token, sealer *Sealer, r membership.JoinRequest) (*membership.JoinResponse, error) {
+	w, err := membership.Join(ctx, token, r)
+	if err != nil || len(w.TenantKeys) == 0 {
+		return w, err
+	}
+	for _, k := range w.TenantKeys {
+		if err := tenantkey.Try(ctx, sealer.client, k.Tenant, k.Label, k.Secret); err != nil {
+			return nil, fmt.Errorf("%w: %w; the invitation is still valid", membership.ErrRefused, err)
+		}
+	}
+	r.KeysTried, r.Clock = true, time.Now().UTC()
+	return membership.Join(ctx, token, r)
 }
 
 // check validates the options before the cluster is contacted, because an invitation can be used only once.

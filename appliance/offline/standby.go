@@ -67,7 +67,7 @@ type Standby struct {
 	mu        sync.Mutex
 	progress  standbyProgress
 	approvals []approval
-	hsmErr    error // of the last attempt to replace the HSM key
+	hsmErr    error // of the last round of runHSM
 }
 
 // OpenStandby opens and unseals the directory of a standby. It does not read the backup.

@@ -31,6 +31,8 @@ type StandbyInitResult struct {
 	Index     uint64    `json:"index,omitempty"`
 	Until     time.Time `json:"until,omitzero"`
 	Approvers bool      `json:"two_approvers"`
+	// TenantKeys lists the keys that the standby's HSM must have.
+	TenantKeys []TenantKey `json:"tenant_keys,omitempty"`
 }
 
 // InitStandby restores the newest state of a backup into a new directory, without taking the backup over, and
@@ -67,10 +69,16 @@ func (r *RestoreOptions) createStandby(ctx context.Context, o *openedBackup, slo
 		if !v.SupportsStandbys() {
 			return errors.New("the cluster's nodes could not be stopped by a standby yet: finalise the upgrade first, and run 'gatehouse backup now'")
 		}
+		if required, err := v.RequiresHSM(); err != nil || required && slot.Kind() != keys.HSM {
+			return cmp.Or(err, errHSMRequired)
+		}
 		out.Approvers, err = hasTwoApprovers(v, now)
 		return err
 	})
 	if err != nil {
+		return nil, err
+	}
+	if out.TenantKeys, err = s.tenantKeys(); err != nil {
 		return nil, err
 	}
 	if err := o.storeSource(f, s.keys, r.Data); err != nil {

@@ -41,6 +41,8 @@ type PromotionResult struct {
 	Fenced bool `json:"fenced"`
 	// LastHeartbeat is when the standby last saw a sign of life from the old site, if it has since it started.
 	LastHeartbeat time.Time `json:"last_heartbeat,omitzero"`
+	// HSMProblem is what the standby's last check of its HSM has found, such as a tenant's missing key.
+	HSMProblem string `json:"hsm_problem,omitempty"`
 }
 
 // promotion is a decided promotion. Once it is in standby.json, the standby follows no more, and completes the
@@ -208,6 +210,9 @@ func (s *Standby) completePromotion(ctx context.Context) (*PromotionResult, erro
 	out := &PromotionResult{Approvals: p.Fence.Approvals, Fenced: p.Fenced, LastHeartbeat: p.LastHeartbeat}
 	out.RestoreResult = RestoreResult{Cluster: s.file.Cluster, Data: s.Data, SealFile: s.file.SealFile, Index: p.Fence.Index, Until: p.Fence.Until,
 		Erased: p.Fence.Until, Loss: p.Loss, ReadOnly: p.Detached}
+	if err := s.hsmProblem(); err != nil {
+		out.HSMProblem = err.Error()
+	}
 	if out.ReadOnly == "" {
 		if err := s.checkBackupWritable(ctx); err != nil { // the old site is fenced, so this one must serve
 			out.ReadOnly = err.Error()

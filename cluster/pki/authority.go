@@ -49,6 +49,10 @@ type Authority struct {
 
 // NewAuthority generates a CA for a cluster.
 func NewAuthority(cluster string, now time.Time, random io.Reader) (*Authority, error) {
+	return newAuthority(pkix.Name{CommonName: "gatehouse cluster", Organization: []string{cluster}}, caLifetime, now, random)
+}
+
+func newAuthority(name pkix.Name, lifetime time.Duration, now time.Time, random io.Reader) (*Authority, error) {
 	key, err := NewKey(random)
 	if err != nil {
 		return nil, err
@@ -58,8 +62,8 @@ func NewAuthority(cluster string, now time.Time, random io.Reader) (*Authority, 
 		return nil, err
 	}
 	t := &x509.Certificate{
-		SerialNumber: number, Subject: pkix.Name{CommonName: "gatehouse cluster", Organization: []string{cluster}},
-		NotBefore: now.Add(-Backdate), NotAfter: now.Add(caLifetime), IsCA: true, BasicConstraintsValid: true,
+		SerialNumber: number, Subject: name,
+		NotBefore: now.Add(-Backdate), NotAfter: now.Add(lifetime), IsCA: true, BasicConstraintsValid: true,
 		MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
 	}
 	der, err := x509.CreateCertificate(random, t, t, &key.PublicKey, key)

@@ -39,6 +39,7 @@ const (
 	CommandFault       Kind = "command_fault"
 	TaskParked         Kind = "task_parked"
 	ApproversRelated   Kind = "approvers_related"
+	EmergencyAccess    Kind = "emergency_access"
 	RescreeningStalled Kind = "rescreening_stalled"
 	RescreeningPaused  Kind = "rescreening_paused"
 	BackupKeepsKeys    Kind = "backup_keeps_keys"
@@ -77,7 +78,7 @@ func Kinds() []Kind {
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		StandbyLate, FenceInvalid,
 		TierFailing,
-		TenantLocked, TenantKeyUnchecked,
+		TenantLocked, TenantKeyUnchecked, EmergencyAccess,
 		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
 		TrustUnreadable}
 }
@@ -169,6 +170,8 @@ func (k Kind) Description() string {
 	case TrustStale:
 		return "A master list or a CRL in a trust store is stale, or UIDAI's certificates have expired. New documents may not be recognised, and " +
 			"a recently revoked signer is still trusted."
+	case EmergencyAccess:
+		return "Within the last week, an administrator's credential was issued on a server, with the shares or the recovery secret."
 	case ApproversRelated:
 		return "Within the last day, a four-eyes approval was given by two new credentials that the same person created. That is normal for a new " +
 			"team, but one person could hold both."
@@ -279,6 +282,8 @@ func (k Kind) Advice() string {
 		return "Check that this node reaches the others. If no node can read the store, run 'gatehouse trust remove all' and import the files again."
 	case TrustStale:
 		return "'gatehouse trust status' names the stale items. Import their current files with 'gatehouse trust import', and have a colleague approve them."
+	case EmergencyAccess:
+		return "Confirm that it was agreed: the event client.emergency names the credential. If not, revoke it, and replace that secret."
 	case ApproversRelated:
 		return "Find the approval in the tenant's audit log and confirm that two different people hold the credentials. A tenant can refuse such " +
 			"pairs in its settings."

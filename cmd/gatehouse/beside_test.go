@@ -173,6 +173,8 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.done(state.NoTenant, "", commands.Type_RECORD_EXPORT, &commands.RecordExport{Tenant: "ten_none"})
 	v.done(state.NoSession, v.tenant, commands.Type_ADVANCE_CHALLENGE, &commands.AdvanceChallenge{Session: "ses_none"})
 	v.done(state.NoChange, "", commands.Type_PERMIT_BACKUP, &commands.PermitBackup{})
+	v.done(state.Malformed, "", commands.Type_SET_API_AUTHORITY, &commands.SetAPIAuthority{})
+	v.done("", "", commands.Type_SET_SEAL_POLICY, &commands.SealPolicy{})
 	v.done(state.NoSubject, v.tenant, commands.Type_NOTE_SUBJECT, &commands.NoteSubject{})
 	v.done(state.NoSubject, v.tenant, commands.Type_UNLINK_SUBJECT, &commands.UnlinkSubject{})
 	v.done(state.NoSession, v.tenant, commands.Type_DETACH_SESSION, &commands.DetachSession{})

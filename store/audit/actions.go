@@ -49,11 +49,12 @@ const (
 	BlocklistAdd    Action = "blocklist.add"
 	BlocklistRemove Action = "blocklist.remove"
 
-	ClientBranch Action = "client.branch"
-	ClientToken  Action = "client.token"
-	ClientCreate Action = "client.create"
-	ClientRevoke Action = "client.revoke"
-	ClientRotate Action = "client.rotate"
+	ClientBranch    Action = "client.branch"
+	ClientToken     Action = "client.token"
+	ClientCreate    Action = "client.create"
+	ClientEmergency Action = "client.emergency"
+	ClientRevoke    Action = "client.revoke"
+	ClientRotate    Action = "client.rotate"
 
 	ClusterFinalise Action = "cluster.finalise"
 	ClusterFound    Action = "cluster.found"
@@ -177,6 +178,7 @@ const (
 	ScreeningPerform Action = "screening.perform"
 	ScreeningRepeat  Action = "screening.repeat"
 
+	SealPolicy       Action = "seal.policy"
 	SealSeal         Action = "seal.seal"
 	SealSlotAdd      Action = "seal.slot.add"
 	SealHSMLogin     Action = "seal.hsm.login"
@@ -311,6 +313,7 @@ var actionDescriptions = []actionDescription{
 	{action: BlocklistRemove, text: "a face was taken off the blocklist"},
 	{action: ClientBranch, since: 5, text: "the branch or the limits of an API client were changed"},
 	{action: ClientCreate, text: "an API client was created"},
+	{action: ClientEmergency, since: 6, text: "an administrator's credential was issued on a server, with the shares or the recovery secret"},
 	{action: ClientRevoke, text: "an API client was revoked"},
 	{action: ClientRotate, text: "the credential of an API client was replaced"},
 	{action: ClientToken, since: 5, text: "an access token had a new subject, or gave its API client a new role"},
@@ -416,6 +419,7 @@ var actionDescriptions = []actionDescription{
 	{action: ScreeningRepeat, text: "known people were compared with a new screening list"},
 	{action: SealHSMLogin, text: "a node began or ended a login to its HSM", since: 5},
 	{action: SealHSMReset, text: "the count of failed HSM logins was reset", since: 5},
+	{action: SealPolicy, text: "an HSM was required of all nodes, or no longer", since: 6},
 	{action: SealSeal, text: "a node was sealed"},
 	{action: SealSlotAdd, text: "a way to unseal was added"},
 	{action: SealSlotRemove, text: "a way to unseal was removed"},

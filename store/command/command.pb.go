@@ -151,6 +151,8 @@ const (
 	Type_ATTACH                  Type = 244 // a file of due diligence is added or removed
 	Type_DELETE_USER             Type = 245 // the row stays, without personal data
 	Type_ANNOUNCE_DUE            Type = 246 // webhooks learn of reviews and documents that are due
+	Type_SET_API_AUTHORITY       Type = 247 // the CA of the nodes' API certificates is introduced or activated
+	Type_SET_SEAL_POLICY         Type = 248
 	Type_NOTE_CASE               Type = 141 // a note without a decision
 )
 
@@ -278,6 +280,8 @@ var (
 		244: "ATTACH",
 		245: "DELETE_USER",
 		246: "ANNOUNCE_DUE",
+		247: "SET_API_AUTHORITY",
+		248: "SET_SEAL_POLICY",
 		141: "NOTE_CASE",
 	}
 	Type_value = map[string]int32{
@@ -402,6 +406,8 @@ var (
 		"ATTACH":                  244,
 		"DELETE_USER":             245,
 		"ANNOUNCE_DUE":            246,
+		"SET_API_AUTHORITY":       247,
+		"SET_SEAL_POLICY":         248,
 		"NOTE_CASE":               141,
 	}
 )
@@ -841,10 +847,11 @@ type Found struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	SetupCode     []byte                 `protobuf:"bytes,3,opt,name=setup_code,json=setupCode,proto3" json:"setup_code,omitempty"` // SHA-256
-	Version       uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`                     // of the commands that the cluster begins with; 0: 1
-	Pack          *ModelPack             `protobuf:"bytes,5,opt,name=pack,proto3" json:"pack,omitempty"`                            // that the cluster begins with
-	Demo          bool                   `protobuf:"varint,80,opt,name=demo,proto3" json:"demo,omitempty"`                          // the data directory was created as a demo
+	SetupCode     []byte                 `protobuf:"bytes,3,opt,name=setup_code,json=setupCode,proto3" json:"setup_code,omitempty"`            // SHA-256
+	Version       uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`                                // of the commands that the cluster begins with; 0: 1
+	Pack          *ModelPack             `protobuf:"bytes,5,opt,name=pack,proto3" json:"pack,omitempty"`                                       // that the cluster begins with
+	Demo          bool                   `protobuf:"varint,80,opt,name=demo,proto3" json:"demo,omitempty"`                                     // the data directory was created as a demo
+	ApiAuthority  *Authority             `protobuf:"bytes,240,opt,name=api_authority,json=apiAuthority,proto3" json:"api_authority,omitempty"` // stored in a row of its own
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -919,6 +926,13 @@ func (x *Found) GetDemo() bool {
 		return x.Demo
 	}
 	return false
+}
+
+func (x *Found) GetApiAuthority() *Authority {
+	if x != nil {
+		return x.ApiAuthority
+	}
+	return nil
 }
 
 type Setup struct {
@@ -4456,6 +4470,104 @@ func (x *SetAuthority) GetAuthority() *Authority {
 	return nil
 }
 
+// SetAPIAuthority has either the next CA, or the one to activate.
+type SetAPIAuthority struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Next          *Authority             `protobuf:"bytes,1,opt,name=next,proto3" json:"next,omitempty"`         // its certificate and key
+	Activate      []byte                 `protobuf:"bytes,2,opt,name=activate,proto3" json:"activate,omitempty"` // SHA-256 of the next CA's certificate
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetAPIAuthority) Reset() {
+	*x = SetAPIAuthority{}
+	mi := &file_command_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetAPIAuthority) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetAPIAuthority) ProtoMessage() {}
+
+func (x *SetAPIAuthority) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetAPIAuthority.ProtoReflect.Descriptor instead.
+func (*SetAPIAuthority) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *SetAPIAuthority) GetNext() *Authority {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+func (x *SetAPIAuthority) GetActivate() []byte {
+	if x != nil {
+		return x.Activate
+	}
+	return nil
+}
+
+// SealPolicy says how all nodes must be unsealed.
+type SealPolicy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequireHsm    bool                   `protobuf:"varint,1,opt,name=require_hsm,json=requireHsm,proto3" json:"require_hsm,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SealPolicy) Reset() {
+	*x = SealPolicy{}
+	mi := &file_command_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SealPolicy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SealPolicy) ProtoMessage() {}
+
+func (x *SealPolicy) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SealPolicy.ProtoReflect.Descriptor instead.
+func (*SealPolicy) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *SealPolicy) GetRequireHsm() bool {
+	if x != nil {
+		return x.RequireHsm
+	}
+	return false
+}
+
 // StartEpoch closes every audit log where it stands and lets it go on under the
 // next origin: after a recovery or a restore the old one might contradict what
 // was signed of it.
@@ -4470,7 +4582,7 @@ type StartEpoch struct {
 
 func (x *StartEpoch) Reset() {
 	*x = StartEpoch{}
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4482,7 +4594,7 @@ func (x *StartEpoch) String() string {
 func (*StartEpoch) ProtoMessage() {}
 
 func (x *StartEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4495,7 +4607,7 @@ func (x *StartEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEpoch.ProtoReflect.Descriptor instead.
 func (*StartEpoch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{61}
+	return file_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *StartEpoch) GetEpoch() uint64 {
@@ -4531,7 +4643,7 @@ type Signed struct {
 
 func (x *Signed) Reset() {
 	*x = Signed{}
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4543,7 +4655,7 @@ func (x *Signed) String() string {
 func (*Signed) ProtoMessage() {}
 
 func (x *Signed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4556,7 +4668,7 @@ func (x *Signed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signed.ProtoReflect.Descriptor instead.
 func (*Signed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{62}
+	return file_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Signed) GetLog() string {
@@ -4596,7 +4708,7 @@ type ChangeAuthority struct {
 
 func (x *ChangeAuthority) Reset() {
 	*x = ChangeAuthority{}
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4608,7 +4720,7 @@ func (x *ChangeAuthority) String() string {
 func (*ChangeAuthority) ProtoMessage() {}
 
 func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4621,7 +4733,7 @@ func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAuthority.ProtoReflect.Descriptor instead.
 func (*ChangeAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{63}
+	return file_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ChangeAuthority) GetBefore() []byte {
@@ -4669,7 +4781,7 @@ type SetRing struct {
 
 func (x *SetRing) Reset() {
 	*x = SetRing{}
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4681,7 +4793,7 @@ func (x *SetRing) String() string {
 func (*SetRing) ProtoMessage() {}
 
 func (x *SetRing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4694,7 +4806,7 @@ func (x *SetRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRing.ProtoReflect.Descriptor instead.
 func (*SetRing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{64}
+	return file_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SetRing) GetRing() *Ring {
@@ -4720,7 +4832,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4732,7 +4844,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4745,7 +4857,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Invite) GetInvitation() *Invitation {
@@ -4765,7 +4877,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4777,7 +4889,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4790,7 +4902,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Join) GetInvitation() string {
@@ -4825,7 +4937,7 @@ type ChangeMember struct {
 
 func (x *ChangeMember) Reset() {
 	*x = ChangeMember{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4837,7 +4949,7 @@ func (x *ChangeMember) String() string {
 func (*ChangeMember) ProtoMessage() {}
 
 func (x *ChangeMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4850,7 +4962,7 @@ func (x *ChangeMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMember.ProtoReflect.Descriptor instead.
 func (*ChangeMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ChangeMember) GetNode() string {
@@ -4925,7 +5037,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4937,7 +5049,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4950,7 +5062,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RemoveMember) GetNode() string {
@@ -4971,7 +5083,7 @@ type Reassign struct {
 
 func (x *Reassign) Reset() {
 	*x = Reassign{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4983,7 +5095,7 @@ func (x *Reassign) String() string {
 func (*Reassign) ProtoMessage() {}
 
 func (x *Reassign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4996,7 +5108,7 @@ func (x *Reassign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassign.ProtoReflect.Descriptor instead.
 func (*Reassign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Reassign) GetSession() string {
@@ -5029,7 +5141,7 @@ type AddWebhook struct {
 
 func (x *AddWebhook) Reset() {
 	*x = AddWebhook{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5041,7 +5153,7 @@ func (x *AddWebhook) String() string {
 func (*AddWebhook) ProtoMessage() {}
 
 func (x *AddWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5054,7 +5166,7 @@ func (x *AddWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddWebhook.ProtoReflect.Descriptor instead.
 func (*AddWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *AddWebhook) GetWebhook() *Webhook {
@@ -5081,7 +5193,7 @@ type ChangeWebhook struct {
 
 func (x *ChangeWebhook) Reset() {
 	*x = ChangeWebhook{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5093,7 +5205,7 @@ func (x *ChangeWebhook) String() string {
 func (*ChangeWebhook) ProtoMessage() {}
 
 func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5106,7 +5218,7 @@ func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWebhook.ProtoReflect.Descriptor instead.
 func (*ChangeWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ChangeWebhook) GetWebhook() string {
@@ -5167,7 +5279,7 @@ type RemoveWebhook struct {
 
 func (x *RemoveWebhook) Reset() {
 	*x = RemoveWebhook{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5179,7 +5291,7 @@ func (x *RemoveWebhook) String() string {
 func (*RemoveWebhook) ProtoMessage() {}
 
 func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5192,7 +5304,7 @@ func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
 func (*RemoveWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RemoveWebhook) GetWebhook() string {
@@ -5211,7 +5323,7 @@ type SettleNotices struct {
 
 func (x *SettleNotices) Reset() {
 	*x = SettleNotices{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5223,7 +5335,7 @@ func (x *SettleNotices) String() string {
 func (*SettleNotices) ProtoMessage() {}
 
 func (x *SettleNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5236,7 +5348,7 @@ func (x *SettleNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleNotices.ProtoReflect.Descriptor instead.
 func (*SettleNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SettleNotices) GetSettled() []*Settled {
@@ -5260,7 +5372,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5272,7 +5384,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5285,7 +5397,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Settled) GetTenant() string {
@@ -5333,7 +5445,7 @@ type ResendNotices struct {
 
 func (x *ResendNotices) Reset() {
 	*x = ResendNotices{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5345,7 +5457,7 @@ func (x *ResendNotices) String() string {
 func (*ResendNotices) ProtoMessage() {}
 
 func (x *ResendNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5358,7 +5470,7 @@ func (x *ResendNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResendNotices.ProtoReflect.Descriptor instead.
 func (*ResendNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ResendNotices) GetWebhook() string {
@@ -5391,7 +5503,7 @@ type SaveUser struct {
 
 func (x *SaveUser) Reset() {
 	*x = SaveUser{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5403,7 +5515,7 @@ func (x *SaveUser) String() string {
 func (*SaveUser) ProtoMessage() {}
 
 func (x *SaveUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5416,7 +5528,7 @@ func (x *SaveUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveUser.ProtoReflect.Descriptor instead.
 func (*SaveUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *SaveUser) GetUser() *User {
@@ -5478,7 +5590,7 @@ type EndLogins struct {
 
 func (x *EndLogins) Reset() {
 	*x = EndLogins{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5490,7 +5602,7 @@ func (x *EndLogins) String() string {
 func (*EndLogins) ProtoMessage() {}
 
 func (x *EndLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5503,7 +5615,7 @@ func (x *EndLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLogins.ProtoReflect.Descriptor instead.
 func (*EndLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *EndLogins) GetUser() string {
@@ -5529,7 +5641,7 @@ type NoteLogins struct {
 
 func (x *NoteLogins) Reset() {
 	*x = NoteLogins{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5541,7 +5653,7 @@ func (x *NoteLogins) String() string {
 func (*NoteLogins) ProtoMessage() {}
 
 func (x *NoteLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5554,7 +5666,7 @@ func (x *NoteLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogins.ProtoReflect.Descriptor instead.
 func (*NoteLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *NoteLogins) GetSeen() []*Seen {
@@ -5577,7 +5689,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5589,7 +5701,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5602,7 +5714,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Seen) GetTenant() string {
@@ -5643,7 +5755,7 @@ type SlowSignin struct {
 
 func (x *SlowSignin) Reset() {
 	*x = SlowSignin{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5655,7 +5767,7 @@ func (x *SlowSignin) String() string {
 func (*SlowSignin) ProtoMessage() {}
 
 func (x *SlowSignin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5668,7 +5780,7 @@ func (x *SlowSignin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowSignin.ProtoReflect.Descriptor instead.
 func (*SlowSignin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *SlowSignin) GetName() []byte {
@@ -5694,7 +5806,7 @@ type SetProvider struct {
 
 func (x *SetProvider) Reset() {
 	*x = SetProvider{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5706,7 +5818,7 @@ func (x *SetProvider) String() string {
 func (*SetProvider) ProtoMessage() {}
 
 func (x *SetProvider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5719,7 +5831,7 @@ func (x *SetProvider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProvider.ProtoReflect.Descriptor instead.
 func (*SetProvider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *SetProvider) GetProvider() *Provider {
@@ -5744,7 +5856,7 @@ type ChangePolicy struct {
 
 func (x *ChangePolicy) Reset() {
 	*x = ChangePolicy{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5756,7 +5868,7 @@ func (x *ChangePolicy) String() string {
 func (*ChangePolicy) ProtoMessage() {}
 
 func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5769,7 +5881,7 @@ func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePolicy.ProtoReflect.Descriptor instead.
 func (*ChangePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ChangePolicy) GetKind() string {
@@ -5818,7 +5930,7 @@ type SettlePolicy struct {
 
 func (x *SettlePolicy) Reset() {
 	*x = SettlePolicy{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5830,7 +5942,7 @@ func (x *SettlePolicy) String() string {
 func (*SettlePolicy) ProtoMessage() {}
 
 func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5843,7 +5955,7 @@ func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePolicy.ProtoReflect.Descriptor instead.
 func (*SettlePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SettlePolicy) GetKind() string {
@@ -5876,7 +5988,7 @@ type SetQuota struct {
 
 func (x *SetQuota) Reset() {
 	*x = SetQuota{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5888,7 +6000,7 @@ func (x *SetQuota) String() string {
 func (*SetQuota) ProtoMessage() {}
 
 func (x *SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5901,7 +6013,7 @@ func (x *SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
 func (*SetQuota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *SetQuota) GetQuota() *Quota {
@@ -5922,7 +6034,7 @@ type ProposeTrust struct {
 
 func (x *ProposeTrust) Reset() {
 	*x = ProposeTrust{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5934,7 +6046,7 @@ func (x *ProposeTrust) String() string {
 func (*ProposeTrust) ProtoMessage() {}
 
 func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5947,7 +6059,7 @@ func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeTrust.ProtoReflect.Descriptor instead.
 func (*ProposeTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ProposeTrust) GetVersion() *TrustVersion {
@@ -5981,7 +6093,7 @@ type SettleTrust struct {
 
 func (x *SettleTrust) Reset() {
 	*x = SettleTrust{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5993,7 +6105,7 @@ func (x *SettleTrust) String() string {
 func (*SettleTrust) ProtoMessage() {}
 
 func (x *SettleTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6006,7 +6118,7 @@ func (x *SettleTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
 func (*SettleTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *SettleTrust) GetVersion() string {
@@ -6041,7 +6153,7 @@ type TrustVersion struct {
 
 func (x *TrustVersion) Reset() {
 	*x = TrustVersion{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6053,7 +6165,7 @@ func (x *TrustVersion) String() string {
 func (*TrustVersion) ProtoMessage() {}
 
 func (x *TrustVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6066,7 +6178,7 @@ func (x *TrustVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
 func (*TrustVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *TrustVersion) GetId() string {
@@ -6145,7 +6257,7 @@ type HSMKey struct {
 
 func (x *HSMKey) Reset() {
 	*x = HSMKey{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6157,7 +6269,7 @@ func (x *HSMKey) String() string {
 func (*HSMKey) ProtoMessage() {}
 
 func (x *HSMKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6170,7 +6282,7 @@ func (x *HSMKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKey.ProtoReflect.Descriptor instead.
 func (*HSMKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *HSMKey) GetLabel() string {
@@ -6213,7 +6325,7 @@ type SetTenantKey struct {
 
 func (x *SetTenantKey) Reset() {
 	*x = SetTenantKey{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6225,7 +6337,7 @@ func (x *SetTenantKey) String() string {
 func (*SetTenantKey) ProtoMessage() {}
 
 func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6238,7 +6350,7 @@ func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantKey.ProtoReflect.Descriptor instead.
 func (*SetTenantKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *SetTenantKey) GetHsmKey() *HSMKey {
@@ -6278,7 +6390,7 @@ type NoteProtected struct {
 
 func (x *NoteProtected) Reset() {
 	*x = NoteProtected{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6290,7 +6402,7 @@ func (x *NoteProtected) String() string {
 func (*NoteProtected) ProtoMessage() {}
 
 func (x *NoteProtected) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6303,7 +6415,7 @@ func (x *NoteProtected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteProtected.ProtoReflect.Descriptor instead.
 func (*NoteProtected) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *NoteProtected) GetSinceNs() int64 {
@@ -6322,7 +6434,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6334,7 +6446,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6347,7 +6459,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -6367,7 +6479,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6379,7 +6491,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6392,7 +6504,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -6419,7 +6531,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6431,7 +6543,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6444,7 +6556,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -6472,7 +6584,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6484,7 +6596,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6497,7 +6609,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -6540,7 +6652,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6552,7 +6664,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6565,7 +6677,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -6652,7 +6764,7 @@ type RecordExport struct {
 
 func (x *RecordExport) Reset() {
 	*x = RecordExport{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6664,7 +6776,7 @@ func (x *RecordExport) String() string {
 func (*RecordExport) ProtoMessage() {}
 
 func (x *RecordExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6677,7 +6789,7 @@ func (x *RecordExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
 func (*RecordExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RecordExport) GetTenant() string {
@@ -6728,7 +6840,7 @@ type ExportPoint struct {
 
 func (x *ExportPoint) Reset() {
 	*x = ExportPoint{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6740,7 +6852,7 @@ func (x *ExportPoint) String() string {
 func (*ExportPoint) ProtoMessage() {}
 
 func (x *ExportPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6753,7 +6865,7 @@ func (x *ExportPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
 func (*ExportPoint) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ExportPoint) GetIndex() uint64 {
@@ -6799,7 +6911,7 @@ type TenantExport struct {
 
 func (x *TenantExport) Reset() {
 	*x = TenantExport{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6811,7 +6923,7 @@ func (x *TenantExport) String() string {
 func (*TenantExport) ProtoMessage() {}
 
 func (x *TenantExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6824,7 +6936,7 @@ func (x *TenantExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
 func (*TenantExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *TenantExport) GetId() string {
@@ -6886,7 +6998,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6898,7 +7010,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6911,7 +7023,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -6985,7 +7097,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6997,7 +7109,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7010,7 +7122,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -7067,7 +7179,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7079,7 +7191,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7092,7 +7204,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ImportList) GetList() string {
@@ -7133,7 +7245,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7145,7 +7257,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7158,7 +7270,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ActivateList) GetList() string {
@@ -7187,7 +7299,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7199,7 +7311,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7212,7 +7324,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *UndoList) GetList() string {
@@ -7252,7 +7364,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7264,7 +7376,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7277,7 +7389,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *RemoveList) GetList() string {
@@ -7310,7 +7422,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7322,7 +7434,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7335,7 +7447,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -7449,7 +7561,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7461,7 +7573,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7474,7 +7586,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -7523,7 +7635,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7535,7 +7647,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7548,7 +7660,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *EntryRef) GetList() string {
@@ -7577,7 +7689,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7589,7 +7701,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7602,7 +7714,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -7653,7 +7765,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7665,7 +7777,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7678,7 +7790,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -7779,7 +7891,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7791,7 +7903,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7804,7 +7916,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -7905,7 +8017,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7917,7 +8029,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7930,7 +8042,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -7980,7 +8092,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7992,7 +8104,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8005,7 +8117,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *AlertCount) GetList() string {
@@ -8048,7 +8160,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8060,7 +8172,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8073,7 +8185,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -8123,7 +8235,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8135,7 +8247,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8148,7 +8260,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -8234,7 +8346,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8246,7 +8358,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8259,7 +8371,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -8302,7 +8414,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8314,7 +8426,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8327,7 +8439,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -8367,7 +8479,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8379,7 +8491,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8392,7 +8504,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -8411,7 +8523,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8423,7 +8535,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8436,7 +8548,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -8457,7 +8569,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8469,7 +8581,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8482,7 +8594,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -8516,7 +8628,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8528,7 +8640,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8541,7 +8653,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -8567,7 +8679,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8579,7 +8691,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8592,7 +8704,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -8614,7 +8726,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8626,7 +8738,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8639,7 +8751,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -8683,7 +8795,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8695,7 +8807,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8708,7 +8820,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -8747,7 +8859,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8759,7 +8871,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8772,7 +8884,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -8785,7 +8897,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8797,7 +8909,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8810,7 +8922,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -8833,7 +8945,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8845,7 +8957,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8858,7 +8970,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -8906,7 +9018,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8918,7 +9030,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8931,7 +9043,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -8956,7 +9068,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8968,7 +9080,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8981,7 +9093,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 type Reseal struct {
@@ -8993,7 +9105,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9005,7 +9117,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9018,7 +9130,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -9041,7 +9153,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9053,7 +9165,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9066,7 +9178,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Resealed) GetTable() string {
@@ -9115,7 +9227,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9127,7 +9239,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9140,7 +9252,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -9228,13 +9340,14 @@ type Tenant struct {
 	Trust            *TrustVersion          `protobuf:"bytes,106,opt,name=trust,proto3" json:"trust,omitempty"`                                                   // the active version of its trust store; set by the state
 	TrustWaiting     *TrustVersion          `protobuf:"bytes,107,opt,name=trust_waiting,json=trustWaiting,proto3" json:"trust_waiting,omitempty"`                 // set by the state
 	Deletions        []*Deletion            `protobuf:"bytes,240,rep,name=deletions,proto3" json:"deletions,omitempty"`                                           // set by the state
+	EmergencyNs      int64                  `protobuf:"varint,241,opt,name=emergency_ns,json=emergencyNs,proto3" json:"emergency_ns,omitempty"`                   // when it last got an emergency credential; set by the state
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9246,7 +9359,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9259,7 +9372,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Tenant) GetId() string {
@@ -9402,6 +9515,13 @@ func (x *Tenant) GetDeletions() []*Deletion {
 	return nil
 }
 
+func (x *Tenant) GetEmergencyNs() int64 {
+	if x != nil {
+		return x.EmergencyNs
+	}
+	return 0
+}
+
 type Client struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -9412,22 +9532,23 @@ type Client struct {
 	Certificate []byte                 `protobuf:"bytes,6,opt,name=certificate,proto3" json:"certificate,omitempty"` // SHA-256 of the certificate's public key
 	CreatedNs   int64                  `protobuf:"varint,7,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
 	// Set by the state when the key is replaced.
-	OldKeys       []*OldKey `protobuf:"bytes,100,rep,name=old_keys,json=oldKeys,proto3" json:"old_keys,omitempty"`
-	RotatedNs     int64     `protobuf:"varint,101,opt,name=rotated_ns,json=rotatedNs,proto3" json:"rotated_ns,omitempty"`
-	RotatedBy     []*Issuer `protobuf:"bytes,102,rep,name=rotated_by,json=rotatedBy,proto3" json:"rotated_by,omitempty"`
-	TokenSubject  string    `protobuf:"bytes,200,opt,name=token_subject,json=tokenSubject,proto3" json:"token_subject,omitempty"` // it has no key or certificate, but access tokens with this subject
-	RevokedNs     int64     `protobuf:"varint,8,opt,name=revoked_ns,json=revokedNs,proto3" json:"revoked_ns,omitempty"`
-	Branch        string    `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"`                                        // under which its sessions are counted
-	Issuer        *Issuer   `protobuf:"bytes,9,opt,name=issuer,proto3" json:"issuer,omitempty"`                                         // who created it; set by the state
-	OwnBranch     bool      `protobuf:"varint,240,opt,name=own_branch,json=ownBranch,proto3" json:"own_branch,omitempty"`               // it reaches only the sessions of its branch
-	MinApiVersion uint32    `protobuf:"varint,241,opt,name=min_api_version,json=minApiVersion,proto3" json:"min_api_version,omitempty"` // 0: any
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OldKeys           []*OldKey `protobuf:"bytes,100,rep,name=old_keys,json=oldKeys,proto3" json:"old_keys,omitempty"`
+	RotatedNs         int64     `protobuf:"varint,101,opt,name=rotated_ns,json=rotatedNs,proto3" json:"rotated_ns,omitempty"`
+	RotatedBy         []*Issuer `protobuf:"bytes,102,rep,name=rotated_by,json=rotatedBy,proto3" json:"rotated_by,omitempty"`
+	TokenSubject      string    `protobuf:"bytes,200,opt,name=token_subject,json=tokenSubject,proto3" json:"token_subject,omitempty"` // it has no key or certificate, but access tokens with this subject
+	RevokedNs         int64     `protobuf:"varint,8,opt,name=revoked_ns,json=revokedNs,proto3" json:"revoked_ns,omitempty"`
+	Branch            string    `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"`                                                    // under which its sessions are counted
+	Issuer            *Issuer   `protobuf:"bytes,9,opt,name=issuer,proto3" json:"issuer,omitempty"`                                                     // who created it; set by the state
+	OwnBranch         bool      `protobuf:"varint,240,opt,name=own_branch,json=ownBranch,proto3" json:"own_branch,omitempty"`                           // it reaches only the sessions of its branch
+	MinApiVersion     uint32    `protobuf:"varint,241,opt,name=min_api_version,json=minApiVersion,proto3" json:"min_api_version,omitempty"`             // 0: any
+	EmergencySecretNs int64     `protobuf:"varint,242,opt,name=emergency_secret_ns,json=emergencySecretNs,proto3" json:"emergency_secret_ns,omitempty"` // of an emergency credential: since when the secret that issued it exists
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9439,7 +9560,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9452,7 +9573,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Client) GetId() string {
@@ -9567,6 +9688,13 @@ func (x *Client) GetMinApiVersion() uint32 {
 	return 0
 }
 
+func (x *Client) GetEmergencySecretNs() int64 {
+	if x != nil {
+		return x.EmergencySecretNs
+	}
+	return 0
+}
+
 // Issuer records that a client or user created or reset a credential, and so may know its secret.
 type Issuer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9578,7 +9706,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9590,7 +9718,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9603,7 +9731,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Issuer) GetId() string {
@@ -9647,7 +9775,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9659,7 +9787,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9672,7 +9800,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Subject) GetId() string {
@@ -9816,7 +9944,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9828,7 +9956,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9841,7 +9969,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Note) GetBy() *Actor {
@@ -9898,7 +10026,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9910,7 +10038,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9923,7 +10051,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -9994,7 +10122,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10006,7 +10134,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10019,7 +10147,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Shards) GetTenant() string {
@@ -10054,7 +10182,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10066,7 +10194,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10079,7 +10207,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Wiped) GetNode() string {
@@ -10107,7 +10235,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10119,7 +10247,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10132,7 +10260,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -10177,7 +10305,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10189,7 +10317,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10202,7 +10330,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Ticket) GetLink() string {
@@ -10294,7 +10422,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10306,7 +10434,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10319,7 +10447,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -10361,7 +10489,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10373,7 +10501,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10386,7 +10514,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -10423,7 +10551,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10435,7 +10563,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10448,7 +10576,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -10495,7 +10623,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10507,7 +10635,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10520,7 +10648,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -10583,7 +10711,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10595,7 +10723,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10608,7 +10736,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Session) GetId() string {
@@ -10950,7 +11078,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10962,7 +11090,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10975,7 +11103,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Evidence) GetId() string {
@@ -11102,7 +11230,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11114,7 +11242,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11127,7 +11255,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Result) GetSession() string {
@@ -11174,7 +11302,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11186,7 +11314,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11199,7 +11327,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Template) GetSession() string {
@@ -11271,7 +11399,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11283,7 +11411,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11296,7 +11424,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -11337,7 +11465,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11349,7 +11477,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11362,7 +11490,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -11400,7 +11528,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11412,7 +11540,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11425,7 +11553,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -11504,7 +11632,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11516,7 +11644,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11529,7 +11657,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -11573,7 +11701,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11585,7 +11713,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11598,7 +11726,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -11647,7 +11775,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11659,7 +11787,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11672,7 +11800,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Embedding) GetModel() string {
@@ -11705,7 +11833,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11717,7 +11845,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11730,7 +11858,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *ModelPack) GetName() string {
@@ -11793,7 +11921,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11805,7 +11933,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11818,7 +11946,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -11854,7 +11982,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11866,7 +11994,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11879,7 +12007,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -11960,7 +12088,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11972,7 +12100,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11985,7 +12113,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -12043,7 +12171,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12055,7 +12183,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12068,7 +12196,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -12119,7 +12247,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12131,7 +12259,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12144,7 +12272,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -12238,7 +12366,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12250,7 +12378,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12263,7 +12391,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -12311,7 +12439,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12323,7 +12451,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12336,7 +12464,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *TrialCount) GetName() string {
@@ -12368,7 +12496,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12380,7 +12508,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12393,7 +12521,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Trial) GetPair() string {
@@ -12453,7 +12581,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12465,7 +12593,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12478,7 +12606,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Enrolment) GetList() string {
@@ -12539,7 +12667,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12551,7 +12679,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12564,7 +12692,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Blocked) GetId() string {
@@ -12630,7 +12758,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12642,7 +12770,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12655,7 +12783,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -12717,7 +12845,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12729,7 +12857,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12742,7 +12870,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -12799,7 +12927,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12811,7 +12939,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12824,7 +12952,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -12863,7 +12991,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12875,7 +13003,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12888,7 +13016,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -12938,7 +13066,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12950,7 +13078,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12963,7 +13091,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -12994,7 +13122,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13006,7 +13134,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13019,7 +13147,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Invitation) GetId() string {
@@ -13079,7 +13207,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13091,7 +13219,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13104,7 +13232,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Member) GetId() string {
@@ -13211,7 +13339,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13223,7 +13351,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13236,7 +13364,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Location) GetNode() string {
@@ -13291,7 +13419,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13303,7 +13431,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13316,7 +13444,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Webhook) GetId() string {
@@ -13426,7 +13554,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13438,7 +13566,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13451,7 +13579,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -13471,7 +13599,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13483,7 +13611,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13496,7 +13624,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -13542,7 +13670,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13554,7 +13682,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13567,7 +13695,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Notice) GetId() string {
@@ -13718,7 +13846,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13730,7 +13858,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13743,7 +13871,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -13802,7 +13930,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13814,7 +13942,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13827,7 +13955,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -13887,7 +14015,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13899,7 +14027,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13912,7 +14040,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Case) GetTenant() string {
@@ -14071,7 +14199,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14083,7 +14211,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14096,7 +14224,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Step) GetAction() string {
@@ -14201,7 +14329,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14213,7 +14341,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14226,7 +14354,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -14271,7 +14399,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14283,7 +14411,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14296,7 +14424,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *User) GetId() string {
@@ -14447,7 +14575,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14459,7 +14587,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14472,7 +14600,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Login) GetAuthn() string {
@@ -14538,7 +14666,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14550,7 +14678,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14563,7 +14691,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Provider) GetTenant() string {
@@ -14659,7 +14787,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14671,7 +14799,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14684,7 +14812,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -14703,7 +14831,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14715,7 +14843,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14728,7 +14856,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -14757,7 +14885,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14769,7 +14897,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14782,7 +14910,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -14866,7 +14994,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14878,7 +15006,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14891,7 +15019,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Group) GetName() string {
@@ -14921,7 +15049,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14933,7 +15061,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14946,7 +15074,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -14992,7 +15120,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15004,7 +15132,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15017,7 +15145,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -15073,7 +15201,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15085,7 +15213,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15098,7 +15226,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -15129,7 +15257,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15141,7 +15269,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15154,7 +15282,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -15203,7 +15331,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15215,7 +15343,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15228,7 +15356,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -15256,7 +15384,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15268,7 +15396,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15281,7 +15409,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -15311,7 +15439,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15323,7 +15451,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15336,7 +15464,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -15380,7 +15508,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15392,7 +15520,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15405,7 +15533,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -15452,7 +15580,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15464,7 +15592,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15477,7 +15605,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Standby) GetId() string {
@@ -15538,7 +15666,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15550,7 +15678,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15563,7 +15691,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -15584,7 +15712,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15596,7 +15724,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15609,7 +15737,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -15644,7 +15772,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15656,7 +15784,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15669,7 +15797,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -15703,7 +15831,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15715,7 +15843,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15728,7 +15856,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -15758,7 +15886,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15770,7 +15898,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15783,7 +15911,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -15826,7 +15954,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15838,7 +15966,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15851,7 +15979,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -15892,7 +16020,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15904,7 +16032,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15917,7 +16045,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -15986,13 +16114,14 @@ type Backup struct {
 	EnabledNs       int64                  `protobuf:"varint,5,opt,name=enabled_ns,json=enabledNs,proto3" json:"enabled_ns,omitempty"`                     // 0: disabled, the cluster only reads pictures from it
 	Access          []byte                 `protobuf:"bytes,6,opt,name=access,proto3" json:"access,omitempty"`                                             // to object stores, sealed under the key-ring
 	SecretChangedNs int64                  `protobuf:"varint,7,opt,name=secret_changed_ns,json=secretChangedNs,proto3" json:"secret_changed_ns,omitempty"` // 0: the archive has its original recovery secret
+	SecretNs        int64                  `protobuf:"varint,240,opt,name=secret_ns,json=secretNs,proto3" json:"secret_ns,omitempty"`                      // since when the cluster has this recovery secret; set by the state
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16004,7 +16133,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16017,7 +16146,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Backup) GetTarget() string {
@@ -16069,6 +16198,13 @@ func (x *Backup) GetSecretChangedNs() int64 {
 	return 0
 }
 
+func (x *Backup) GetSecretNs() int64 {
+	if x != nil {
+		return x.SecretNs
+	}
+	return 0
+}
+
 // RetiredBackup is a key target that the cluster no longer writes. Nothing expires the key
 // copies in it, so they outlive erasures until an operator deletes them.
 type RetiredBackup struct {
@@ -16081,7 +16217,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16093,7 +16229,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16106,7 +16242,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -16132,7 +16268,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16144,7 +16280,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16157,7 +16293,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -16179,7 +16315,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16191,7 +16327,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16204,7 +16340,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -16241,7 +16377,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16253,7 +16389,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16266,7 +16402,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -16306,7 +16442,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16318,7 +16454,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16331,7 +16467,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -16392,7 +16528,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16404,7 +16540,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16417,7 +16553,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -16436,7 +16572,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16448,7 +16584,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16461,7 +16597,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -16487,7 +16623,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16499,7 +16635,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16512,7 +16648,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Hold) GetTenant() string {
@@ -16575,7 +16711,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16587,7 +16723,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16600,7 +16736,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -16649,7 +16785,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16661,7 +16797,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16674,7 +16810,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Policy) GetTenant() string {
@@ -16795,7 +16931,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16807,7 +16943,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16820,7 +16956,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Connector) GetName() string {
@@ -16862,7 +16998,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16874,7 +17010,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16887,7 +17023,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -16916,7 +17052,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16928,7 +17064,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16941,7 +17077,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -16984,7 +17120,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16996,7 +17132,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17009,7 +17145,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -17094,7 +17230,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17106,7 +17242,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17119,7 +17255,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -17159,7 +17295,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17171,7 +17307,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17184,7 +17320,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -17250,7 +17386,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17262,7 +17398,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17275,7 +17411,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -17327,7 +17463,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17339,7 +17475,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17352,7 +17488,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Quota) GetTenant() string {
@@ -17403,7 +17539,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17415,7 +17551,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17428,7 +17564,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -17479,7 +17615,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17491,7 +17627,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17504,7 +17640,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *List) GetTenant() string {
@@ -17595,7 +17731,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17607,7 +17743,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17620,7 +17756,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -17648,7 +17784,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17660,7 +17796,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17673,7 +17809,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -17707,7 +17843,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17719,7 +17855,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17732,7 +17868,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -17809,7 +17945,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17821,7 +17957,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17834,7 +17970,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *Raised) GetSession() string {
@@ -17910,7 +18046,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17922,7 +18058,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17935,7 +18071,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -17977,7 +18113,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17989,7 +18125,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18002,7 +18138,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *ListVersion) GetId() string {
@@ -18178,7 +18314,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18190,7 +18326,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18203,7 +18339,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *ListFile) GetName() string {
@@ -18254,7 +18390,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18266,7 +18402,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18279,7 +18415,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -18450,7 +18586,7 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"FactsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb4\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf8\x01\n" +
 	"\x05Found\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1d\n" +
@@ -18458,7 +18594,8 @@ const file_command_proto_rawDesc = "" +
 	"setup_code\x18\x03 \x01(\fR\tsetupCode\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\rR\aversion\x120\n" +
 	"\x04pack\x18\x05 \x01(\v2\x1c.gatehouse.command.ModelPackR\x04pack\x12\x12\n" +
-	"\x04demo\x18P \x01(\bR\x04demo\"\x8a\x01\n" +
+	"\x04demo\x18P \x01(\bR\x04demo\x12B\n" +
+	"\rapi_authority\x18\xf0\x01 \x01(\v2\x1c.gatehouse.command.AuthorityR\fapiAuthority\"\x8a\x01\n" +
 	"\x05Setup\x12\x1d\n" +
 	"\n" +
 	"setup_code\x18\x01 \x01(\fR\tsetupCode\x121\n" +
@@ -18733,7 +18870,14 @@ const file_command_proto_rawDesc = "" +
 	"\x06Cosign\x12@\n" +
 	"\vcosignature\x18\x01 \x01(\v2\x1e.gatehouse.command.CosignatureR\vcosignature\"J\n" +
 	"\fSetAuthority\x12:\n" +
-	"\tauthority\x18\x01 \x01(\v2\x1c.gatehouse.command.AuthorityR\tauthority\"m\n" +
+	"\tauthority\x18\x01 \x01(\v2\x1c.gatehouse.command.AuthorityR\tauthority\"_\n" +
+	"\x0fSetAPIAuthority\x120\n" +
+	"\x04next\x18\x01 \x01(\v2\x1c.gatehouse.command.AuthorityR\x04next\x12\x1a\n" +
+	"\bactivate\x18\x02 \x01(\fR\bactivate\"-\n" +
+	"\n" +
+	"SealPolicy\x12\x1f\n" +
+	"\vrequire_hsm\x18\x01 \x01(\bR\n" +
+	"requireHsm\"m\n" +
 	"\n" +
 	"StartEpoch\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x16\n" +
@@ -19118,7 +19262,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xc2\a\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xe6\a\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -19142,7 +19286,8 @@ const file_command_proto_rawDesc = "" +
 	"\x13token_issuer_set_by\x18\xc9\x01 \x03(\v2\x19.gatehouse.command.IssuerR\x10tokenIssuerSetBy\x125\n" +
 	"\x05trust\x18j \x01(\v2\x1f.gatehouse.command.TrustVersionR\x05trust\x12D\n" +
 	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\x12:\n" +
-	"\tdeletions\x18\xf0\x01 \x03(\v2\x1b.gatehouse.command.DeletionR\tdeletions\"\x95\x04\n" +
+	"\tdeletions\x18\xf0\x01 \x03(\v2\x1b.gatehouse.command.DeletionR\tdeletions\x12\"\n" +
+	"\femergency_ns\x18\xf1\x01 \x01(\x03R\vemergencyNs\"\xc6\x04\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -19164,7 +19309,8 @@ const file_command_proto_rawDesc = "" +
 	"\x06issuer\x18\t \x01(\v2\x19.gatehouse.command.IssuerR\x06issuer\x12\x1e\n" +
 	"\n" +
 	"own_branch\x18\xf0\x01 \x01(\bR\townBranch\x12'\n" +
-	"\x0fmin_api_version\x18\xf1\x01 \x01(\rR\rminApiVersion\"-\n" +
+	"\x0fmin_api_version\x18\xf1\x01 \x01(\rR\rminApiVersion\x12/\n" +
+	"\x13emergency_secret_ns\x18\xf2\x01 \x01(\x03R\x11emergencySecretNs\"-\n" +
 	"\x06Issuer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
 	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xac\x04\n" +
@@ -19764,7 +19910,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05at_ns\x18\x06 \x01(\x03R\x04atNs\x129\n" +
 	"\vapproved_by\x18\a \x01(\v2\x18.gatehouse.command.ActorR\n" +
 	"approvedBy\x12\x1a\n" +
-	"\breceiver\x18\b \x01(\fR\breceiver\"\xc5\x01\n" +
+	"\breceiver\x18\b \x01(\fR\breceiver\"\xe3\x01\n" +
 	"\x06Backup\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\tR\x06target\x12\x12\n" +
 	"\x04keys\x18\x02 \x01(\tR\x04keys\x12\x10\n" +
@@ -19773,7 +19919,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"enabled_ns\x18\x05 \x01(\x03R\tenabledNs\x12\x16\n" +
 	"\x06access\x18\x06 \x01(\fR\x06access\x12*\n" +
-	"\x11secret_changed_ns\x18\a \x01(\x03R\x0fsecretChangedNs\"B\n" +
+	"\x11secret_changed_ns\x18\a \x01(\x03R\x0fsecretChangedNs\x12\x1c\n" +
+	"\tsecret_ns\x18\xf0\x01 \x01(\x03R\bsecretNs\"B\n" +
 	"\rRetiredBackup\x12\x12\n" +
 	"\x04keys\x18\x01 \x01(\tR\x04keys\x12\x1d\n" +
 	"\n" +
@@ -19976,7 +20123,7 @@ const file_command_proto_rawDesc = "" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
 	"\x03pep\x18\x05 \x01(\bR\x03pep\x12\x17\n" +
-	"\x06second\x18\xf0\x01 \x01(\bR\x06second*\x895\n" +
+	"\x06second\x18\xf0\x01 \x01(\bR\x06second*\x906\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -20145,7 +20292,10 @@ const file_command_proto_rawDesc = "" +
 	"\vDELETE_USER\x10\xf5\x01\x1a \x88\xb5\x18\x06\x92\xb5\x18\n" +
 	"DeleteUser\xa2\xb5\x18\n" +
 	"deleteUser\x125\n" +
-	"\fANNOUNCE_DUE\x10\xf6\x01\x1a\"\x88\xb5\x18\x06\x92\xb5\x18\vAnnounceDue\xa2\xb5\x18\vannounceDue\x12,\n" +
+	"\fANNOUNCE_DUE\x10\xf6\x01\x1a\"\x88\xb5\x18\x06\x92\xb5\x18\vAnnounceDue\xa2\xb5\x18\vannounceDue\x12F\n" +
+	"\x11SET_API_AUTHORITY\x10\xf7\x01\x1a.\x88\xb5\x18\x06\x92\xb5\x18\x0fSetAPIAuthority\x98\xb5\x18\x01\xa2\xb5\x18\x0fsetAPIAuthority\x12=\n" +
+	"\x0fSET_SEAL_POLICY\x10\xf8\x01\x1a'\x88\xb5\x18\x06\x92\xb5\x18\n" +
+	"SealPolicy\x98\xb5\x18\x01\xa2\xb5\x18\rsetSealPolicy\x12,\n" +
 	"\tNOTE_CASE\x10\x8d\x01\x1a\x1c\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase\xa2\xb5\x18\bnoteCase:9\n" +
 	"\x05since\x12!.google.protobuf.EnumValueOptions\x18ц\x03 \x01(\rR\x05since:=\n" +
 	"\apayload\x12!.google.protobuf.EnumValueOptions\x18҆\x03 \x01(\tR\apayload:=\n" +
@@ -20165,7 +20315,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 241)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 243)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -20229,396 +20379,400 @@ var file_command_proto_goTypes = []any{
 	(*SealSegment)(nil),                   // 59: gatehouse.command.SealSegment
 	(*Cosign)(nil),                        // 60: gatehouse.command.Cosign
 	(*SetAuthority)(nil),                  // 61: gatehouse.command.SetAuthority
-	(*StartEpoch)(nil),                    // 62: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 63: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 64: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 65: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 66: gatehouse.command.Invite
-	(*Join)(nil),                          // 67: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 68: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 69: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 70: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 71: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 72: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 73: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 74: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 75: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 76: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 77: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 78: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 79: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 80: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 81: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 82: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 83: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 84: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 85: gatehouse.command.SetQuota
-	(*ProposeTrust)(nil),                  // 86: gatehouse.command.ProposeTrust
-	(*SettleTrust)(nil),                   // 87: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 88: gatehouse.command.TrustVersion
-	(*HSMKey)(nil),                        // 89: gatehouse.command.HSMKey
-	(*SetTenantKey)(nil),                  // 90: gatehouse.command.SetTenantKey
-	(*NoteProtected)(nil),                 // 91: gatehouse.command.NoteProtected
-	(*SetTariff)(nil),                     // 92: gatehouse.command.SetTariff
-	(*SuspendTenant)(nil),                 // 93: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 94: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 95: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 96: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 97: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 98: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 99: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 100: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 101: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 102: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 103: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 104: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 105: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 106: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 107: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 108: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 109: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 110: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 111: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 112: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 113: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 114: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 115: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 116: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 117: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 118: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 119: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 120: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 121: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 122: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 123: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 124: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 125: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 126: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 127: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 128: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 129: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 130: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 131: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 132: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 133: gatehouse.command.Tenant
-	(*Client)(nil),                        // 134: gatehouse.command.Client
-	(*Issuer)(nil),                        // 135: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 136: gatehouse.command.Subject
-	(*Note)(nil),                          // 137: gatehouse.command.Note
-	(*Renewal)(nil),                       // 138: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 139: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 140: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 141: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 142: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 143: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 144: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 145: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 146: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 147: gatehouse.command.Session
-	(*Evidence)(nil),                      // 148: gatehouse.command.Evidence
-	(*Result)(nil),                        // 149: gatehouse.command.Result
-	(*Template)(nil),                      // 150: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 151: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 152: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 153: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 154: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 155: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 156: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 157: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 158: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 159: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 160: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 161: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 162: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 163: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 164: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 165: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 166: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 167: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 168: gatehouse.command.Replay
-	(*Head)(nil),                          // 169: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 170: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 171: gatehouse.command.Authority
-	(*Ring)(nil),                          // 172: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 173: gatehouse.command.Invitation
-	(*Member)(nil),                        // 174: gatehouse.command.Member
-	(*Location)(nil),                      // 175: gatehouse.command.Location
-	(*Webhook)(nil),                       // 176: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 177: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 178: gatehouse.command.Secret
-	(*Notice)(nil),                        // 179: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 180: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 181: gatehouse.command.Triage
-	(*Case)(nil),                          // 182: gatehouse.command.Case
-	(*Step)(nil),                          // 183: gatehouse.command.Step
-	(*Desk)(nil),                          // 184: gatehouse.command.Desk
-	(*User)(nil),                          // 185: gatehouse.command.User
-	(*Login)(nil),                         // 186: gatehouse.command.Login
-	(*Provider)(nil),                      // 187: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 188: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 189: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 190: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 191: gatehouse.command.Group
-	(*SetTier)(nil),                       // 192: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 193: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 194: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 195: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 196: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 197: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 198: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 199: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 200: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 201: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 202: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 203: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 204: gatehouse.command.Fence
-	(*SetBackup)(nil),                     // 205: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 206: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 207: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 208: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 209: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 210: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 211: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 212: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 213: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 214: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 215: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 216: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 217: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 218: gatehouse.command.Policy
-	(*Connector)(nil),                     // 219: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 220: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 221: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 222: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 223: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 224: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 225: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 226: gatehouse.command.Quota
-	(*Usage)(nil),                         // 227: gatehouse.command.Usage
-	(*List)(nil),                          // 228: gatehouse.command.List
-	(*ListContent)(nil),                   // 229: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 230: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 231: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 232: gatehouse.command.Raised
-	(*Identity)(nil),                      // 233: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 234: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 235: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 236: gatehouse.command.Judgement
-	nil,                                   // 237: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 238: gatehouse.command.Event.FactsEntry
-	nil,                                   // 239: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 240: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 241: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 242: google.protobuf.EnumValueOptions
+	(*SetAPIAuthority)(nil),               // 62: gatehouse.command.SetAPIAuthority
+	(*SealPolicy)(nil),                    // 63: gatehouse.command.SealPolicy
+	(*StartEpoch)(nil),                    // 64: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 65: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 66: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 67: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 68: gatehouse.command.Invite
+	(*Join)(nil),                          // 69: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 70: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 71: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 72: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 73: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 74: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 75: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 76: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 77: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 78: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 79: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 80: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 81: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 82: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 83: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 84: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 85: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 86: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 87: gatehouse.command.SetQuota
+	(*ProposeTrust)(nil),                  // 88: gatehouse.command.ProposeTrust
+	(*SettleTrust)(nil),                   // 89: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 90: gatehouse.command.TrustVersion
+	(*HSMKey)(nil),                        // 91: gatehouse.command.HSMKey
+	(*SetTenantKey)(nil),                  // 92: gatehouse.command.SetTenantKey
+	(*NoteProtected)(nil),                 // 93: gatehouse.command.NoteProtected
+	(*SetTariff)(nil),                     // 94: gatehouse.command.SetTariff
+	(*SuspendTenant)(nil),                 // 95: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 96: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 97: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 98: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 99: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 100: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 101: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 102: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 103: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 104: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 105: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 106: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 107: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 108: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 109: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 110: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 111: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 112: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 113: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 114: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 115: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 116: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 117: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 118: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 119: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 120: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 121: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 122: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 123: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 124: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 125: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 126: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 127: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 128: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 129: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 130: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 131: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 132: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 133: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 134: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 135: gatehouse.command.Tenant
+	(*Client)(nil),                        // 136: gatehouse.command.Client
+	(*Issuer)(nil),                        // 137: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 138: gatehouse.command.Subject
+	(*Note)(nil),                          // 139: gatehouse.command.Note
+	(*Renewal)(nil),                       // 140: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 141: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 142: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 143: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 144: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 145: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 146: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 147: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 148: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 149: gatehouse.command.Session
+	(*Evidence)(nil),                      // 150: gatehouse.command.Evidence
+	(*Result)(nil),                        // 151: gatehouse.command.Result
+	(*Template)(nil),                      // 152: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 153: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 154: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 155: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 156: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 157: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 158: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 159: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 160: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 161: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 162: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 163: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 164: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 165: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 166: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 167: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 168: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 169: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 170: gatehouse.command.Replay
+	(*Head)(nil),                          // 171: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 172: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 173: gatehouse.command.Authority
+	(*Ring)(nil),                          // 174: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 175: gatehouse.command.Invitation
+	(*Member)(nil),                        // 176: gatehouse.command.Member
+	(*Location)(nil),                      // 177: gatehouse.command.Location
+	(*Webhook)(nil),                       // 178: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 179: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 180: gatehouse.command.Secret
+	(*Notice)(nil),                        // 181: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 182: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 183: gatehouse.command.Triage
+	(*Case)(nil),                          // 184: gatehouse.command.Case
+	(*Step)(nil),                          // 185: gatehouse.command.Step
+	(*Desk)(nil),                          // 186: gatehouse.command.Desk
+	(*User)(nil),                          // 187: gatehouse.command.User
+	(*Login)(nil),                         // 188: gatehouse.command.Login
+	(*Provider)(nil),                      // 189: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 190: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 191: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 192: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 193: gatehouse.command.Group
+	(*SetTier)(nil),                       // 194: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 195: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 196: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 197: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 198: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 199: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 200: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 201: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 202: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 203: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 204: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 205: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 206: gatehouse.command.Fence
+	(*SetBackup)(nil),                     // 207: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 208: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 209: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 210: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 211: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 212: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 213: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 214: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 215: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 216: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 217: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 218: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 219: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 220: gatehouse.command.Policy
+	(*Connector)(nil),                     // 221: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 222: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 223: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 224: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 225: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 226: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 227: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 228: gatehouse.command.Quota
+	(*Usage)(nil),                         // 229: gatehouse.command.Usage
+	(*List)(nil),                          // 230: gatehouse.command.List
+	(*ListContent)(nil),                   // 231: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 232: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 233: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 234: gatehouse.command.Raised
+	(*Identity)(nil),                      // 235: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 236: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 237: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 238: gatehouse.command.Judgement
+	nil,                                   // 239: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 240: gatehouse.command.Event.FactsEntry
+	nil,                                   // 241: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 242: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 243: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 244: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	237, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	238, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	157, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	133, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	134, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	133, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	134, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	157, // 11: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
-	10,  // 12: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	133, // 13: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
-	2,   // 14: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	157, // 15: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
-	15,  // 16: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	134, // 17: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	147, // 18: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	136, // 19: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	148, // 20: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
-	24,  // 21: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	148, // 22: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	117, // 23: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
-	106, // 24: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	148, // 25: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	225, // 26: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	136, // 27: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	239, // 28: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	149, // 29: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	150, // 30: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	181, // 31: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
-	39,  // 32: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	37,  // 33: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	106, // 34: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	108, // 35: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	240, // 36: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	39,  // 37: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	175, // 38: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	108, // 39: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	39,  // 40: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	181, // 41: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	106, // 42: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	241, // 43: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	52,  // 44: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	167, // 45: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	136, // 46: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	150, // 47: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	170, // 48: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	171, // 49: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	63,  // 50: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	172, // 51: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	173, // 52: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	174, // 53: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	175, // 54: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	176, // 55: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	75,  // 56: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	185, // 57: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	186, // 58: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	80,  // 59: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	187, // 60: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	218, // 61: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	226, // 62: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	88,  // 63: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	136, // 64: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	2,   // 65: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	2,   // 66: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	89,  // 67: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	101, // 68: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	96,  // 69: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	2,   // 70: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	2,   // 71: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	98,  // 72: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	98,  // 73: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	98,  // 74: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	2,   // 75: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	2,   // 76: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	234, // 77: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	136, // 78: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	230, // 79: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 80: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	106, // 81: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	236, // 82: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	232, // 83: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	232, // 84: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	181, // 85: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	112, // 86: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	113, // 87: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	112, // 88: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	232, // 89: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	39,  // 90: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	181, // 91: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	117, // 92: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	39,  // 93: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	181, // 94: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	136, // 95: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	232, // 96: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	138, // 97: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	121, // 98: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	127, // 99: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	131, // 100: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	168, // 101: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	14,  // 102: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	89,  // 103: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	220, // 104: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	101, // 105: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	96,  // 106: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	99,  // 107: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	100, // 108: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	190, // 109: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	135, // 110: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	88,  // 111: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	88,  // 112: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	33,  // 113: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	20,  // 114: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	135, // 115: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	135, // 116: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	137, // 117: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	2,   // 118: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	139, // 119: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	140, // 120: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	141, // 121: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	141, // 122: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	148, // 123: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	142, // 124: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	24,  // 125: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	2,   // 126: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	156, // 127: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	152, // 128: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	156, // 129: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	155, // 130: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	155, // 131: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	157, // 132: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	157, // 133: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 134: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	157, // 135: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	157, // 136: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	160, // 137: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	161, // 138: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	164, // 139: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	164, // 140: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	164, // 141: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 142: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	175, // 143: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	178, // 144: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	176, // 145: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	181, // 146: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 147: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	183, // 148: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	148, // 149: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	183, // 150: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 151: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	175, // 152: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	135, // 153: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	191, // 154: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	190, // 155: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	134, // 156: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	191, // 157: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	195, // 158: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	195, // 159: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	194, // 160: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	200, // 161: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	208, // 162: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	207, // 163: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	2,   // 164: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	2,   // 165: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	209, // 166: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	211, // 167: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	211, // 168: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	211, // 169: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 170: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 171: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	216, // 172: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 173: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 174: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	177, // 175: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	219, // 176: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	178, // 177: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 178: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 179: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	225, // 180: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	224, // 181: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	223, // 182: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	2,   // 183: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	234, // 184: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	234, // 185: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	234, // 186: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	231, // 187: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	230, // 188: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	225, // 189: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	229, // 190: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	181, // 191: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	235, // 192: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 193: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 194: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	230, // 195: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 196: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	225, // 197: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	242, // 198: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	242, // 199: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	242, // 200: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	242, // 201: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	202, // [202:202] is the sub-list for method output_type
-	202, // [202:202] is the sub-list for method input_type
-	202, // [202:202] is the sub-list for extension type_name
-	198, // [198:202] is the sub-list for extension extendee
-	0,   // [0:198] is the sub-list for field type_name
+	239, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	240, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	159, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	173, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	135, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	136, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	135, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	136, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	159, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	10,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
+	135, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	2,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
+	159, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	15,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
+	136, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	149, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	138, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	150, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	24,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
+	150, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	119, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
+	108, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
+	150, // 26: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	227, // 27: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	138, // 28: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	241, // 29: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	151, // 30: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	152, // 31: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	183, // 32: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	39,  // 33: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
+	37,  // 34: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
+	108, // 35: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	110, // 36: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	242, // 37: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	39,  // 38: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
+	177, // 39: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	110, // 40: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	39,  // 41: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	183, // 42: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	108, // 43: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	243, // 44: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	52,  // 45: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	169, // 46: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	138, // 47: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	152, // 48: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	172, // 49: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	173, // 50: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	173, // 51: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	65,  // 52: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	174, // 53: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	175, // 54: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	176, // 55: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	177, // 56: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	178, // 57: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	77,  // 58: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	187, // 59: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	188, // 60: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	82,  // 61: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	189, // 62: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	220, // 63: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	228, // 64: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	90,  // 65: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	138, // 66: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	2,   // 67: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	2,   // 68: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	91,  // 69: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	103, // 70: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	98,  // 71: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	2,   // 72: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	2,   // 73: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	100, // 74: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	100, // 75: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	100, // 76: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	2,   // 77: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	2,   // 78: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	236, // 79: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	138, // 80: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	232, // 81: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 82: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	108, // 83: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	238, // 84: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	234, // 85: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	234, // 86: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	183, // 87: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	114, // 88: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	115, // 89: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	114, // 90: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	234, // 91: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	39,  // 92: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	183, // 93: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	119, // 94: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	39,  // 95: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	183, // 96: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	138, // 97: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	234, // 98: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	140, // 99: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	123, // 100: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	129, // 101: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	133, // 102: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	170, // 103: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	14,  // 104: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	91,  // 105: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	222, // 106: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	103, // 107: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	98,  // 108: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	101, // 109: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	102, // 110: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	192, // 111: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	137, // 112: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	90,  // 113: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	90,  // 114: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	33,  // 115: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	20,  // 116: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	137, // 117: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	137, // 118: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	139, // 119: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	2,   // 120: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	141, // 121: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	142, // 122: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	143, // 123: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	143, // 124: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	150, // 125: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	144, // 126: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	24,  // 127: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	2,   // 128: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	158, // 129: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	154, // 130: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	158, // 131: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	157, // 132: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	157, // 133: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	159, // 134: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	159, // 135: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 136: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	159, // 137: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	159, // 138: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	162, // 139: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	163, // 140: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	166, // 141: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	166, // 142: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	166, // 143: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 144: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	177, // 145: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	180, // 146: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	178, // 147: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	183, // 148: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 149: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	185, // 150: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	150, // 151: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	185, // 152: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 153: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	177, // 154: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	137, // 155: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	193, // 156: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	192, // 157: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	136, // 158: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	193, // 159: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	197, // 160: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	197, // 161: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	196, // 162: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	202, // 163: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	210, // 164: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	209, // 165: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	2,   // 166: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 167: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	211, // 168: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	213, // 169: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	213, // 170: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	213, // 171: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 172: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 173: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	218, // 174: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 175: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 176: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	179, // 177: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	221, // 178: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	180, // 179: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 180: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 181: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	227, // 182: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	226, // 183: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	225, // 184: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	2,   // 185: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	236, // 186: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	236, // 187: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	236, // 188: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	233, // 189: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	232, // 190: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	227, // 191: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	231, // 192: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	183, // 193: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	237, // 194: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 195: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 196: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	232, // 197: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 198: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	227, // 199: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	244, // 200: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	244, // 201: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	244, // 202: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	244, // 203: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	204, // [204:204] is the sub-list for method output_type
+	204, // [204:204] is the sub-list for method input_type
+	204, // [204:204] is the sub-list for extension type_name
+	200, // [200:204] is the sub-list for extension extendee
+	0,   // [0:200] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -20627,14 +20781,14 @@ func file_command_proto_init() {
 		return
 	}
 	file_command_proto_msgTypes[16].OneofWrappers = []any{}
-	file_command_proto_msgTypes[67].OneofWrappers = []any{}
+	file_command_proto_msgTypes[69].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   241,
+			NumMessages:   243,
 			NumExtensions: 4,
 			NumServices:   0,
 		},

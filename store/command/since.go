@@ -203,6 +203,10 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"ChangeWebhook.with_reference": 6,
 	"Webhook.with_reference":       6,
 	"User.deleted_ns":              6,
+	"Found.api_authority":          6,
+	"Client.emergency_secret_ns":   6,
+	"Tenant.emergency_ns":          6,
+	"Backup.secret_ns":             6,
 	"Policy.risk_sum":              6,
 })
 

@@ -134,10 +134,15 @@ func checkRing(file []byte, cluster string, rootVersion uint32) (*ringFile, erro
 
 // writeRingFile durably writes a key-ring file. The caller holds s.change.
 func (s *Store) writeRingFile(file []byte, sum [sha256.Size]byte) error {
+	f, err := parseKeyring(file, s.cluster)
+	if err != nil {
+		return err
+	}
 	if err := writeFile(filepath.Join(s.dir, keyringName), file); err != nil {
 		return err
 	}
 	s.sum.Store(&sum)
+	s.shared.Store(&f.slots)
 	s.unwritten = nil
 	return nil
 }

@@ -13,6 +13,8 @@ const (
 	keyringMagic  = "GHKEYRNG"
 	keyringFormat = 1 // has no root key links
 	linkedFormat  = 2
+	// The cluster slots precede a whole file of format 1 or 2.
+	slotsFormat = 3
 	// maxKeyring is the maximum size of the key-ring file, which is always read and written whole. It fits
 	// about 3,000 tenants with 256 erasure keys (21 KiB per tenant).
 	maxKeyring = 64 << 20
@@ -39,8 +41,9 @@ type ring struct {
 	signing []signingKey
 	tenants map[string]*erasureKeys
 	// Stored unencrypted in the file:
-	root  uint32   // version of the root key that encrypts it
-	links [][]byte // links from earlier root keys to the current root key
+	root  uint32       // version of the root key that encrypts it
+	links [][]byte     // links from earlier root keys to the current root key
+	slots []storedSlot // the cluster slots
 }
 
 // ringKey describes the i-th ring key; the key itself is in the page.
@@ -147,6 +150,13 @@ func (r *ring) encrypt(p *keyPage, root *key, cluster string) ([]byte, error) {
 	if len(r.links) > 0 {
 		front = appendLinks(filePreamble(keyringMagic, linkedFormat, cluster), r.links)
 	}
+	if len(r.slots) > 0 {
+		slots, err := appendClusterSlots(filePreamble(keyringMagic, slotsFormat, cluster), r.slots)
+		if err != nil {
+			return nil, err
+		}
+		front = append(slots, front...)
+	}
 	size := len(front) + overhead + r.size()
 	if size > maxKeyring {
 		return nil, fmt.Errorf("key-ring of %d bytes %w of %d: move tenants to another cluster", size, ErrLimit, maxKeyring)
@@ -163,6 +173,11 @@ func (r *ring) encrypt(p *keyPage, root *key, cluster string) ([]byte, error) {
 // parseKeyring parses and validates the unencrypted part of the file.
 func parseKeyring(data []byte, cluster string) (*ringFile, error) {
 	f := &ringFile{}
+	if rest, err := cutPreamble(keyringName, keyringMagic, slotsFormat, data, cluster); err == nil {
+		if data, err = f.cutClusterSlots(rest); err != nil {
+			return nil, err
+		}
+	}
 	format := byte(keyringFormat)
 	if len(data) > len(keyringMagic) && data[len(keyringMagic)] == linkedFormat {
 		format = linkedFormat

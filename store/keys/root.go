@@ -30,9 +30,10 @@ func (o *openedSlot) wipe() {
 
 // ringFile is a key-ring file that is parsed but not decrypted.
 type ringFile struct {
-	links  [][]byte // typeRootLink records, each from one version to the next, ending at root
-	record []byte   // the key-ring
-	root   uint32   // version of the root key that encrypts it
+	links  [][]byte     // typeRootLink records, each from one version to the next, ending at root
+	slots  []storedSlot // the cluster slots
+	record []byte       // the key-ring
+	root   uint32       // version of the root key that encrypts it
 }
 
 // maxLinks allows one link per day for a century.

@@ -28,6 +28,11 @@ func (st Status) Has(kind SlotKind) bool {
 	return slices.ContainsFunc(st.Slots, func(s Slot) bool { return s.Kind == kind })
 }
 
+// HasClusterSlot reports whether one set of shares unseals every node.
+func (st Status) HasClusterSlot() bool {
+	return slices.ContainsFunc(st.Slots, func(s Slot) bool { return s.Cluster })
+}
+
 // Sealed reports whether the store is sealed, so that no key can be used.
 func (s *Store) Sealed() bool {
 	s.mu.RLock()
@@ -47,9 +52,9 @@ func (s *Store) Status() Status {
 	st.Failures, st.NextTry = s.throttle.failures, s.throttle.next
 	f := s.seal.Load()
 	st.Manual, st.RetiredHSMKeys = f.Manual && st.Sealed, slices.Clone(f.RetiredHSMKeys)
-	for _, sl := range f.Slots {
+	for i, sl := range slices.Concat(f.Slots, s.clusterSlots()) {
 		shown := sl.info()
-		shown.Given = len(s.throttle.shares[sl.ID])
+		shown.Given, shown.Cluster = len(s.throttle.shares[sl.ID]), i >= len(f.Slots)
 		st.Slots = append(st.Slots, shown)
 	}
 	return st
@@ -167,7 +172,7 @@ func (s *Store) decryptRing(p *keyPage, f *ringFile, version uint32) (*ring, err
 	if err := s.decryptSigningKeys(r, p); err != nil {
 		return nil, err
 	}
-	r.root, r.links = f.root, f.links
+	r.root, r.links, r.slots = f.root, f.links, f.slots
 	return r, nil
 }
 

@@ -47,6 +47,7 @@ type Slot struct {
 	Threshold, Shares int    // parameters of a Shamir slot
 	Given             int    // shares entered so far
 	HSMKey            HSMKeyName
+	Cluster           bool // the slot unseals every node
 }
 
 // sealFile is the content of seal.json. Nothing in it is secret by itself: each slot holds the root key

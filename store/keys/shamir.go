@@ -17,39 +17,106 @@ func isValidSplit(threshold, shares int) bool {
 // AddShamir adds a slot that any threshold of the shares can open. The shares are returned only once and
 // never stored.
 func (s *Store) AddShamir(threshold, shares int) (Slot, []string, error) {
-	if !isValidSplit(threshold, shares) {
-		return Slot{}, nil, fmt.Errorf("%d of %d %w", threshold, shares, ErrShares)
-	}
-	n, err := s.newSlot(Shamir)
-	if err != nil {
-		return Slot{}, nil, err
-	}
-	n.Threshold, n.Shares = threshold, shares
-	id, err := parseSlotID(n.ID)
-	if err != nil {
-		return Slot{}, nil, err
-	}
 	var secret key
 	defer clear(secret[:])
-	if err := s.random(secret[:]); err != nil {
-		return Slot{}, nil, err
-	}
-	parts, err := shamir.Split(secret[:], shares, threshold)
+	n, texts, err := s.newShamirSlot(threshold, shares, &secret)
 	if err != nil {
-		return Slot{}, nil, fmt.Errorf("splitting a secret: %w", err)
-	}
-	var texts []string
-	for _, part := range parts { // each part is the y bytes, then x
-		one := share{slot: id, threshold: byte(threshold), index: part[keySize], secret: key(part[:keySize])}
-		texts = append(texts, one.encode(sharePrefix))
-		clear(one.secret[:])
-		clear(part)
+		return Slot{}, nil, err
 	}
 	added, err := s.addSlot(n, &secret)
 	if err != nil {
 		return Slot{}, nil, err
 	}
 	return added, texts, nil
+}
+
+// newShamirSlot generates a secret, and returns its shares and a slot that wraps nothing yet.
+func (s *Store) newShamirSlot(threshold, shares int, secret *key) (n storedSlot, texts []string, err error) {
+	if !isValidSplit(threshold, shares) {
+		return n, nil, fmt.Errorf("%d of %d %w", threshold, shares, ErrShares)
+	}
+	if n, err = s.newSlot(Shamir); err != nil {
+		return n, nil, err
+	}
+	n.Threshold, n.Shares = threshold, shares
+	id, err := parseSlotID(n.ID)
+	if err != nil {
+		return n, nil, err
+	}
+	if err := s.random(secret[:]); err != nil {
+		return n, nil, err
+	}
+	parts, err := shamir.Split(secret[:], shares, threshold)
+	if err != nil {
+		return n, nil, fmt.Errorf("splitting a secret: %w", err)
+	}
+	for _, part := range parts { // each part is the y bytes, then x
+		one := share{slot: id, threshold: byte(threshold), index: part[keySize], secret: key(part[:keySize])}
+		texts = append(texts, one.encode(sharePrefix))
+		clear(one.secret[:])
+		clear(part)
+	}
+	return n, texts, nil
+}
+
+// SharesNeeded returns how many shares of a share's slot must be given.
+func SharesNeeded(text string) (int, error) {
+	one, err := parseShare(sharePrefix, text)
+	if err != nil {
+		return 0, fmt.Errorf("%w: %w", ErrDamagedShare, err)
+	}
+	clear(one.secret[:])
+	return int(one.threshold), nil
+}
+
+// VerifyShares proves that the shares open a slot, and returns it. It works whether or not the store is sealed, and
+// changes nothing. Errors: ErrDamagedShare, ErrUnknownSlot, ErrSameShare, ErrWrongShare.
+func (s *Store) VerifyShares(texts []string) (Slot, error) {
+	var given unsealThrottle
+	defer given.wipeShares()
+	f := s.seal.Load()
+	for _, text := range texts {
+		one, err := parseShare(sharePrefix, text)
+		if err != nil {
+			return Slot{}, fmt.Errorf("%w: %w", ErrDamagedShare, err)
+		}
+		defer clear(one.secret[:])
+		sl, err := s.findShamirSlot(f, one)
+		if err != nil {
+			return Slot{}, err
+		}
+		shares, err := given.addShare(sl.ID, one)
+		if err != nil {
+			return Slot{}, err
+		}
+		if len(shares) == sl.Threshold {
+			if s.opensKeyring(f, sl, shares) {
+				return sl.info(), nil
+			}
+			break
+		}
+	}
+	return Slot{}, ErrWrongShare
+}
+
+// opensKeyring reports whether the shares lead to the current root key. Opening the slot proves less, because root on
+// the server can write a slot into the files.
+func (s *Store) opensKeyring(f *sealFile, sl *storedSlot, shares []*share) bool {
+	var o openedSlot
+	defer o.wipe()
+	s.change.Lock() // keep the key-ring file from changing
+	defer s.change.Unlock()
+	data, err := s.RingFile()
+	if err != nil || unwrapWithShares(f, sl, shares, &o) != nil {
+		return false
+	}
+	file, err := s.checkRingFile(data, s.RingSum())
+	if err != nil || file.followLinks(&o.root, o.version, s.cluster) != nil {
+		return false
+	}
+	plaintext, err := o.root.open(typeKeyring, file.record, s.cluster)
+	clear(plaintext)
+	return err == nil
 }
 
 // ShareSlot returns the id of the slot that a share belongs to.
@@ -73,9 +140,9 @@ func (s *Store) UnsealShare(ctx context.Context, text string) (given, needed int
 	defer clear(one.secret[:])
 	name := formatSlotID(one.slot)
 	err = s.tryUnseal(ctx, func(f *sealFile, o *openedSlot) (bool, error) {
-		sl := f.find(name)
-		if sl == nil || sl.Kind != Shamir || sl.Threshold != int(one.threshold) || one.index == 0 {
-			return false, fmt.Errorf("the share is for slot %s (%d needed) and %w", name, one.threshold, ErrUnknownSlot)
+		sl, err := s.findShamirSlot(f, one)
+		if err != nil {
+			return false, err
 		}
 		needed = sl.Threshold
 		shares, err := s.throttle.addShare(name, one)

@@ -29,7 +29,8 @@ type Store struct {
 	unwritten []byte     // the key-ring file, until adding the first slot writes it
 	sum       atomic.Pointer[[sha256.Size]byte]
 	seal      atomic.Pointer[sealFile]
-	ring      atomic.Pointer[ring] // nil while sealed
+	shared    atomic.Pointer[[]storedSlot] // the cluster slots of the key-ring file
+	ring      atomic.Pointer[ring]         // nil while sealed
 
 	mu      sync.RWMutex // read-locked to use keys, write-locked to replace them
 	page    *keyPage     // nil while sealed
@@ -166,6 +167,7 @@ func (s *Store) readKeyring() (*ringFile, error) {
 	}
 	sum := sha256.Sum256(data)
 	s.sum.Store(&sum)
+	s.shared.Store(&f.slots)
 	return f, nil
 }
 

@@ -74,13 +74,14 @@ func (a *applier) setBackup(p *command.SetBackup) error {
 	switch {
 	case p.Disable && p.Backup == nil && both[slot] != nil:
 		wasEnabled := both.Enabled()
-		if both[slot].EnabledNs = 0; wasEnabled && !both.Enabled() {
+		if both[slot].EnabledNs, both[slot].SecretNs = 0, 0; wasEnabled && !both.Enabled() {
 			if err := a.checkTierNeedsNoBackup(); err != nil {
 				return err
 			}
 		}
 	case !p.Disable && isValidBackup(p.Backup):
 		old := both[slot]
+		a.dateRecoverySecret(p.Backup, both)
 		both[slot] = p.Backup
 		if err := a.useBackupApproval(old, p.Backup, both); err != nil {
 			return err

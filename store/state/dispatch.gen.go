@@ -255,6 +255,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.deleteUser(payload.(*command.DeleteUser))
 	case command.Type_ANNOUNCE_DUE:
 		return a.announceDue(payload.(*command.AnnounceDue))
+	case command.Type_SET_API_AUTHORITY:
+		return a.setAPIAuthority(payload.(*command.SetAPIAuthority))
+	case command.Type_SET_SEAL_POLICY:
+		return a.setSealPolicy(payload.(*command.SealPolicy))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -213,7 +213,17 @@ func (g *generator) authorityMove() {
 	if !g.knows(6) {
 		return
 	}
-	switch g.r.IntN(8) {
+	switch g.r.IntN(11) {
+	case 3:
+		next := g.name("certificate")
+		g.step(g.command(command.Type_SET_API_AUTHORITY, "", &command.SetAPIAuthority{Next: &command.Authority{Certificate: []byte(next), Key: []byte("key")}}))
+		g.step(g.command(command.Type_SET_API_AUTHORITY, "", &command.SetAPIAuthority{Activate: hash(next)}))
+	case 4:
+		g.step(g.command(command.Type_SET_SEAL_POLICY, "", &command.SealPolicy{RequireHsm: g.oneIn(2)}))
+	case 5:
+		c := client("ten_a", g.name("cli"))
+		c.EmergencySecretNs = 1
+		g.step(g.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: c}))
 	case 0:
 		g.step(g.command(command.Type_SET_BRANCH, "ten_a", &command.SetBranch{Client: "cli_r2", Branch: oneOf(g, "", "Harbour"), OwnBranch: new(g.oneIn(2))}))
 	case 1:

@@ -46,7 +46,8 @@ func (a *applier) resealRows(p *command.Reseal) error {
 		t, ok := resealableTable(r.Table)
 		sealed := bytes.Equal(r.Key, metaAuthority) || bytes.Equal(r.Key, metaBackup) ||
 			a.isVersionActive(sinceSecondBackup) && bytes.Equal(r.Key, metaSecondBackup) ||
-			a.isVersionActive(sinceTier) && bytes.Equal(r.Key, metaTier)
+			a.isVersionActive(sinceTier) && bytes.Equal(r.Key, metaTier) ||
+			a.isVersionActive(sinceClusterTrust) && bytes.Equal(r.Key, metaAPIAuthority)
 		if !ok || len(r.Row) == 0 || t == meta && !sealed {
 			return refuse(Malformed)
 		}
@@ -63,6 +64,7 @@ func (v *View) RotationCutoff() int64 { return int64(metaUint64(v, metaRotate)) 
 // Keys of the meta rows that SealedRows can return.
 const (
 	AuthorityRow    = "authority"
+	APIAuthorityRow = "api_authority"
 	BackupRow       = "backup"
 	SecondBackupRow = "second_backup"
 	TierRow         = "tier"

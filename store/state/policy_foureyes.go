@@ -75,18 +75,20 @@ func (a *applier) checkFourEyes(self Refusal, proposals []*command.Proposal) (cr
 		return "", err
 	}
 	since := a.monotonicTime() - int64(coolingOffPeriod(settings))
-	ours, err := a.issuersSince(actor, since)
+	ours, unproven, err := a.personsBehind(actor, since)
 	if err != nil {
 		return "", err
 	}
 	for _, p := range proposals {
-		theirs, err := a.issuersSince(p.By.GetId(), since)
+		theirs, alsoUnproven, err := a.personsBehind(p.By.GetId(), since)
 		switch {
 		case err != nil:
 			return "", err
+		case ours[0] == theirs[0]:
+			return "", refuse(self)
 		case createdNs > p.AtNs:
 			return "", refuse(ApproverTooNew)
-		case slices.Contains(ours, p.By.GetId()) || slices.Contains(theirs, actor):
+		case slices.Contains(ours, theirs[0]) || slices.Contains(theirs, ours[0]) || unproven || alsoUnproven:
 			return "", refuse(ApproverRelated)
 		}
 		if i := slices.IndexFunc(ours, func(id string) bool { return slices.Contains(theirs, id) }); i >= 0 {

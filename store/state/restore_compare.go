@@ -106,6 +106,9 @@ func (m *restoreMerger) reportCluster() error {
 		if then != nil && !proto.Equal(&command.Tenant{Exports: then.Exports}, &command.Tenant{Exports: now.Exports}) {
 			m.report.add(tenantKept, now.Id, "exports", "Later exports stay on record: their files still exist.")
 		}
+		if then != nil && then.EmergencyNs != now.EmergencyNs {
+			m.report.add(tenantKept, now.Id, "emergency", "The alarm about a later emergency credential stays.")
+		}
 		if then != nil && then.SameCreatorNs != now.SameCreatorNs {
 			m.report.add(tenantKept, now.Id, "", "The warning about a later four-eyes approval by two credentials with one creator stays.")
 		}
@@ -120,7 +123,7 @@ func (m *restoreMerger) reportMeta(k []byte) error {
 	case string(metaTime), string(metaTicks), string(metaErasureBackfill), "parked", "fault", "removals_gone",
 		metaProbed, metaOutage, metaDecided: // internal bookkeeping
 	case string(metaStatisticsSince): // reported with the version
-	case string(metaRing), string(metaRotate), string(metaRenewal), string(metaFinal), string(metaAuthority):
+	case string(metaRing), string(metaRotate), string(metaRenewal), string(metaFinal), string(metaAuthority), APIAuthorityRow:
 		m.reportKeys()
 	case string(metaVersion):
 		m.report.add(clusterKept, "", name,
@@ -130,6 +133,8 @@ func (m *restoreMerger) reportMeta(k []byte) error {
 	case tierUsageRow, string(metaTierReport): // the leader's bookkeeping
 	case TierRow:
 		m.report.add(clusterKept, "", name, "The storage tier stays as it was last, and keeps the pictures that have moved there.")
+	case string(metaSealPolicy):
+		m.report.add(clusterKept, "", name, "The seal policy is the newest one.")
 	case string(metaHSMLogins):
 		m.report.add(clusterKept, "", name, "The count of failed HSM logins is the newest one.")
 	case string(metaSetup):

@@ -35,36 +35,53 @@ func (a *applier) keepTenantAdmin(change func() error) error {
 	return refuse(LastTenantAdmin)
 }
 
-// hasTenantAdmin reports whether somebody can act as an administrator of the command's tenant. A user who is only
-// invited does not count, because the link expires.
-func (a *applier) hasTenantAdmin() (found bool, err error) {
+func (a *applier) hasTenantAdmin() (bool, error) {
 	t, err := a.loadTenant()
 	if err != nil {
 		return false, err
 	}
-	provider, err := loadOptional[command.Provider](a, providers, key(a.Tenant))
+	n, err := countHolders(a, t, TenantAdmin, 1)
+	return n > 0, err
+}
+
+// HasTwoHolders reports whether two credentials or users of a tenant have a role.
+func (v *View) HasTwoHolders(tenant, role string) (bool, error) {
+	t, err := v.Tenant(tenant)
 	if err != nil {
 		return false, err
 	}
+	n, err := countHolders(v, t, role, 2)
+	return n == 2, err
+}
+
+// countHolders counts those who can act with a role in the whole tenant, up to most. A user who is only invited does
+// not count, because the link expires.
+func countHolders(r scanner, t *command.Tenant, role string, most int) (n int, err error) {
+	provider, err := loadOptional[command.Provider](r, providers, key(t.Id))
+	if err != nil {
+		return 0, err
+	}
 	grants := func(groups []*command.Group) bool {
-		return slices.ContainsFunc(groups, func(g *command.Group) bool { return g.Role == TenantAdmin })
+		return slices.ContainsFunc(groups, func(g *command.Group) bool { return g.Role == role })
 	}
-	a.scan(clients, tenantPrefix(a.Tenant), nil, func(k, _ []byte) bool {
+	r.scan(clients, tenantPrefix(t.Id), nil, func(k, _ []byte) bool {
 		var c *command.Client
-		if c, err = load[command.Client](a, clients, k); err == nil && c.RevokedNs == 0 && !c.OwnBranch && slices.Contains(c.Roles, TenantAdmin) {
-			found = c.TokenSubject == "" || grants(t.TokenIssuer.GetRoles())
+		if c, err = load[command.Client](r, clients, k); err == nil && c.RevokedNs == 0 && !c.OwnBranch && slices.Contains(c.Roles, role) &&
+			(c.TokenSubject == "" || grants(t.TokenIssuer.GetRoles())) {
+			n++
 		}
-		return err == nil && !found
+		return err == nil && n < most
 	})
-	if found || err != nil {
-		return found, err
+	if n == most || err != nil {
+		return n, err
 	}
-	a.scan(users, tenantPrefix(a.Tenant), nil, func(k, _ []byte) bool {
+	r.scan(users, tenantPrefix(t.Id), nil, func(k, _ []byte) bool {
 		var u *command.User
-		if u, err = load[command.User](a, users, k); err == nil && u.DisabledNs == 0 && !u.OwnBranch && slices.Contains(u.Roles, TenantAdmin) {
-			found = len(u.Secrets) > 0 && len(u.Link) == 0 || len(u.External) > 0 && grants(provider.GetGroups())
+		if u, err = load[command.User](r, users, k); err == nil && u.DisabledNs == 0 && !u.OwnBranch && slices.Contains(u.Roles, role) &&
+			(len(u.Secrets) > 0 && len(u.Link) == 0 || len(u.External) > 0 && grants(provider.GetGroups())) {
+			n++
 		}
-		return err == nil && !found
+		return err == nil && n < most
 	})
-	return found, err
+	return n, err
 }

@@ -39,6 +39,12 @@ func (a *applier) bootstrapCluster(p *command.Found) error {
 			return err
 		}
 	}
+	if ca := p.ApiAuthority; ca != nil && a.isVersionActive(sinceClusterTrust) {
+		p.ApiAuthority = nil // a key rotation could not reseal it in this row
+		if err := a.store(meta, metaAPIAuthority, ca); err != nil {
+			return err
+		}
+	}
 	return a.store(meta, metaFound, p)
 }
 
@@ -101,7 +107,12 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	return nil
 }
 
-func (a *applier) addClient(p *command.CreateClient) error { return a.createClient(a.Tenant, p.Client) }
+func (a *applier) addClient(p *command.CreateClient) error {
+	if err := a.createClient(a.Tenant, p.Client); err != nil || p.Client.EmergencySecretNs == 0 {
+		return err
+	}
+	return a.noteEmergency()
+}
 
 // createClient creates a client, which must belong to the given tenant.
 func (a *applier) createClient(tenant string, c *command.Client) error {

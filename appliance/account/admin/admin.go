@@ -43,10 +43,14 @@ type Config struct {
 	proposal.Backend
 	HSM  *hsm.Client // nil if the node has none
 	Name string      // the node's display name; may be empty
-	// Distributor creates a tenant's keys on all nodes.
+	// Distributor changes the key-ring on all nodes.
 	Distributor interface {
 		NewTenant(ctx context.Context, tenant string) (wrapped []byte, err error)
+		AddClusterSlot(ctx context.Context, slot []byte) error
+		RemoveClusterSlot(ctx context.Context, id string) error
 	}
+	// Finalise raises the active version.
+	Finalise func(context.Context, access.Caller) (uint32, error)
 	// Opened is called after unsealing, Closing before sealing, and Closed after sealing.
 	Opened, Closing, Closed func()
 }

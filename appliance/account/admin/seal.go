@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
 	"strconv"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
 	"gatehouse/store/keys"
+	"gatehouse/store/state"
 )
 
 // SealStatus reports whether the node is sealed and how it can be unsealed.
@@ -115,9 +117,42 @@ func (s *Service) sealProblem(err error) *problem.Problem {
 	return nil
 }
 
-// AddSlot adds another way to unseal. Shares are returned only this once. It writes one audit event
-// beforehand, and another with the slot ID afterwards.
+// AddSlot adds another way to unseal this node. Shares are returned only this once.
 func (s *Service) AddSlot(ctx context.Context, c access.Caller, m keys.Method) (keys.Slot, []string, error) {
+	if m.Kind() == keys.File {
+		if err := s.refuseIfHSMRequired("a key file cannot be added"); err != nil {
+			return keys.Slot{}, nil, err
+		}
+	}
+	return s.addSlot(ctx, c, m, func() (keys.Slot, []string, error) { return s.Keys.Add(ctx, m) })
+}
+
+// AddClusterSlot adds a set of shares that unseals every node.
+func (s *Service) AddClusterSlot(ctx context.Context, c access.Caller, m keys.Shares) (keys.Slot, []string, error) {
+	if err := s.requireClusterTrust("shares for the whole cluster"); err != nil {
+		return keys.Slot{}, nil, err
+	}
+	return s.addSlot(ctx, c, m, func() (keys.Slot, []string, error) {
+		info, slot, texts, err := s.Keys.NewClusterSlot(m.Threshold, m.Count)
+		if err == nil {
+			err = s.Distributor.AddClusterSlot(ctx, slot)
+		}
+		return info, texts, err
+	})
+}
+
+func (s *Service) requireClusterTrust(what string) error {
+	return s.State.View(func(v *state.View) error {
+		if v.SupportsClusterTrust() {
+			return nil
+		}
+		return problem.New(problem.ClusterState, "there can be no %s until the upgrade is finalised", what).
+			WithAdvice("upgrade all nodes, then run 'gatehouse cluster finalise'")
+	})
+}
+
+// addSlot writes one audit event before add, and another with the slot ID afterwards.
+func (s *Service) addSlot(ctx context.Context, c access.Caller, m keys.Method, add func() (keys.Slot, []string, error)) (keys.Slot, []string, error) {
 	facts := map[string]string{"kind": string(m.Kind()), "step": "begun"}
 	if split, ok := m.(keys.Shares); ok {
 		facts["threshold"], facts["shares"] = strconv.Itoa(split.Threshold), strconv.Itoa(split.Count)
@@ -125,28 +160,37 @@ func (s *Service) AddSlot(ctx context.Context, c access.Caller, m keys.Method) (
 	if err := s.recordSystemEvent(ctx, c, audit.SealSlotAdd, "slot", "", audit.OK, facts); err != nil {
 		return keys.Slot{}, nil, err
 	}
-	slot, texts, err := s.Keys.Add(ctx, m)
+	slot, texts, err := add()
 	if m.Kind() == keys.File && isPathError(err) {
 		err = problem.New(problem.BadValue, "the key file cannot be created there").WithField("path").WithCause(err)
 	}
-	facts["step"] = "done"
+	if facts["step"] = "done"; slot.Cluster {
+		facts["cluster"] = "true"
+	}
 	return slot, texts, s.recordOutcome(ctx, c, err, audit.SealSlotAdd, slot.ID, facts)
 }
 
 // RemoveSlot removes a key slot. The last slot cannot be removed.
 func (s *Service) RemoveSlot(ctx context.Context, c access.Caller, slot string) error {
-	known := false
-	for _, have := range s.Keys.Status().Slots {
-		known = known || have.ID == slot
-	}
-	if !known {
+	others := s.Keys.Status()
+	i := slices.IndexFunc(others.Slots, func(have keys.Slot) bool { return have.ID == slot })
+	if i < 0 {
 		return problem.New(problem.NotFound, "the slot does not exist")
+	}
+	gone := others.Slots[i]
+	if others.Slots = slices.Delete(others.Slots, i, i+1); gone.Kind == keys.HSM && !others.Has(keys.HSM) {
+		if err := s.refuseIfHSMRequired("the node's only HSM slot cannot be removed"); err != nil {
+			return err
+		}
 	}
 	facts := map[string]string{"step": "begun"}
 	if err := s.recordSystemEvent(ctx, c, audit.SealSlotRemove, "slot", slot, audit.OK, facts); err != nil {
 		return err
 	}
 	facts["step"] = "done"
+	if gone.Cluster {
+		return s.recordOutcome(ctx, c, s.Distributor.RemoveClusterSlot(ctx, slot), audit.SealSlotRemove, slot, facts)
+	}
 	return s.recordOutcome(ctx, c, s.Keys.RemoveSlot(slot), audit.SealSlotRemove, slot, facts)
 }
 

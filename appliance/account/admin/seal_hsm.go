@@ -70,6 +70,45 @@ func (s *Service) AutoUnseal(ctx context.Context) error {
 	return s.finishUnseal(ctx, access.Caller{}, map[string]string{"kind": string(keys.HSM)})
 }
 
+// refuseIfHSMRequired returns a problem that begins with what, if the cluster requires an HSM.
+func (s *Service) refuseIfHSMRequired(what string) error {
+	required, err := state.Read(s.State, (*state.View).RequiresHSM)
+	if required {
+		return problem.New(problem.ClusterState, "%s, because the cluster requires an HSM", what).WithAdvice("see 'gatehouse help seal policy'")
+	}
+	return err
+}
+
+// EnforceSealPolicy gives an unsealed node an HSM slot and removes its key files, on the node's own behalf. The key files
+// stay until the HSM has proved that it opens its slot, and shares can stand in for it.
+func (s *Service) EnforceSealPolicy(ctx context.Context) error {
+	seal := s.Keys.Status()
+	if !seal.Has(keys.HSM) {
+		m := keys.HSMKey{Token: s.HSM}
+		if err := m.Check(ctx); err != nil {
+			return err
+		}
+		if _, _, err := s.AddSlot(ctx, access.Caller{}, m); err != nil {
+			return err
+		}
+	}
+	for _, slot := range seal.Slots {
+		if slot.Kind != keys.File {
+			continue
+		}
+		if !seal.HasClusterSlot() {
+			return errors.New("the cluster requires an HSM, but this node keeps its key file until there are shares: run 'gatehouse seal add shamir --cluster'")
+		}
+		if err := s.Keys.VerifyHSMSlots(ctx, s.HSM); err != nil {
+			return err
+		}
+		if err := s.RemoveSlot(ctx, access.Caller{}, slot.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // ResetHSMLogins clears the cluster's count of failed HSM logins.
 func (s *Service) ResetHSMLogins(ctx context.Context, c access.Caller) error {
 	if err := s.State.View(requireHSMVersion); err != nil {

@@ -21,13 +21,16 @@ const (
 // UpdateStateAlarms raises the alarms that are derived from the replicated state, so that every node has
 // them, even after a restart.
 func UpdateStateAlarms(s *state.State, watchdog *watch.Watchdog) {
-	var fault, related string
+	var fault, related, emergency string
 	var parked []string
 	err := s.View(func(v *state.View) (err error) {
 		for _, t := range v.ParkedTasks(maxParkedInAlarm) {
 			parked = append(parked, t.String())
 		}
 		if related, err = v.DescribeSameCreatorApprovals(v.Time()); err != nil {
+			return err
+		}
+		if emergency, err = v.DescribeEmergencies(); err != nil {
 			return err
 		}
 		f, err := v.LastFault()
@@ -41,5 +44,6 @@ func UpdateStateAlarms(s *state.State, watchdog *watch.Watchdog) {
 	}
 	watchdog.SetAlarm(watch.CommandFault, fault != "", fault)
 	watchdog.SetAlarm(watch.ApproversRelated, related != "", related)
+	watchdog.SetAlarm(watch.EmergencyAccess, emergency != "", emergency)
 	watchdog.SetAlarm(watch.TaskParked, len(parked) > 0, strings.Join(parked, "; "))
 }

@@ -29,6 +29,8 @@ const (
 
 var errNotConfigured = errors.New("the node has an HSM slot but no HSM: set hsm-library, hsm-token and hsm-pin-file, or remove the slot")
 
+var errRequired = errors.New("the cluster requires an HSM, but this node has none: set hsm-library, hsm-token and hsm-pin-file, and restart it")
+
 // Config holds the dependencies of a Manager.
 type Config struct {
 	Counter
@@ -37,6 +39,8 @@ type Config struct {
 	Client   *hsm.Client // nil if the node has no HSM
 	// Unseal unseals the node with its HSM slots, unless an operator has sealed it.
 	Unseal func(context.Context) error
+	// Enforce replaces the node's key files with an HSM slot.
+	Enforce func(context.Context) error
 	// Alarm is called with what is wrong, or with "".
 	Alarm func(problem string)
 	// Fatal is called with a disk.ErrSync, after which the process must exit.
@@ -47,8 +51,10 @@ type Config struct {
 // Manager does the background work for a node's HSM slots.
 type Manager struct {
 	Config
-	verified time.Time
-	problem  atomic.Value // string
+	verified   time.Time
+	enforced   time.Time    // when Enforce last failed
+	unenforced error        // with this error
+	problem    atomic.Value // string
 }
 
 // New returns a Manager. Call Run to start it.
@@ -82,9 +88,18 @@ func (m *Manager) Step(ctx context.Context) {
 func (m *Manager) step(ctx context.Context) error {
 	seal := m.Keys.Status()
 	hasSlot := seal.Has(keys.HSM)
+	required, err := state.Read(m.State, (*state.View).RequiresHSM)
 	switch {
+	case err != nil:
+		return err
 	case m.Client == nil && hasSlot:
 		return errNotConfigured
+	case m.Client == nil && required:
+		return errRequired
+	case required && !seal.Sealed && (!hasSlot || seal.Has(keys.File)):
+		if err := m.enforce(ctx); err != nil {
+			return err
+		}
 	case m.Client == nil, seal.Manual:
 		return nil
 	case seal.Sealed && hasSlot:
@@ -110,6 +125,14 @@ func (m *Manager) step(ctx context.Context) error {
 		m.verified = time.Now()
 	}
 	return cmp.Or(m.checkNextLogin(), m.checkOwnKeys(seal.Slots))
+}
+
+// enforce calls Enforce, but not again soon after a failure, because each attempt may write audit events.
+func (m *Manager) enforce(ctx context.Context) error {
+	if m.unenforced == nil || time.Since(m.enforced) >= verifyEvery*m.unit() {
+		m.enforced, m.unenforced = time.Now(), m.Enforce(ctx)
+	}
+	return m.unenforced
 }
 
 // checkOwnKeys reports a slot that uses a tenant's key. The API refuses one, but a join or a restore makes its slot

@@ -194,6 +194,9 @@ type changeRequest struct {
 	Import  string `json:"import,omitempty"`
 	Wrapped []byte `json:"wrapped,omitempty"`
 	Retire  uint32 `json:"retire,omitempty"` // retire this signing key
+	// AddSlot is a new cluster slot, and RemoveSlot the id of one.
+	AddSlot    []byte `json:"add_slot,omitempty"`
+	RemoveSlot string `json:"remove_slot,omitempty"`
 }
 
 // changeResult is the leader's response to a changeRequest.
@@ -219,6 +222,18 @@ func (d *Distributor) RotateSigning(ctx context.Context) (old, fresh keys.Signin
 // RetireSigning retires a signing key.
 func (d *Distributor) RetireSigning(ctx context.Context, id uint32) error {
 	_, err := d.requestChange(ctx, changeRequest{Retire: id})
+	return err
+}
+
+// AddClusterSlot adds a slot from keys.Store.NewClusterSlot to the key-ring.
+func (d *Distributor) AddClusterSlot(ctx context.Context, slot []byte) error {
+	_, err := d.requestChange(ctx, changeRequest{AddSlot: slot})
+	return err
+}
+
+// RemoveClusterSlot removes a cluster slot from the key-ring.
+func (d *Distributor) RemoveClusterSlot(ctx context.Context, id string) error {
+	_, err := d.requestChange(ctx, changeRequest{RemoveSlot: id})
 	return err
 }
 
@@ -256,6 +271,12 @@ func (d *Distributor) applyRequest(ctx context.Context, r changeRequest) (out ch
 			out.Wrapped, next, err = d.Keys.PrepareTenant(r.Tenant)
 		case r.Import != "":
 			next, err = d.prepareImport(r.Import, r.Wrapped)
+		case r.AddSlot != nil:
+			if next, err = d.Keys.PrepareClusterSlot(r.AddSlot); errors.Is(err, keys.ErrLimit) {
+				err = problem.New(problem.BadValue, "the cluster cannot have more sets of shares").WithAdvice("remove one with 'gatehouse seal remove'")
+			}
+		case r.RemoveSlot != "":
+			next, err = d.Keys.PrepareClusterSlotRemoval(r.RemoveSlot)
 		case r.Rotate:
 			out.Old, out.Fresh, next, err = d.Keys.PrepareSigningKeyRotation(d.Now())
 		default:

@@ -176,7 +176,7 @@ func (r *Rotator) resealRing(ctx context.Context) (int, error) {
 			return changed, err
 		})
 	}
-	for _, name := range []string{state.AuthorityRow, state.BackupRow, state.SecondBackupRow} {
+	for _, name := range []string{state.AuthorityRow, state.APIAuthorityRow, state.BackupRow, state.SecondBackupRow} {
 		ks, rows, err := r.sealedRows("meta", name)
 		if err != nil {
 			return 0, err
@@ -184,7 +184,7 @@ func (r *Rotator) resealRing(ctx context.Context) (int, error) {
 		if len(ks) == 0 {
 			continue
 		}
-		if name != state.AuthorityRow {
+		if name == state.BackupRow || name == state.SecondBackupRow {
 			addResealed(of, "meta", ks[0], rows[0], &command.Backup{}, func(b *command.Backup) (bool, error) {
 				one, err := field(backupPlace("key"), &b.Key)
 				two, also := field(backupPlace("access"), &b.Access)

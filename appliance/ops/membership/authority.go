@@ -26,12 +26,16 @@ func (s *Service) newCA() (*command.Authority, error) {
 	if err != nil {
 		return nil, err
 	}
+	return sealCA(s.Keys, a)
+}
+
+func sealCA(k *keys.Store, a *pki.Authority) (*command.Authority, error) {
 	key, err := a.Key()
 	if err != nil {
 		return nil, err
 	}
 	defer clear(key)
-	sealed, err := s.Keys.SealField(authorityPlace, key)
+	sealed, err := k.SealField(authorityPlace, key)
 	if err != nil {
 		return nil, err
 	}

@@ -55,6 +55,8 @@ type JoinRequest struct {
 	Clock      time.Time `json:"clock"`
 	// Needs is the command version that must be active for the node to start.
 	Needs uint32 `json:"needs,omitempty"`
+	// KeysTried is set if the node's HSM has decrypted the TenantKeys of an earlier response.
+	KeysTried bool `json:"keys_tried,omitempty"`
 }
 
 // JoinResponse holds what a node needs to become a member.
@@ -65,6 +67,10 @@ type JoinResponse struct {
 	Index       uint64   `json:"index"`     // log entry that the response reflects
 	Members     []Member `json:"members"`
 	Trusted     [][]byte `json:"trusted,omitempty"` // certificates of the trusted CAs
+	// APIAuthority is the CA of the API's certificates with its sealed key, if the cluster has one.
+	APIAuthority *command.Authority `json:"api_authority,omitempty"`
+	// TenantKeys, if set, is all that the response holds: the node is not admitted until it has tried them.
+	TenantKeys []TenantKey `json:"tenant_keys,omitempty"`
 }
 
 // Endpoints on the peer port.
@@ -194,6 +200,9 @@ func (s *Service) admitNode(ctx context.Context, a *JoinRequest) (*JoinResponse,
 		return nil, problem.New(problem.Sealed, "the leader is sealed and cannot hand over the cluster's keys")
 	}
 	a.Secret = nil
+	if untried, err := s.checkCustody(a); err != nil || len(untried) > 0 {
+		return &JoinResponse{TenantKeys: untried}, err
+	}
 	cert, by, err := s.issueCertificate(a.Request, a.Node)
 	if err != nil {
 		return nil, err
@@ -224,6 +233,9 @@ func (s *Service) admitNode(ctx context.Context, a *JoinRequest) (*JoinResponse,
 	return w, s.view(func(v *state.View) error {
 		rows, err := v.Members()
 		if err != nil {
+			return err
+		}
+		if w.APIAuthority, err = v.APIAuthority(); err != nil {
 			return err
 		}
 		row, err := v.CA()

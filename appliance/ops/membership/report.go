@@ -40,6 +40,10 @@ type Report struct {
 	// DER. Earlier releases send neither.
 	API            string `json:"api,omitempty"`
 	APICertificate []byte `json:"api_certificate,omitempty"`
+	// APIIssuer is the last certificate of the chain that it serves, which outlives a renewal. It may be empty.
+	APIIssuer []byte `json:"api_issuer,omitempty"`
+	// Setup is nil for earlier releases.
+	Setup *Setup `json:"setup,omitempty"`
 	// RoundTrips holds the round trip to each member for which it is known. Earlier releases do not send it.
 	RoundTrips map[string]time.Duration `json:"round_trips_ns,omitempty"`
 	// Alarms lists the node's active alarms. A newer release may send unknown kinds.

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,6 +57,9 @@ type MemberStatus struct {
 
 // Votes reports whether the member counts for the quorum.
 func (m *MemberStatus) Votes() bool { return m.Role == "leader" || m.Role == "voter" }
+
+// Label returns the member's name, or else its ID.
+func (m *MemberStatus) Label() string { return cmp.Or(m.Name, m.Node) }
 
 // warnSkew is the clock difference that causes a warning. It is chosen to be far more than servers with NTP
 // differ by.
@@ -133,6 +137,7 @@ func (s *Service) Overview() (*Overview, error) {
 	}
 	o.addAdvice(voters, up, withheld)
 	o.addLocationAdvice()
+	o.addCustodyAdvice()
 	return o, nil
 }
 
@@ -193,10 +198,7 @@ func (o *Overview) addAdvice(voters, up, withheld int) {
 	}
 	joining := 0
 	for _, m := range o.Members {
-		name := m.Name
-		if name == "" {
-			name = m.Node
-		}
+		name := m.Label()
 		switch {
 		case !m.Up && m.NoVote:
 			cite("docs/runbook.md#one-node-is-down",

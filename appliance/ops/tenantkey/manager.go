@@ -212,6 +212,15 @@ func (m *Manager) decryptSecret(ctx context.Context, tenant string, key *command
 	return m.HSM.Decrypt(ctx, key.Label, key.Secret, secretAAD(tenant))
 }
 
+// Try proves that a token can decrypt a tenant's secret, for a server that does not serve the tenant yet. token may be nil.
+func Try(ctx context.Context, token *hsm.Client, tenant, label string, secret []byte) error {
+	plain, err := (&Manager{Config: Config{HSM: token}}).decryptSecret(ctx, tenant, &command.HSMKey{Label: label, Secret: secret})
+	if clear(plain); err != nil {
+		return fmt.Errorf("tenant %s would be locked here, because its key %q cannot be used: %w", tenant, label, err)
+	}
+	return nil
+}
+
 // secretAAD binds an encrypted secret to its tenant.
 func secretAAD(tenant string) []byte { return []byte("gatehouse/tenant-secret/1/" + tenant) }
 

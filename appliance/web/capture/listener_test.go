@@ -1,11 +1,11 @@
 package capture_test
 
 import (
-	"crypto/rand"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/web/https"
 	"gatehouse/store/testwait"
 )
@@ -26,10 +27,12 @@ import (
 // newCertificate writes cert.pem and key.pem, and returns the certificate.
 func newCertificate(t *testing.T, dir string) *x509.Certificate {
 	t.Helper()
-	c, err := https.OpenCertificate(&https.CertificateConfig{Dir: dir, Now: time.Now, Rand: rand.Reader})
-	if err != nil {
+	files := membership.APIFiles{Data: t.TempDir()}
+	if err := errors.Join(files.Renew(nil, nil, time.Now()), os.MkdirAll(dir, 0o700), os.Rename(files.Key(), filepath.Join(dir, "key.pem")),
+		os.Rename(files.Own(), filepath.Join(dir, "cert.pem"))); err != nil {
 		t.Fatal(err)
 	}
+	c := https.NewCertificate(nil, filepath.Join(dir, "key.pem"), filepath.Join(dir, "cert.pem"))
 	served, err := c.Get(nil)
 	if err != nil {
 		t.Fatal(err)

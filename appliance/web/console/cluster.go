@@ -228,3 +228,8 @@ func (v *requestContext) sealedPage() *ui.SealedPage {
 	seal := v.Admin.SealStatus()
 	return &ui.SealedPage{Form: newForm(), HasHSM: seal.Has(keys.HSM), HasKeyFile: seal.Has(keys.File), HSMProblem: v.HSM.Status().Problem}
 }
+
+func (v *requestContext) goLivePage() (*ui.GoLive, error) {
+	list, err := v.GoLive.Check(v.who)
+	return &ui.GoLive{GoLive: list}, err
+}

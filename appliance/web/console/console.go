@@ -29,6 +29,7 @@ import (
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
+	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/hsmseal"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/reporting"
@@ -49,6 +50,7 @@ type Config struct {
 	AuditLog *auditlog.Service
 	Backup   *archiver.Archiver
 	Tier     *tier.Service
+	GoLive   *health.GoLive
 	Members  *membership.Service
 	Staff    *staff.Service
 	Webhooks *webhook.Notifier

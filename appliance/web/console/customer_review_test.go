@@ -3,6 +3,7 @@ package console_test
 import (
 	"fmt"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -44,7 +45,7 @@ func TestMistakesAreCorrected(t *testing.T) {
 	officer.post(t, "/console/sessions/"+wrong+"/detach", url.Values{"step": {"approve"}, "confirm": {"yes"}}).want(t, 303)
 	teller.get(t, "/console/sessions/"+wrong).want(t, 200).has(t, "It was detached")
 	if page := officer.get(t, customer+"?purpose=compliance").want(t, 200).page; strings.Contains(page, "Emeka") || strings.Contains(page, wrong) {
-		t.Error("the profile still has the stranger")
+		t.Errorf("the profile still has the stranger: %s", regexp.MustCompile(`.{0,200}(Emeka|`+wrong+`).{0,100}`).FindAllString(page, -1))
 	}
 
 	twin, other := verify("K-2", 7)
@@ -122,7 +123,7 @@ func TestLeaver(t *testing.T) {
 	admin.post(t, deletion, step("propose")).want(t, 409).has(t, "decisions are still kept")
 	officer.Do(t, "DELETE", "/v1/subjects/"+sessions[1].Text(t, "subject")+"?reason=retention", nil).Want(t, 200)
 	admin.post(t, deletion, step("propose")).want(t, 303)
-	admin.post(t, deletion, step("approve")).want(t, 403)
+	admin.post(t, deletion, step("approve")).want(t, 409)
 	second.get(t, "/console/approvals").want(t, 200).has(t, "Delete a former user", "Rita")
 	second.post(t, deletion, step("approve")).want(t, 303)
 	if users := home.Admin.Do(t, "GET", "/v1/users", nil).Want(t, 200).Body; strings.Contains(string(users), "Rita") || !strings.Contains(string(users), user) {

@@ -41,6 +41,7 @@ func helpFor(path string) string {
 		{connectorsPath, "docs/integrate/webhooks.md#add-a-connector"},
 		{integrationsPath, "docs/integrate/clients.md"},
 		{"/console/cluster", "docs/runbook.md"},
+		{"/console/go-live", "docs/operations/go-live.md"},
 		{tenantsPath, "docs/operations/tenants.md"},
 		{tierPath, "docs/operations/capacity.md#move-old-pictures-to-a-storage-tier"},
 		{backupsPath, "docs/operations/backup.md"},

@@ -33,6 +33,7 @@ func menuEntries() []menuEntry {
 		{"Administration", "openStaff", "Staff and roles", "person", "t", nil},
 		{"Administration", "openIntegrations", "Integrations", "swap", "i", nil},
 		{"System", "openCluster", "System health", "cluster", "c", nil},
+		{"System", "openGoLive", "Go-live check", "check", "", nil},
 		{"System", "openTenants", "Tenants", "people", "", nil},
 		{"System", "openBackups", "Backups", "archive", "k", nil},
 		{"System", "openGalleries", "Face galleries", "face", "f", nil},

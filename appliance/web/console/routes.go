@@ -222,6 +222,7 @@ func routeTable() []route {
 		post("rollBackModels", modelsPath+"/rollback", rolesOf("rollBackModels"), audit.ModelRollback, 0, takeModelStep(state.StepRollback)),
 		post("retireModels", modelsPath+"/retire", rolesOf("retireModels"), audit.ModelRetire, 0, takeModelStep(state.StepRetire)),
 
+		get("openGoLive", "/console/go-live", rolesOf("checkGoLive"), "", 0, show("Go-live check", rc.goLivePage)),
 		get("openCluster", "/console/cluster", rolesOf("getCluster"), "", access.Local, rc.showCluster),
 		post("unseal", "/console/unseal", rolesOf("unsealNode"), audit.SealUnseal, access.Sealed|access.Local, withForm(rc.unseal)),
 

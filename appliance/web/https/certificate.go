@@ -1,169 +1,80 @@
 package https
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/sha256"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/hex"
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"math/big"
-	"net"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	"gatehouse/store/disk"
 )
 
-const (
-	// Clients pin the self-signed certificate, so it must be long-lived. A bank with a PKI replaces it with
-	// its own.
-	selfSignedValidity = 10 * 365 * 24 * time.Hour
-	// The certificate is back-dated for clients whose clocks are behind.
-	backDated = 24 * time.Hour
-	// The expiry warning leaves enough time to get a new certificate signed.
-	ExpiryWarning = 30 * 24 * time.Hour
-)
+// ExpiryWarning leaves enough time to get a new certificate signed.
+const ExpiryWarning = 30 * 24 * time.Hour
 
 // ErrCertificate is returned if the API's certificate cannot be used.
 var ErrCertificate = errors.New("the certificate cannot be used")
 
-// CertificateConfig selects the certificate to serve: the operator's, or one that the node creates.
-type CertificateConfig struct {
-	CertFile, KeyFile string // the operator's files; if empty, the node creates its own in Dir
-
-	Dir      string
-	Names    []string // host names and IP addresses by which clients reach the node
-	PeerHost string   // host by which other nodes reach this node; may be empty
-	Log      *slog.Logger
-	Now      func() time.Time
-	Rand     io.Reader
-}
-
-// Certificate holds the API's certificate, and reloads it when its files change.
+// Certificate holds a listener's certificate, and reloads it when its files change.
 type Certificate struct {
-	certFile, keyFile string
-	log               *slog.Logger
+	keyFile   string
+	certFiles []string
+	log       *slog.Logger
 
 	mu      sync.Mutex
-	changed [2]time.Time
+	changed fileTimes
 	current *tls.Certificate
 }
 
-// OpenCertificate loads the operator's certificate or the node's own, which it creates if there is none.
-func OpenCertificate(c *CertificateConfig) (*Certificate, error) {
-	s, exists := LocateCertificate(c)
-	if !exists {
-		if err := s.generate(c, filepath.Dir(s.certFile)); err != nil {
-			return nil, err
+type fileTimes struct {
+	certFile  string
+	cert, key time.Time
+}
+
+// NewCertificate returns a certificate without reading it. It is in the first of certFiles that exists, or else in the last.
+func NewCertificate(log *slog.Logger, keyFile string, certFiles ...string) *Certificate {
+	return &Certificate{keyFile: keyFile, certFiles: certFiles, log: log}
+}
+
+// File returns the path of the certificate that is served.
+func (s *Certificate) File() (path string) {
+	for _, path = range s.certFiles {
+		if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
+			break
 		}
 	}
-	_, err := s.Get(nil)
-	return s, err
+	return path
 }
 
-// LocateCertificate returns the API's certificate without reading it. exists is false if the
-// node has yet to create its own.
-func LocateCertificate(c *CertificateConfig) (s *Certificate, exists bool) {
-	if c.CertFile != "" {
-		return &Certificate{certFile: c.CertFile, keyFile: c.KeyFile, log: c.Log}, true
-	}
-	s = &Certificate{certFile: filepath.Join(c.Dir, "cert.pem"), keyFile: filepath.Join(c.Dir, "key.pem"), log: c.Log}
-	_, err := os.Stat(s.certFile)
-	return s, !errors.Is(err, os.ErrNotExist)
-}
-
-func (s *Certificate) generate(c *CertificateConfig, dir string) error {
-	if err := disk.MkdirAll(dir); err != nil {
-		return err
-	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), c.Rand)
+func modified(path string) time.Time {
+	st, err := os.Stat(path)
 	if err != nil {
-		return err
+		return time.Time{}
 	}
-	var serial [16]byte
-	if _, err := io.ReadFull(c.Rand, serial[:]); err != nil {
-		return err
-	}
-	serial[0] &= 0x7f // RFC 5280 requires a positive serial number
-	now := c.Now()
-	t := &x509.Certificate{
-		SerialNumber: new(big.Int).SetBytes(serial[:]), Subject: pkix.Name{CommonName: "gatehouse"},
-		NotBefore: now.Add(-backDated), NotAfter: now.Add(selfSignedValidity), BasicConstraintsValid: true,
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-		DNSNames: []string{"localhost"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
-	}
-	names := slices.Clone(c.Names)
-	if host := c.PeerHost; host != "" && !slices.Contains(names, host) { // so that advertisedAPI can use it
-		names = append(names, host)
-	}
-	if host, err := os.Hostname(); err == nil {
-		names = append(names, host)
-	}
-	for _, n := range names {
-		if ip := net.ParseIP(n); ip == nil {
-			t.DNSNames = append(t.DNSNames, n)
-		} else {
-			t.IPAddresses = append(t.IPAddresses, ip)
-		}
-	}
-	der, err := x509.CreateCertificate(c.Rand, t, t, &key.PublicKey, key)
-	if err != nil {
-		return err
-	}
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return err
-	}
-	// Write the key first: a certificate without its key would make every start fail.
-	if err := disk.WriteFile(s.keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), 0o600); err != nil {
-		return err
-	}
-	return disk.WriteFile(s.certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o644)
-}
-
-// MissingNames returns the configured names that the node's self-signed certificate lacks. The node does not
-// replace that certificate by itself, because all clients that trust it would be locked out.
-func (s *Certificate) MissingNames(c *CertificateConfig) []string {
-	served, err := s.Get(nil)
-	if err != nil || c.CertFile != "" {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(c.Names), func(n string) bool {
-		return slices.Contains(served.Leaf.DNSNames, n) || served.Leaf.VerifyHostname(n) == nil
-	})
+	return st.ModTime()
 }
 
 // Get returns the certificate for a handshake. If new files are unusable, it keeps the old certificate.
 func (s *Certificate) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var changed [2]time.Time
-	for i, f := range []string{s.certFile, s.keyFile} {
-		if st, err := os.Stat(f); err == nil {
-			changed[i] = st.ModTime()
-		}
-	}
+	file := s.File()
+	changed := fileTimes{file, modified(file), modified(s.keyFile)}
 	if s.current != nil && changed == s.changed {
 		return s.current, nil
 	}
 	s.changed = changed
-	cert, err := tls.LoadX509KeyPair(s.certFile, s.keyFile)
+	cert, err := tls.LoadX509KeyPair(file, s.keyFile)
 	if err == nil {
 		s.current = &cert
 		return s.current, nil
 	}
-	err = fmt.Errorf("%w: %s with %s: %w", ErrCertificate, s.certFile, s.keyFile, s.explainError(err))
+	err = fmt.Errorf("%w: %s with %s: %w", ErrCertificate, file, s.keyFile, s.explainError(err))
 	if s.current == nil {
 		return nil, err
 	}
@@ -182,7 +93,7 @@ func (s *Certificate) explainError(err error) error {
 			return errors.New("the key has a passphrase, which the node cannot ask for: remove it with 'openssl pkey -in KEY -out NEWKEY'")
 		}
 	}
-	chain, failed := os.ReadFile(s.certFile)
+	chain, failed := os.ReadFile(s.File())
 	if failed != nil {
 		return err
 	}
@@ -226,6 +137,3 @@ func (s *Certificate) TLSConfig(asks bool) *tls.Config {
 	}
 	return c
 }
-
-// File returns the path of the certificate.
-func (s *Certificate) File() string { return s.certFile }

@@ -52,11 +52,15 @@ func (s *Server) getMetrics(r *request) error {
 	}
 	h := s.Config.Metrics.HandlerFor(r.who.Tenant)
 	if platform {
-		h = s.Config.Metrics.Handler()
+		if h = s.Config.Metrics.Handler(); r.who.HasRole(access.Monitor) {
+			s.GoLive.NoteScrape()
+		}
 	}
 	h.ServeHTTP(r.w, r.Request)
 	return nil
 }
+
+func (s *Server) checkGoLive(r *request) (*api.GoLive, error) { return s.GoLive.Check(r.who) }
 
 func (s *Server) getDescription(r *request) error {
 	return r.sendText("application/yaml", []byte(api.Description))

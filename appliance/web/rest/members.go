@@ -1,14 +1,15 @@
 package rest
 
 import (
-	"encoding/pem"
 	"net"
+	"slices"
 	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/store/state"
 )
 
 func (s *Server) getCluster(r *request) (*api.Cluster, error) {
@@ -79,8 +80,7 @@ func memberResponse(m *membership.MemberStatus) api.Member {
 		out.Sizing = sizingResponse(r.Sizing)
 	}
 	if r.API != "" {
-		certificate := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: r.APICertificate}))
-		out.Api, out.ApiCertificate = &r.API, &certificate
+		out.Api, out.ApiCertificate = &r.API, new(string(membership.EncodeCertificates(r.APICertificate, r.APIIssuer)))
 	}
 	return out
 }
@@ -90,7 +90,7 @@ func (s *Server) inviteNode(r *request, in api.InvitationRequest) (*api.Invitati
 	if err != nil {
 		return nil, err
 	}
-	return &api.Invitation{Token: t.String(), ExpiresAt: t.Expires.Truncate(time.Second)}, nil
+	return &api.Invitation{Token: t.String(), ExpiresAt: t.Expires.Truncate(time.Second), HsmRequired: opt.Of(s.Members.NeedsHSM())}, nil
 }
 
 func (s *Server) transferLeadership(r *request, in api.TransferRequest) (*api.Cluster, error) {
@@ -99,6 +99,39 @@ func (s *Server) transferLeadership(r *request, in api.TransferRequest) (*api.Cl
 
 func (s *Server) rotateAuthority(r *request) (*api.Cluster, error) {
 	return s.clusterAfter(s.Members.RotateCA(r.ctx, r.who))
+}
+
+func (s *Server) getClusterCA(r *request) (*api.ClusterCA, error) {
+	ca, err := state.Read(s.Sources.State, (*state.View).APIAuthority)
+	if err != nil {
+		return nil, err
+	}
+	out := &api.ClusterCA{Certificate: opt.Of(string(membership.EncodeCertificates(ca.GetCertificate()))),
+		NextCertificate: opt.Of(string(membership.EncodeCertificates(ca.GetNextCertificate()))), Nodes: []api.ClusterNode{}}
+	c, err := s.getCluster(r)
+	if err != nil || slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.Api == nil }) {
+		return out, err
+	}
+	for _, m := range c.Members {
+		out.Nodes = append(out.Nodes, api.ClusterNode{Server: *m.Api, Certificate: *m.ApiCertificate})
+	}
+	return out, nil
+}
+
+func (s *Server) changeClusterCA(r *request, in api.ClusterCAChange) (*api.ClusterCA, error) {
+	var err error
+	switch in.Step {
+	case "create":
+		err = s.Members.CreateAPIAuthority(r.ctx, r.who)
+	case "switch":
+		err = s.Members.SwitchAPIAuthority(r.ctx, r.who)
+	default:
+		err = problem.New(problem.BadValue, "step must be create or switch").WithField("step")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.getClusterCA(r)
 }
 
 func (s *Server) finaliseVersion(r *request) (*api.Cluster, error) {

@@ -64,6 +64,13 @@ func (o operations) GetSupport(w http.ResponseWriter, req *http.Request) {
 	})
 }
 
+func (o operations) CheckGoLive(w http.ResponseWriter, req *http.Request) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.checkGoLive(r)
+		return respond[api.GoLive](r, out, err)
+	})
+}
+
 func (o operations) Setup(w http.ResponseWriter, req *http.Request, params api.SetupParams) {
 	o.s.serve(w, req, 201, params.IdempotencyKey, func(r *request) error {
 		var in api.SetupRequest
@@ -109,6 +116,17 @@ func (o operations) ResetHSMLogins(w http.ResponseWriter, req *http.Request) {
 			return err
 		}
 		out, err := o.s.resetHSMLogins(r)
+		return respond[api.Seal](r, out, err)
+	})
+}
+
+func (o operations) SetSealPolicy(w http.ResponseWriter, req *http.Request) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		var in api.SealPolicy
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		out, err := o.s.setSealPolicy(r, in)
 		return respond[api.Seal](r, out, err)
 	})
 }
@@ -164,6 +182,24 @@ func (o operations) RotateAuthority(w http.ResponseWriter, req *http.Request) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.rotateAuthority(r)
 		return respond[api.Cluster](r, out, err)
+	})
+}
+
+func (o operations) GetClusterCA(w http.ResponseWriter, req *http.Request) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.getClusterCA(r)
+		return respond[api.ClusterCA](r, out, err)
+	})
+}
+
+func (o operations) ChangeClusterCA(w http.ResponseWriter, req *http.Request) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		var in api.ClusterCAChange
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		out, err := o.s.changeClusterCA(r, in)
+		return respond[api.ClusterCA](r, out, err)
 	})
 }
 

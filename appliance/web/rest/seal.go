@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/keys"
+	"gatehouse/store/state"
 )
 
 // sealAfter returns the status of the seal after a change of it, or passes on its error.
@@ -26,8 +27,10 @@ func (s *Server) sealAfter(err error) (*api.Seal, error) {
 	if hsm := s.HSM.Status(); hsm.Token != "" || hsm.Problem != "" {
 		out.Hsm = &api.SealHSM{Token: hsm.Token, FailedLogins: hsm.FailedLogins, Problem: opt.Of(hsm.Problem)}
 	}
+	required, err := state.Read(s.Sources.State, (*state.View).RequiresHSM)
+	out.HsmRequired = opt.Of(required)
 	out.Manual, out.Warning = opt.Of(st.Manual), opt.Of(strings.Join(sealWarnings(st), "; "))
-	return &out, nil
+	return &out, err
 }
 
 func sealWarnings(st keys.Status) (all []string) {
@@ -45,7 +48,8 @@ func sealWarnings(st keys.Status) (all []string) {
 
 func sealSlotResponse(slot keys.Slot) api.SealSlot {
 	return api.SealSlot{Id: slot.ID, Kind: api.SealSlotKind(slot.Kind), CreatedAt: slot.Created.UTC(), Path: opt.Of(slot.Path),
-		Threshold: opt.Of(slot.Threshold), Shares: opt.Of(slot.Shares), HsmToken: opt.Of(slot.HSMKey.Token), HsmKey: opt.Of(slot.HSMKey.Label)}
+		Threshold: opt.Of(slot.Threshold), Shares: opt.Of(slot.Shares), HsmToken: opt.Of(slot.HSMKey.Token), HsmKey: opt.Of(slot.HSMKey.Label),
+		Cluster: opt.Of(slot.Cluster)}
 }
 
 func (s *Server) getSealStatus(r *request) (*api.Seal, error) {
@@ -98,7 +102,16 @@ func (s *Server) addSlot(r *request, in api.SlotRequest) (*api.SlotAdded, error)
 	if err != nil {
 		return nil, err
 	}
-	slot, texts, err := s.Admin.AddSlot(r.ctx, r.who, m)
+	var slot keys.Slot
+	var texts []string
+	switch shares, isShares := m.(keys.Shares); {
+	case !opt.Value(in.Cluster):
+		slot, texts, err = s.Admin.AddSlot(r.ctx, r.who, m)
+	case isShares:
+		slot, texts, err = s.Admin.AddClusterSlot(r.ctx, r.who, shares)
+	default:
+		err = problem.New(problem.BadValue, "cluster is only for kind shamir").WithField("cluster")
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -142,6 +155,10 @@ func (s *Server) slotMethod(in api.SlotRequest) (keys.Method, error) {
 
 func (s *Server) removeSlot(r *request, slot string) (*api.Seal, error) {
 	return s.sealAfter(s.Admin.RemoveSlot(r.ctx, r.who, slot))
+}
+
+func (s *Server) setSealPolicy(r *request, in api.SealPolicy) (*api.Seal, error) {
+	return s.sealAfter(s.Members.RequireHSM(r.ctx, r.who, in.RequireHsm))
 }
 
 func (s *Server) resetHSMLogins(r *request) (*api.Seal, error) {

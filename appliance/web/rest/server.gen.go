@@ -170,6 +170,12 @@ type ServerInterface interface {
 	// RotateAuthority Replace the authority that certifies the nodes
 	// (POST /v1/cluster/authority/rotate)
 	RotateAuthority(w http.ResponseWriter, r *http.Request)
+	// GetClusterCA What a client must trust, and where the nodes are
+	// (GET /v1/cluster/ca)
+	GetClusterCA(w http.ResponseWriter, r *http.Request)
+	// ChangeClusterCA Create the next CA of the API's certificates, or switch to it
+	// (POST /v1/cluster/ca)
+	ChangeClusterCA(w http.ResponseWriter, r *http.Request)
 	// FinaliseVersion Enable the features that all nodes support; after this, no node can go back to an earlier release
 	// (POST /v1/cluster/finalise)
 	FinaliseVersion(w http.ResponseWriter, r *http.Request)
@@ -227,6 +233,9 @@ type ServerInterface interface {
 	// VerifyGallery Compare the galleries with the templates, bit for bit
 	// (POST /v1/gallery/verify)
 	VerifyGallery(w http.ResponseWriter, r *http.Request, params VerifyGalleryParams)
+	// CheckGoLive What is left to do before the first real customer
+	// (GET /v1/go-live)
+	CheckGoLive(w http.ResponseWriter, r *http.Request)
 	// ListHolds Legal holds
 	// (GET /v1/holds)
 	ListHolds(w http.ResponseWriter, r *http.Request, params ListHoldsParams)
@@ -383,6 +392,9 @@ type ServerInterface interface {
 	// UnsealNode Unseal the node
 	// (POST /v1/seal/open)
 	UnsealNode(w http.ResponseWriter, r *http.Request)
+	// SetSealPolicy Require an HSM of all nodes, or no longer
+	// (PUT /v1/seal/policy)
+	SetSealPolicy(w http.ResponseWriter, r *http.Request)
 	// AddSlot Add another way to unseal
 	// (POST /v1/seal/slots)
 	AddSlot(w http.ResponseWriter, r *http.Request)
@@ -2588,6 +2600,34 @@ func (siw *ServerInterfaceWrapper) RotateAuthority(w http.ResponseWriter, r *htt
 	handler.ServeHTTP(w, r)
 }
 
+// GetClusterCA operation middleware
+func (siw *ServerInterfaceWrapper) GetClusterCA(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.GetClusterCA(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// ChangeClusterCA operation middleware
+func (siw *ServerInterfaceWrapper) ChangeClusterCA(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ChangeClusterCA(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // FinaliseVersion operation middleware
 func (siw *ServerInterfaceWrapper) FinaliseVersion(w http.ResponseWriter, r *http.Request) {
 
@@ -3450,6 +3490,20 @@ func (siw *ServerInterfaceWrapper) VerifyGallery(w http.ResponseWriter, r *http.
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.VerifyGallery(w, r, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// CheckGoLive operation middleware
+func (siw *ServerInterfaceWrapper) CheckGoLive(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.CheckGoLive(w, r)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -5210,6 +5264,20 @@ func (siw *ServerInterfaceWrapper) UnsealNode(w http.ResponseWriter, r *http.Req
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.UnsealNode(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// SetSealPolicy operation middleware
+func (siw *ServerInterfaceWrapper) SetSealPolicy(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.SetSealPolicy(w, r)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -8985,6 +9053,8 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/clients/{client}/limits", wrapper.SetClientLimits)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/cluster", wrapper.GetCluster)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/authority/rotate", wrapper.RotateAuthority)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/cluster/ca", wrapper.GetClusterCA)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/ca", wrapper.ChangeClusterCA)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/finalise", wrapper.FinaliseVersion)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/invitations", wrapper.InviteNode)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/cluster/members/{member}", wrapper.RemoveMember)
@@ -9004,6 +9074,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/gallery", wrapper.GetGallery)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/gallery/rebuild", wrapper.RebuildGallery)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/gallery/verify", wrapper.VerifyGallery)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/go-live", wrapper.CheckGoLive)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/holds", wrapper.ListHolds)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/holds/{held}", wrapper.ClearHold)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/holds/{held}", wrapper.GetHold)
@@ -9056,6 +9127,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/seal/close", wrapper.SealNode)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/seal/hsm/reset", wrapper.ResetHSMLogins)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/seal/open", wrapper.UnsealNode)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/seal/policy", wrapper.SetSealPolicy)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/seal/slots", wrapper.AddSlot)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/seal/slots/{slot}", wrapper.RemoveSlot)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions", wrapper.ListSessions)

@@ -78,6 +78,7 @@ type Config struct {
 
 	Engine   *engine.Engine
 	Sources  health.Sources
+	GoLive   *health.GoLive
 	Metrics  *health.Metrics
 	Log      *slog.Logger
 	Now      func() time.Time

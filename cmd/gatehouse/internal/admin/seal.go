@@ -49,8 +49,8 @@ Example:
 		Name: "seal add", Args: "file|passphrase|shamir|hsm", Online: true, Summary: "add another way to unseal the node",
 		Manual: `
 Adds a slot: a key file, a passphrase, a set of shares or an HSM key that unseals the
-node. Any one slot is enough to unseal it. Each node has its own slots. If the profile
-names several servers, run the command once for each server, with --server.
+node. Any one slot is enough to unseal it. The slot is added to the profile's first server,
+or to the one given with --server. Only shares can be for all nodes, with --cluster.
 
   file        a key file on the server, at the path given with --path
   passphrase  from --passphrase-file, else from stdin. On a terminal you are asked
@@ -62,12 +62,13 @@ names several servers, run the command once for each server, with --server.
               erasure, unless --hsm-key names a key of your own
 
 Example:
-  gatehouse seal add shamir --threshold 2 --shares 3`,
+  gatehouse seal add shamir --cluster --threshold 2 --shares 3`,
 		Flags: func(fs *flag.FlagSet) {
 			fs.StringVar(&add.path, "path", "", "`PATH` of the key file on the server")
 			fs.StringVar(&add.passphrase, "passphrase-file", "", "read the passphrase from this `FILE` (- is stdin)")
 			fs.IntVar(&add.threshold, "threshold", 0, "number `K` of holders needed to unseal")
 			fs.IntVar(&add.shares, "shares", 0, "total number `N` of holders")
+			fs.BoolVar(&add.cluster, "cluster", false, "make shares that unseal every node, also future ones")
 			fs.StringVar(&add.hsmKey, "hsm-key", "", "use the existing AES key with this `LABEL` instead of generating one")
 		},
 		OwnArgs: true, Run: add.run,
@@ -80,6 +81,22 @@ Removes a slot, so that its key file, passphrase or shares no longer unseal the 
 Example:
   gatehouse seal remove 2f6c0d1e9a3b4c57`,
 		Run: runSealRemove,
+	}, {
+		Name: "seal policy", Args: "--require-hsm[=false]", Online: true, Summary: "require an HSM of every node",
+		Manual: `
+All nodes hold the same keys, so one key file undoes the HSM of the others. With this policy,
+each node adds an HSM slot and removes its key files by itself, within seconds. No node can
+join, and no standby can be created, without an HSM.
+
+First give every node the settings hsm-library, hsm-token and hsm-pin-file, and add shares
+with 'gatehouse seal add shamir --cluster'. A node that cannot comply raises hsm_failing.
+
+Example:
+  gatehouse seal policy --require-hsm`,
+		Flags: func(fs *flag.FlagSet) {
+			fs.BoolVar(&o.hsm, "require-hsm", false, "require an HSM, or with =false no longer")
+		},
+		Run: o.runPolicy,
 	}, {
 		Name: "seal reset-pin", Online: true, Summary: "allow HSM logins again after wrong PINs",
 		Manual: `
@@ -97,7 +114,8 @@ Example:
 Unseals every sealed server that the profile names, or only those given with --server.
 Use one of the node's slots: the key files on the server, its HSM, a passphrase, or
 shares. Each holder of a share runs this command once, until enough shares have been
-entered. Each share is sent to the node that it was created for. Input on a terminal is
+entered. A share is sent to the node that it was created for, and a share of the cluster
+to all nodes that the profile knows. Input on a terminal is
 hidden.
 
 With several servers, the result is printed for each server. If a server is unreachable
@@ -145,12 +163,28 @@ func runSealRemove(ctx context.Context, c *cli.Call, args []string) error {
 		return err
 	}
 	if len(servers) > 1 {
-		if servers, err = findSlotServer(ctx, servers, args[0]); err != nil {
+		if servers, _, err = findSlotServers(ctx, servers, args[0]); err != nil {
 			return err
 		}
+		servers = servers[:1] // any node removes the cluster's shares
 	}
 	return callSealOnServers(ctx, c, servers,
 		func(n *client.Client, ctx context.Context) (*api.Seal, error) { return n.RemoveSlot(ctx, args[0]) })
+}
+
+func (o *sealOptions) runPolicy(ctx context.Context, c *cli.Call, _ []string) error {
+	if !c.IsSet("require-hsm") {
+		return cli.Usagef("requires --require-hsm or --require-hsm=false; 'gatehouse seal status' shows the policy")
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Seal, error) {
+		return n.SetSealPolicy(ctx, api.SealPolicy{RequireHsm: o.hsm})
+	},
+		func(*api.Seal) string {
+			if !o.hsm {
+				return "Nodes may have key files again. Their slots stay as they are.\n"
+			}
+			return "Every node must have an HSM, and now replaces its key files. 'gatehouse cluster status' names those that have not.\n"
+		})
 }
 
 func describePINReset(*api.Seal) string {
@@ -183,16 +217,34 @@ func (o *sealOptions) runUnseal(ctx context.Context, c *cli.Call, _ []string) er
 		}
 		*to = &text
 	}
-	if r.Share != nil && len(servers) > 1 {
-		slot, err := keys.ShareSlot(*r.Share)
-		if err != nil {
-			return &cli.InputError{File: o.shareFile, Err: err}
-		}
-		if servers, err = findSlotServer(ctx, servers, slot); err != nil {
+	if r.Share != nil {
+		if servers, err = o.serversForShare(ctx, c, servers, *r.Share); err != nil {
 			return err
 		}
 	}
 	return changeSeal(ctx, c, servers, false, func(n *client.Client, ctx context.Context) (*api.Seal, error) { return n.Unseal(ctx, r) })
+}
+
+// serversForShare returns the named server that a share is for. The cluster's shares are for all nodes of the profile,
+// unless --server names some.
+func (o *sealOptions) serversForShare(ctx context.Context, c *cli.Call, named []cli.Server, share string) (_ []cli.Server, err error) {
+	all := named
+	if c.Node.KeyFile != "-" { // stdin can be read only once
+		if all, err = c.Node.AllServers(); err != nil || len(all) == 1 {
+			return named, err
+		}
+	}
+	slot, err := keys.ShareSlot(share)
+	if err != nil {
+		return nil, &cli.InputError{File: o.shareFile, Err: err}
+	}
+	if found, cluster, _ := findSlotServers(ctx, all, slot); cluster {
+		return found, nil
+	}
+	if len(named) > 1 {
+		named, _, err = findSlotServers(ctx, named, slot)
+	}
+	return named, err
 }
 
 func describeSeal(s *api.Seal) string {
@@ -205,6 +257,7 @@ func describeSeal(s *api.Seal) string {
 		w.Field("slot", describeSlot(slot))
 	}
 	w.FieldIf(cli.ValueOr(s.Manual, false), "note", "an operator sealed the node, so it waits for 'gatehouse unseal --hsm'")
+	w.FieldIf(cli.ValueOr(s.HsmRequired, false), "policy", "every node must have an HSM")
 	if h := s.Hsm; h != nil {
 		w.FieldIf(h.Token != "", "HSM", "token %q, %s", h.Token, cli.Plural(h.FailedLogins, "failed login"))
 		w.Optional("problem", h.Problem)
@@ -224,12 +277,16 @@ func describeSlot(s api.SealSlot) string {
 	if s.Threshold != nil && s.Shares != nil {
 		text += fmt.Sprintf(", %d of %d shares", *s.Threshold, *s.Shares)
 	}
+	if cli.ValueOr(s.Cluster, false) {
+		text += ", for every node"
+	}
 	return text
 }
 
 type sealAddOptions struct {
 	path, passphrase, hsmKey string
 	threshold, shares        int
+	cluster                  bool
 }
 
 func (s *sealAddOptions) run(ctx context.Context, c *cli.Call, args []string) error {
@@ -243,6 +300,8 @@ func (s *sealAddOptions) run(ctx context.Context, c *cli.Call, args []string) er
 		return cli.Usagef("unknown kind of slot %q; use file, passphrase, shamir or hsm", args[0])
 	case kind == api.SealSlotKindHsm && (file || passphrase || shamir), kind != api.SealSlotKindHsm && s.hsmKey != "":
 		return cli.Usagef("hsm takes --hsm-key LABEL and nothing else, and no other kind takes that flag")
+	case s.cluster && kind != api.SealSlotKindShamir:
+		return cli.Usagef("only shamir takes --cluster")
 	case kind == api.SealSlotKindFile && (!file || passphrase || shamir):
 		return cli.Usagef("file needs --path PATH and nothing else")
 	case kind == api.SealSlotKindPassphrase && (file || shamir):
@@ -250,7 +309,7 @@ func (s *sealAddOptions) run(ctx context.Context, c *cli.Call, args []string) er
 	case kind == api.SealSlotKindShamir && (file || passphrase || s.threshold < 2 || s.shares < s.threshold):
 		return cli.Usagef("shamir needs --threshold K and --shares N, with 2 ≤ K ≤ N, and nothing else")
 	}
-	r := api.SlotRequest{Kind: kind, HsmKey: cli.NonZero(s.hsmKey)}
+	r := api.SlotRequest{Kind: kind, HsmKey: cli.NonZero(s.hsmKey), Cluster: cli.NonZero(s.cluster)}
 	switch kind {
 	case api.SealSlotKindFile:
 		r.Path = &s.path
@@ -263,16 +322,19 @@ func (s *sealAddOptions) run(ctx context.Context, c *cli.Call, args []string) er
 	case api.SealSlotKindShamir:
 		r.Threshold, r.Shares = &s.threshold, &s.shares
 	}
-	var host, advice string
-	return cli.CallAndPrint(c, func(n *client.Client) (*api.SlotAdded, error) {
-		added, err := n.AddSlot(ctx, r)
-		if host = n.Host(); err == nil && kind == api.SealSlotKindHsm {
-			if seal, err := n.SealStatus(ctx); err == nil && n.Host() == host { // the slot is added, with or without advice
-				advice = adviseOnHSMSlot(seal.Slots)
-			}
+	servers, err := c.Node.NamedServers()
+	if err != nil {
+		return err
+	}
+	n := servers[0] // never another, which would get the slot unnoticed
+	added, err := n.AddSlot(ctx, r)
+	advice := ""
+	if err == nil && kind == api.SealSlotKindHsm {
+		if seal, err := n.SealStatus(ctx); err == nil { // the slot is added, with or without advice
+			advice = adviseOnHSMSlot(seal.Slots)
 		}
-		return added, err
-	}, func(a *api.SlotAdded) string { return describeAddedSlot(a, host) + advice })
+	}
+	return cli.Finish(c, added, err, func(a *api.SlotAdded) string { return describeAddedSlot(a, n.Host()) + advice })
 }
 
 // adviseOnHSMSlot says what is left to do on a node with an HSM slot.
@@ -292,6 +354,9 @@ func adviseOnHSMSlot(slots []api.SealSlot) (advice string) {
 
 func describeAddedSlot(a *api.SlotAdded, host string) string {
 	var w cli.Text
+	if cli.ValueOr(a.Slot.Cluster, false) {
+		host = "every node"
+	}
 	w.Printf("Slot added to %s\n", host)
 	w.Field("slot", describeSlot(a.Slot))
 	w.Each("share", cli.ValueOr(a.Shares, nil))

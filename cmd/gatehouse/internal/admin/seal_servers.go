@@ -150,25 +150,30 @@ func callSealOnServers(ctx context.Context, c *cli.Call, servers []cli.Server, d
 	return nil
 }
 
-// findSlotServer returns the server that has the slot. Each node has its own slots.
-func findSlotServer(ctx context.Context, servers []cli.Server, slot string) ([]cli.Server, error) {
+// findSlotServers returns the server that has a slot, or all servers if the slot is the cluster's.
+func findSlotServers(ctx context.Context, servers []cli.Server, slot string) (found []cli.Server, cluster bool, _ error) {
 	var away error
-	for _, s := range servers {
+	for n, s := range servers {
 		seal, err := s.SealStatus(ctx)
 		if err != nil {
 			away = err
-		} else if slices.ContainsFunc(seal.Slots, func(have api.SealSlot) bool { return have.Id == slot }) {
-			return []cli.Server{s}, nil
+			continue
+		}
+		switch i := slices.IndexFunc(seal.Slots, func(have api.SealSlot) bool { return have.Id == slot }); {
+		case i >= 0 && cli.ValueOr(seal.Slots[i].Cluster, false):
+			return slices.Concat(servers[n:], servers[:n]), true, nil
+		case i >= 0:
+			return []cli.Server{s}, false, nil
 		}
 	}
 	if away != nil {
-		return nil, fmt.Errorf("no reachable server has slot %s: %w", slot, away)
+		return nil, false, fmt.Errorf("no reachable server has slot %s: %w", slot, away)
 	}
 	var names []string
 	for _, s := range servers {
 		names = append(names, s.Address)
 	}
-	return nil, &client.Problem{Status: http.StatusNotFound, Title: "Not found",
+	return nil, false, &client.Problem{Status: http.StatusNotFound, Title: "Not found",
 		Detail: fmt.Sprintf("none of %s has the slot %s", strings.Join(names, ", "), slot), Next: "'gatehouse seal status' lists the slots"}
 }
 

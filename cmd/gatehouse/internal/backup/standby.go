@@ -110,7 +110,7 @@ func (o *standbyOptions) runInit(ctx context.Context, c *cli.Call, _ []string) e
 		c.Warn(noApprovers)
 	}
 	cli.Show(c, done, func(done *offline.StandbyInitResult) string {
-		return describeStandbyInit(done, cli.FormatHSMArgs(o.restore.HSM.Config))
+		return describeStandbyInit(done, cli.FormatHSMArgs(o.restore.HSM.Config)) + describeTenantKeys(done.TenantKeys)
 	})
 	return nil
 }

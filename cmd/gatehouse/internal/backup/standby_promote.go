@@ -162,6 +162,9 @@ func describePromotion(r *offline.PromotionResult) string {
 		say("The old site's last sign of life was seen at %s.", cli.FormatTime(r.LastHeartbeat))
 	}
 	describeLosses(say, &r.RestoreResult)
+	if r.HSMProblem != "" {
+		say("THE HSM NEEDS ATTENTION: %s.", cli.OneLine(r.HSMProblem))
+	}
 	if r.Fenced {
 		say("A fence is in the backup. Each old node that sees it stops for good; 'gatehouse standby lost' there lists the lost work.")
 	} else {

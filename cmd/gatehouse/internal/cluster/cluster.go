@@ -18,7 +18,7 @@ import (
 
 func ClusterCommands() []cli.Command {
 	var o clusterOptions
-	return []cli.Command{clusterStatusCommand(), {
+	return append([]cli.Command{clusterStatusCommand(), {
 		Name: "cluster invite", Online: true, Summary: "create a join token for a new node",
 		Manual: `
 Prints a token that lets one new node join the cluster. The token works once and expires
@@ -136,7 +136,7 @@ Example:
 			cli.DefineHSM(fs, &o.hsm.Config)
 		},
 		Requires: "--data DIR", Run: o.runRenew,
-	}, clusterRotateAuthorityCommand()}
+	}, clusterRotateAuthorityCommand()}, clusterCACommands()...)
 }
 
 type clusterOptions struct {
@@ -214,12 +214,16 @@ func adviseUpgrade(err error, kind problem.Kind) error {
 }
 
 func describeInvitation(i *api.Invitation) string {
+	hsm := ""
+	if cli.ValueOr(i.HsmRequired, false) {
+		hsm = " --hsm-library FILE --hsm-token LABEL --hsm-pin-file FILE"
+	}
 	return fmt.Sprintf(`On the new server, before %s:
 
-  gatehouse install --join %s
+  gatehouse install --join %s%s
 
 If you start the node yourself, use 'gatehouse cluster join' instead.
-`, cli.FormatTime(i.ExpiresAt), i.Token)
+`, cli.FormatTime(i.ExpiresAt), i.Token, hsm)
 }
 
 func describeInferenceInvitation(i *api.Invitation) string {

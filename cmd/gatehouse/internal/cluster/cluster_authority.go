@@ -12,7 +12,7 @@ import (
 
 func clusterRotateAuthorityCommand() cli.Command {
 	return cli.Command{
-		Name: "cluster rotate-authority", Aliases: []string{"rotate-ca"}, Online: true, Summary: "replace the cluster's certificate authority (CA)",
+		Name: "cluster rotate-authority", Aliases: []string{"rotate-ca"}, Online: true, Summary: "replace the CA with which the nodes identify each other",
 		Manual: `
 Replaces the cluster's certificate authority (CA) in three steps. All nodes first trust
 the new CA, then get certificates from it, and finally stop trusting the old CA. There

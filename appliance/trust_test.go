@@ -1,0 +1,290 @@
+package appliance_test
+
+import (
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gatehouse/appliance"
+	"gatehouse/appliance/account/admin"
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/membership"
+	"gatehouse/store/backup"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testport"
+	"gatehouse/store/testwait"
+)
+
+// servedUnder returns the certificate of the server at an address, or nil if the CA alone does not verify it.
+func servedUnder(ca, address string) *x509.Certificate {
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(ca))
+	c, err := tls.Dial("tcp", address, &tls.Config{RootCAs: roots})
+	if err != nil {
+		return nil
+	}
+	defer c.Close()
+	return c.ConnectionState().PeerCertificates[0]
+}
+
+func addClusterShares(t *testing.T, c *appliancetest.Client) (added api.SlotAdded) {
+	t.Helper()
+	c.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(`{"kind":"shamir","threshold":2,"shares":3,"cluster":true}`)).Want(t, 201).JSON(t, &added)
+	return added
+}
+
+func unsealWith(t *testing.T, n *appliancetest.Node, shares ...string) {
+	t.Helper()
+	n.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
+	for _, share := range shares {
+		n.Home.Admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(map[string]string{"share": share})).Want(t, 200)
+	}
+	if sealOf(t, n).Sealed {
+		t.Fatal("the shares did not unseal the node")
+	}
+}
+
+// One CA and one set of shares serve a node that joins later, and a promoted standby, also after the keys were rotated.
+func TestTrustBelongsToTheCluster(t *testing.T) {
+	t.Parallel()
+	var in *appliance.Node
+	c := appliancetest.FoundCluster(t, appliancetest.Config(savesSoon), appliancetest.Config(renewsSoon),
+		appliancetest.Opened(func(n *appliance.Node) { in = n }))
+	first := &saved{Node: c.Nodes[0], in: in}
+	first.from = enabled(t, first.Node, t.TempDir(), t.TempDir())
+	root := first.Home.Admin
+	ca := first.Home.Key(t, access.Operator).Do(t, "GET", "/v1/cluster/ca", nil).Want(t, 200).Text(t, "certificate")
+	added := addClusterShares(t, root)
+	rotateAll(t, first.Node)
+
+	second := c.Join(t, "b")
+	before := servedUnder(ca, second.Address())
+	if before == nil || servedUnder(ca, first.Address()) == nil {
+		t.Fatal("the CA does not verify the nodes")
+	}
+	unsealWith(t, second, (*added.Shares)[2], (*added.Shares)[0])
+
+	root.Do(t, "POST", "/v1/cluster/ca", appliancetest.JSON(`{"step":"switch"}`)).Refused(t, "cluster-state")
+	next := root.Do(t, "POST", "/v1/cluster/ca", appliancetest.JSON(`{"step":"create"}`)).Want(t, 200).Text(t, "next_certificate")
+	if again := root.Do(t, "POST", "/v1/cluster/ca", appliancetest.JSON(`{"step":"create"}`)).Text(t, "next_certificate"); again != next {
+		t.Error("the next CA was replaced, although clients may have it")
+	}
+	people := []*appliancetest.Client{first.Home.NewKey(t, access.PlatformAdmin), first.Home.NewKey(t, access.PlatformAdmin)}
+	first.until(t)
+	site := newSite(t, first, func(c *appliance.Config) { c.Peer = testport.Reserve(t) })
+	site.awaitAll(t, first)
+	if servedUnder(ca, site.address) == nil || servedUnder(ca, first.Address()) == nil {
+		t.Fatal("the CA does not verify the standby, or the node has switched too early")
+	}
+	root.Do(t, "POST", "/v1/cluster/ca", appliancetest.JSON(`{"step":"switch"}`)).Want(t, 200)
+	for _, address := range []string{first.Address(), second.Address(), site.address} {
+		testwait.For(t, "a certificate from the next CA", func() bool { return servedUnder(next, address) != nil })
+	}
+	if !slices.Equal(servedUnder(next, second.Address()).RawSubjectPublicKeyInfo, before.RawSubjectPublicKeyInfo) {
+		t.Error("the node has another key")
+	}
+
+	c.Stop(t, second)
+	c.Stop(t, first.Node)
+	site.approve(t, backup.OldSiteIsolated, people...)
+	promoted, _ := site.promote(t, offline.PromoteOptions{}, first)
+	if servedUnder(next, promoted.Address()) == nil {
+		t.Error("the CA does not verify the promoted standby")
+	}
+	unsealWith(t, promoted.Node, (*added.Shares)[1:]...)
+	promoted.Home.Admin.Do(t, "DELETE", "/v1/seal/slots/"+added.Slot.Id, nil).Want(t, 200)
+	promoted.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
+	promoted.Home.Admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(map[string]string{"share": (*added.Shares)[0]})).Refused(t, "wrong-secret")
+}
+
+func TestHSMIsRequired(t *testing.T) {
+	t.Parallel()
+	token := hsmtest.New(t)
+	first := appliancetest.FoundCluster(t, withTenantKeys(token), appliancetest.Config(savesSoon)).Nodes[0]
+	root, bank := first.Home.Admin, first.Tenant(t)
+	join := func(o offline.HSMOptions) error {
+		invitation := root.Do(t, "POST", "/v1/cluster/invitations", appliancetest.JSON(`{"no_vote":true}`)).Want(t, 201)
+		if invitation.Text(t, "hsm_required") != "true" {
+			t.Error("the invitation does not ask for an HSM")
+		}
+		_, err := offline.Join(t.Context(), offline.JoinOptions{Data: filepath.Join(t.TempDir(), "data"), Token: invitation.Text(t, "token"),
+			Peer: testport.Reserve(t), Version: "test", HSM: o})
+		return err
+	}
+	refused := func(err error, why string) {
+		t.Helper()
+		if err == nil || !strings.Contains(err.Error(), why) {
+			t.Errorf("%v, want %q", err, why)
+		}
+	}
+	protectTenant(t, root, bank.ID)
+	refused(join(offline.HSMOptions{}), "tenant "+bank.ID+" has a key in the HSM")
+	refused(join(offline.HSMOptions{Config: hsmtest.New(t).Config}), "would be locked here")
+	n := &saved{Node: first, in: first.Appliance(), from: enabled(t, first, t.TempDir(), t.TempDir())}
+	n.until(t)
+	site := newSite(t, n, func(c *appliance.Config) { c.HSM, c.Peer = hsmtest.New(t).Config, "" })
+	site.awaitProblem(t, "tenant "+bank.ID+" would be locked")
+
+	policy := appliancetest.JSON(`{"require_hsm":true}`)
+	root.Do(t, "PUT", "/v1/seal/policy", policy).Refused(t, "cluster-state") // only the HSM could unseal the node
+	addClusterShares(t, root)
+	keyFile := *sealOf(t, first).Slots[0].Path
+	root.Do(t, "PUT", "/v1/seal/policy", policy).Want(t, 200)
+	testwait.For(t, "the key file to go", func() bool { _, err := os.Stat(keyFile); return err != nil })
+	first.Restart(t, nil)
+	first.Serving(t)
+	root.Do(t, "DELETE", "/v1/seal/slots/"+sealOf(t, first).Slots[0].Id, nil).Refused(t, "cluster-state")
+	root.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(map[string]string{"kind": "file", "path": keyFile})).Refused(t, "cluster-state")
+	refused(join(offline.HSMOptions{}), "the cluster requires an HSM")
+	site.awaitProblem(t, "the cluster requires an HSM")
+	_, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: n.from, Data: filepath.Join(t.TempDir(), "standby")}, "", time.Now())
+	refused(err, "the cluster requires an HSM")
+	if err := join(offline.HSMOptions{Config: token.Config}); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestEmergencyAccess(t *testing.T) {
+	t.Parallel()
+	n := backedUp(t)
+	bank, shares := n.Tenant(t), *addClusterShares(t, n.Home.Admin).Shares
+	node, err := offline.FindEmergencyNode(n.Data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	issue := func(in admin.Emergency, refusal string) *appliancetest.Client {
+		t.Helper()
+		var made *offline.EmergencyKey
+		in.Name = "emergency"
+		testwait.For(t, "the socket", func() bool { made, err = node.Issue(t.Context(), in); return !errors.Is(err, offline.ErrNodeStopped) })
+		if (err == nil) != (refusal == "") || err != nil && !strings.Contains(err.Error(), refusal) {
+			t.Fatalf("%v, want %q", err, refusal)
+		}
+		if err != nil {
+			return nil
+		}
+		return n.As(*made.Key)
+	}
+	issue(admin.Emergency{}, "share")
+	issue(admin.Emergency{Shares: shares[:1]}, "share")
+	issue(admin.Emergency{Shares: []string{shares[0], shares[0]}}, "share")
+	issue(admin.Emergency{Secret: newSecret(t)}, "not the current recovery secret")
+	issue(admin.Emergency{Secret: n.from.Secret}, "too new")
+	issue(admin.Emergency{Shares: shares[1:], Tenant: "ten_none"}, bank.ID)
+
+	n.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
+	one := issue(admin.Emergency{Shares: shares[1:], Tenant: bank.ID}, "")
+	one.Do(t, "GET", "/v1/clients", nil).Want(t, 200) // the shares have unsealed the node
+	one.Do(t, "GET", "/v1/tenants", nil).Refused(t, "forbidden")
+	if got := appliancetest.Counts(bank.Leaves(t))["client.emergency"]; got != 1 {
+		t.Errorf("the tenant's log has %d emergencies", got)
+	}
+	awaitTenantAlarm(t, n.Home.Admin, `gatehouse_alarm{alarm="emergency_access"} 1`)
+
+	// Whoever has just made the shares gains no second pair of eyes, and neither does whoever uses them twice.
+	propose := func(c *appliancetest.Client, age string) *appliancetest.Body {
+		document := map[string]string{"document": "{format: 1, changes: {second_person: true}, minimum_age: " + age + "}"}
+		change := c.Do(t, "PUT", "/v1/settings", appliancetest.JSON(document)).Want(t, 200).Text(t, "waiting.change")
+		return appliancetest.JSON(`{"approve":true,"change":` + change + `}`)
+	}
+	propose(bank.Admin, "18")
+	approval := propose(bank.Admin, "19")
+	one.Do(t, "POST", "/v1/settings/approval", approval).Refused(t, "second-person")
+	n.Clock.Advance(25 * time.Hour)
+	one.Do(t, "POST", "/v1/settings/approval", approval).Want(t, 200)
+	two := issue(admin.Emergency{Secret: n.from.Secret, Tenant: bank.ID}, "")
+	n.Clock.Advance(25 * time.Hour)
+	two.Do(t, "POST", "/v1/settings/approval", propose(one, "20")).Refused(t, "second-person")
+	issue(admin.Emergency{Secret: n.from.Secret}, "").Do(t, "GET", "/v1/tenants", nil).Want(t, 200)
+}
+
+func TestGoLive(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.Start(t, appliancetest.Config(savesSoon))
+	root, office := n.Home.Admin, n.Home.Key(t, access.Compliance)
+	await := func(c *appliancetest.Client, want string) {
+		t.Helper()
+		var open []string
+		testwait.Until(t, func() bool {
+			var list api.GoLive
+			c.Do(t, "GET", "/v1/go-live", nil).Want(t, 200).JSON(t, &list)
+			open = nil
+			for _, item := range list.Items {
+				if !item.Ok && item.Name != "specimens" && strings.Contains(*item.Fix, "gatehouse ") {
+					open = append(open, item.Name)
+				}
+			}
+			return strings.Join(open, " ") == want && !list.Ready
+		}, func() string { return strings.Join(open, " ") })
+	}
+	const tenants = "second_administrator four_eyes screening retention consent api_version"
+	await(root, "nodes key_custody backup monitoring "+tenants)
+	await(n.Tenant(t).Admin, tenants)
+
+	enabled(t, n, t.TempDir(), t.TempDir())
+	n.Home.NewKey(t, access.Monitor).Do(t, "GET", "/metrics", nil).Want(t, 200)
+	n.Home.NewKey(t, access.PlatformAdmin, access.TenantAdmin)
+	version := office.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Want(t, 201).Text(t, "waiting.id")
+	office.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
+	periods, second := appliancetest.JSON(`{"pictures":60,"templates":60,"results":60}`), n.Home.NewKey(t, access.Compliance)
+	office.Do(t, "PUT", "/v1/retention", periods).Want(t, 200)
+	second.Do(t, "POST", "/v1/retention/approval", periods).Want(t, 200)
+	root.Do(t, "PUT", "/v1/settings", appliancetest.JSON(map[string]string{"document": `{format: 1, changes: {second_person: true},
+		api: {minimum_version: 2}, capture: {consent: {en: {version: "1", text: "I agree."}}}}`})).Want(t, 200)
+	await(root, "nodes key_custody") // the key file lies beside the data
+}
+
+// A node keeps the certificate that clients pin, and one that cannot renew its own stays reachable.
+func TestRenewalOfTheAPICertificate(t *testing.T) {
+	t.Parallel()
+	k, err := keys.Create(t.TempDir(), "clu_a", rand.Reader, func(s *keys.Store) error { _, _, err := s.AddShamir(2, 2); return err })
+	if err != nil {
+		t.Fatal(err)
+	}
+	ca, err := membership.NewAPIAuthority(k, "clu_a")
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, now := membership.APIFiles{Data: t.TempDir(), Names: []string{"a.test"}}, time.Now()
+	var last *x509.Certificate
+	step := func(what string, ca *command.Authority, days int, changes bool) {
+		t.Helper()
+		now = now.AddDate(0, 0, days)
+		err := files.Renew(ca, k, now)
+		pair, failed := tls.LoadX509KeyPair(files.Own(), files.Key())
+		if err = errors.Join(err, failed); err != nil {
+			t.Fatal(err)
+		}
+		text, _ := os.ReadFile(files.Own())
+		roots := x509.NewCertPool()
+		roots.AppendCertsFromPEM(text)
+		_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, DNSName: "a.test"})
+		if err != nil || pair.Leaf.Equal(last) == changes || last != nil && !slices.Equal(last.RawSubjectPublicKeyInfo, pair.Leaf.RawSubjectPublicKeyInfo) {
+			t.Fatalf("%s: %v, from %s", what, err, pair.Leaf.Issuer)
+		}
+		last = pair.Leaf
+	}
+	step("the first start", nil, 0, true)
+	files.Names = append(files.Names, "b.test")
+	step("without a CA", nil, 100, false)
+	step("the switch", ca, 0, true)
+	step("a week later", ca, 7, false)
+	files.Names = append(files.Names, "c.test")
+	step("a new name", ca, 0, true)
+	step("a month later", ca, 31, true)
+	k.Seal()
+	step("sealed for two years", ca, 730, false)
+	step("sealed for three", ca, 365, true)
+}

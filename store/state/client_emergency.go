@@ -1,0 +1,91 @@
+package state
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"time"
+
+	"gatehouse/store/command"
+)
+
+const (
+	// emergencyPerson stands for all emergency credentials in the four-eyes check, because whoever can issue one can
+	// issue any number.
+	emergencyPerson = "emergency"
+	// emergencyAlarmPeriod outlasts any weekend.
+	emergencyAlarmPeriod = 7 * 24 * time.Hour
+)
+
+// noteEmergency records an emergency credential in its tenant's row, for the alarm.
+func (a *applier) noteEmergency() error {
+	t, err := a.loadTenant()
+	if err != nil {
+		return err
+	}
+	t.EmergencyNs = a.monotonicTime()
+	return a.store(tenants, key(a.Tenant), t)
+}
+
+// personsBehind returns a credential's holder, and then its issuers after a time. unproven is set if one of them is an
+// emergency credential whose secret was made after that time: its holder may be the administrator who made the secret.
+func (a *applier) personsBehind(id string, ns int64) (persons []string, unproven bool, err error) {
+	issuers, err := a.issuersSince(id, ns)
+	if err != nil {
+		return nil, false, err
+	}
+	persons = append([]string{id}, issuers...)
+	for i, one := range persons {
+		c, err := loadOptional[command.Client](a, clients, key(a.Tenant, one))
+		if err != nil {
+			return nil, false, err
+		}
+		if since := c.GetEmergencySecretNs(); since != 0 {
+			persons[i], unproven = emergencyPerson, unproven || since > ns
+		}
+	}
+	return persons, unproven, nil
+}
+
+// RecoverySecretSince returns since when the cluster has a backup's recovery secret, or 0 if the backup was disabled.
+func RecoverySecretSince(b *command.Backup) int64 {
+	if b.GetSecretNs() != 0 || b.GetEnabledNs() == 0 {
+		return b.GetSecretNs()
+	}
+	return max(b.EnabledNs, b.SecretChangedNs) // a row from before version 6
+}
+
+// dateRecoverySecret keeps the age of a secret through a move or a restore of its backup.
+func (a *applier) dateRecoverySecret(next *command.Backup, before Backups) {
+	if !a.isVersionActive(sinceClusterTrust) {
+		return
+	}
+	next.SecretNs = a.monotonicTime()
+	for _, b := range before {
+		if since := RecoverySecretSince(b); since != 0 && bytes.Equal(b.Receiver, next.Receiver) {
+			next.SecretNs = min(next.SecretNs, since)
+		}
+	}
+}
+
+// CoolingOff returns how long a tenant's credentials stay tied to their issuers.
+func (v *View) CoolingOff(tenant string) (time.Duration, error) {
+	s, err := loadOptional[command.Standing](v, policyStatuses, key(tenant, Settings))
+	if err != nil {
+		return 0, err
+	}
+	p, err := loadOptional[command.Policy](v, policies, policyKey(tenant, Settings, s.GetNumber()))
+	return coolingOffPeriod(p), err
+}
+
+// DescribeEmergencies lists the tenants that got an emergency credential in the last week, or returns "".
+func (v *View) DescribeEmergencies() (string, error) {
+	all, err := v.Tenants()
+	var found []string
+	for _, t := range all {
+		if t.EmergencyNs != 0 && v.Time()-t.EmergencyNs < int64(emergencyAlarmPeriod) {
+			found = append(found, fmt.Sprintf("tenant %s at %s", t.Id, time.Unix(0, t.EmergencyNs).UTC().Format(time.RFC3339)))
+		}
+	}
+	return strings.Join(found, ", "), err
+}

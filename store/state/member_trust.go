@@ -1,0 +1,66 @@
+package state
+
+import (
+	"bytes"
+	"crypto/sha256"
+
+	"gatehouse/store/command"
+)
+
+var (
+	metaAPIAuthority = []byte(APIAuthorityRow)
+	metaSealPolicy   = []byte("seal_policy")
+)
+
+// sinceClusterTrust is the version from which the API's CA, the seal policy and emergency credentials exist.
+const sinceClusterTrust = 6
+
+// setAPIAuthority introduces the next CA of the API's certificates, or activates it. An introduced CA is never
+// replaced, because clients may trust it already.
+func (a *applier) setAPIAuthority(p *command.SetAPIAuthority) error {
+	if (p.Next == nil) == (len(p.Activate) == 0) || p.Next != nil && !isValidCA(p.Next) {
+		return refuse(Malformed)
+	}
+	row, err := loadOptional[command.Authority](a, meta, metaAPIAuthority)
+	if err != nil {
+		return err
+	}
+	a.answer.Id = AuthorityID
+	switch sum := sha256.Sum256(row.GetNextCertificate()); {
+	case p.Next != nil && row.GetNextKey() == nil:
+		row = &command.Authority{Certificate: row.GetCertificate(), Key: row.GetKey(), NextCertificate: p.Next.Certificate, NextKey: p.Next.Key}
+	case row.GetNextKey() != nil && bytes.Equal(p.Activate, sum[:]):
+		row = &command.Authority{Certificate: row.NextCertificate, Key: row.NextKey}
+	default:
+		return refuse(AuthorityChanged)
+	}
+	return a.store(meta, metaAPIAuthority, row)
+}
+
+func isValidCA(a *command.Authority) bool {
+	return len(a.Certificate) > 0 && len(a.Key) > 0 && max(len(a.Certificate), len(a.Key)) <= maxCASize
+}
+
+// APIAuthority returns the CA of the API's certificates, or nil if the nodes sign their own.
+func (v *View) APIAuthority() (*command.Authority, error) {
+	return loadOptional[command.Authority](v, meta, metaAPIAuthority)
+}
+
+func (a *applier) setSealPolicy(p *command.SealPolicy) error {
+	a.answer.Id = string(metaSealPolicy)
+	if !p.RequireHsm {
+		a.del(meta, metaSealPolicy)
+		return nil
+	}
+	return a.store(meta, metaSealPolicy, p)
+}
+
+// RequiresHSM reports whether every node must have an HSM slot and no key file.
+func (v *View) RequiresHSM() (bool, error) {
+	p, err := loadOptional[command.SealPolicy](v, meta, metaSealPolicy)
+	return p.GetRequireHsm(), err
+}
+
+// SupportsClusterTrust reports whether the active version allows the API's CA, the cluster's shares, the seal policy and
+// emergency credentials.
+func (v *View) SupportsClusterTrust() bool { return v.Version() >= sinceClusterTrust }
