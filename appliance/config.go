@@ -38,7 +38,7 @@ type Config struct {
 	// moved to. By default it is created next to the data directory, so that a copy of the directory does not
 	// include it, and later starts use the previous path.
 	SealFile string
-	// HSM names the token for HSM slots and tenants' keys. The node sets its LoginFile and Counter.
+	// HSM names the token for HSM slots and tenants' keys. The node sets its LoginFile, Counter and MayRollBack.
 	HSM hsm.Config
 	// Engine.Pack is the pack of --models, unless it is the first of Builtin.
 	Engine engine.Config
@@ -93,6 +93,8 @@ type Config struct {
 	// ProviderNetworks are the networks in which a tenant's identity provider may be (default: private
 	// networks).
 	ProviderNetworks egress.Networks
+	// ProviderProxies names the hosts of identity providers that are reached through a proxy.
+	ProviderProxies egress.Proxies
 	// RaftSlack multiplies the times after which a leader counts as lost. Only tests set it, which share their cores.
 	RaftSlack int
 	// EgressDialer connects to webhooks, connectors and identity providers. Only tests set it.
@@ -109,14 +111,14 @@ type Config struct {
 func (n *Node) supportSettings() map[string]string {
 	return map[string]string{
 		"data": n.Data, "listen": n.Listen, "names": strings.Join(n.Names, " "), "certificate": n.Certificate, "seal_file": n.SealFile,
-		"hsm_library": n.HSM.Library, "hsm_token": n.HSM.Token, "hsm_pin_file": n.HSM.PINFile,
+		"hsm_library": n.HSM.Library, "hsm_token": n.HSM.Token, "hsm_slot": n.HSM.Slot, "hsm_pin_file": n.HSM.PINFile,
 		"peer": n.Peer, "peer_listen": n.PeerListen, "node_name": n.Name,
 		"zone": n.Location.Zone, "site": n.Location.Site, "country": n.Location.Country,
 		"queue": fmt.Sprint(n.Queue), "stall": n.Stall.String(), "reserve_bytes": fmt.Sprint(n.Reserve), "workers": fmt.Sprint(n.engine.Workers()),
 		"applicant_days": fmt.Sprint(n.Attempts.Keep.Hours() / 24), "applicant_documents": fmt.Sprint(n.Attempts.Documents),
 		"accept_specimens": fmt.Sprint(n.AcceptSpecimens), "demo": fmt.Sprint(n.Demo), "fonts_dir": n.FontsDir,
 		"forward": strings.Join(n.Forward, " "), "webhook_allow": fmt.Sprint(n.WebhookNetworks),
-		"webhook_ca": n.WebhookAuthority, "provider_allow": fmt.Sprint(n.ProviderNetworks),
+		"webhook_ca": n.WebhookAuthority, "provider_allow": fmt.Sprint(n.ProviderNetworks), "provider_proxy": fmt.Sprint(n.ProviderProxies),
 		"capture": n.Capture.Listen, "capture_url": n.Capture.URL, "capture_certificate": n.Capture.Certificate, "capture_proxy": fmt.Sprint(n.Capture.Proxies),
 		"processors": fmt.Sprint(runtime.NumCPU()), "gomaxprocs": fmt.Sprint(runtime.GOMAXPROCS(0)),
 	}

@@ -70,6 +70,31 @@ func TestHSMKeyFollowsTheRootKey(t *testing.T) {
 	}
 }
 
+func TestHSMSlotInOtherVendorsTokens(t *testing.T) {
+	token := hsmtest.New(t)
+	m := keys.HSMKey{Token: token.Client()}
+	for _, vendor := range []hsmtest.Fault{hsmtest.ZeroIV, hsmtest.AppendedIV, hsmtest.NoGCM} {
+		end, h := token.Inject(vendor), create(t)
+		a, _ := h.tenant(t, "ten_a")
+		h.useHSM(t, m)
+		before := h.copied(t)
+		must(t, unsealCopy(t, before, m))
+		h.endEpoch(t, a)
+		h.refresh(t, m.Token)
+		must(t, unsealCopy(t, h.dir, m))
+		want(t, string(vendor)+": a copy from before the erasure", unsealCopy(t, before, m), hsm.ErrKeyGone)
+		end()
+	}
+}
+
+// Release 0.4.0 wrote testdata/hsm, with this key in its token.
+func TestGoldenHSMSlot(t *testing.T) {
+	token := hsmtest.New(t)
+	token.ImportKnownKey("golden", "the golden key of exactly 32 B..")
+	old := &home{dir: "testdata/hsm"}
+	must(t, unsealCopy(t, old.copied(t), keys.HSMKey{Token: token.Client()}))
+}
+
 func TestKeyOfTheBankIsKept(t *testing.T) {
 	token, h := hsmtest.New(t), create(t)
 	m := keys.HSMKey{Token: token.Client(), Label: "bank-key"}

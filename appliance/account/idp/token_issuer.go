@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"net/url"
 	"strings"
 	"unicode/utf8"
 
@@ -37,17 +38,20 @@ func (s *Tokens) Issuer(c access.Caller) (issuer *command.TokenIssuer, err error
 // with the defaults, and stores it only if its keys can be read.
 func (s *Tokens) SetIssuer(ctx context.Context, c access.Caller, next *command.TokenIssuer) error {
 	next.Claim, next.CreatedBy, next.CreatedNs = cmp.Or(next.Claim, defaultClaim), c.Client, s.Now().UnixNano()
-	address, err := ParseURL("issuer", next.Issuer)
-	if err != nil {
-		return err
-	}
 	if err := cmp.Or(checkSettings(next), s.checkState(c, next)); err != nil {
 		return err
 	}
 	if err := s.checkKeys(ctx, next); err != nil {
 		return err
 	}
-	err = s.proposeIssuer(ctx, c, next, map[string]string{"change": "token issuer set", "host": address.Host})
+	if err := s.checkState(c, next); err != nil { // discovery may have changed the issuer
+		return err
+	}
+	facts := map[string]string{"change": "token issuer set"}
+	if address, err := url.Parse(next.Issuer); err == nil && address.Host != "" {
+		facts["host"] = address.Host
+	}
+	err := s.proposeIssuer(ctx, c, next, facts)
 	if errors.Is(err, problem.New(problem.Exists, "")) {
 		return problem.New(problem.Exists, "another tenant accepts this issuer's tokens for this audience").WithField("audience").
 			WithAdvice("give each tenant an audience of its own")
@@ -67,6 +71,9 @@ func (s *Tokens) proposeIssuer(ctx context.Context, c access.Caller, next *comma
 	return err
 }
 
+// isIssuerName reports whether s can be the claim iss, which need not be an address (RFC 7519, 4.1.1).
+func isIssuerName(s string) bool { return s != "" && len(s) <= maxURL && IsVisibleASCII(s) }
+
 func checkSettings(n *command.TokenIssuer) error {
 	for _, v := range []struct{ field, text string }{{"audience", n.Audience}, {"claim", n.Claim}} {
 		if v.text == "" || len(v.text) > maxValue || !IsVisibleASCII(v.text) {
@@ -74,6 +81,8 @@ func checkSettings(n *command.TokenIssuer) error {
 		}
 	}
 	switch {
+	case !isIssuerName(n.Issuer):
+		return problem.New(problem.BadValue, "issuer must have 1 to %d visible ASCII characters", maxURL).WithField("issuer")
 	case n.Keys != "" && n.KeysUrl != "":
 		return problem.New(problem.BadValue, "give either keys or keys_url, not both").WithField("keys")
 	case len(n.Keys) > maxDocument || len(n.Authority) > maxDocument || !utf8.ValidString(n.Keys+n.Authority):
@@ -114,7 +123,7 @@ func (s *Tokens) checkKeys(ctx context.Context, n *command.TokenIssuer) error {
 		return err
 	}
 	if n.KeysUrl == "" {
-		if n.KeysUrl, err = discoverKeys(ctx, client, n.Issuer); err != nil {
+		if err := discover(ctx, client, n); err != nil {
 			return err
 		}
 	}
@@ -127,25 +136,36 @@ func (s *Tokens) checkKeys(ctx context.Context, n *command.TokenIssuer) error {
 	return nil
 }
 
-// discoverKeys returns the address of the keys from an issuer's OpenID Connect discovery document.
-func discoverKeys(ctx context.Context, client *http.Client, issuer string) (string, error) {
+// discover sets the address of an issuer's keys from its OpenID Connect discovery document. AD FS gives its access
+// tokens another issuer than its ID tokens (MS-OIDCE: access_token_issuer). n may name either, and gets the former.
+func discover(ctx context.Context, client *http.Client, n *command.TokenIssuer) error {
 	bad := func(format string, args ...any) error {
 		return problem.New(problem.BadValue, format, args...).WithField("issuer").
 			WithAdvice("check the issuer's address, or name its keys with keys_url or keys")
 	}
-	body, err := get(ctx, client, strings.TrimSuffix(issuer, "/")+"/.well-known/openid-configuration")
+	address := n.Issuer
+	if service, ok := strings.CutSuffix(address, "/adfs/services/trust"); ok { // only a name, by default with http://
+		address = strings.Replace(service, "http://", "https://", 1) + "/adfs"
+	}
+	if _, err := ParseURL("issuer", address); err != nil {
+		return err
+	}
+	body, err := get(ctx, client, strings.TrimSuffix(address, "/")+"/.well-known/openid-configuration")
 	if err != nil {
-		return "", bad("the issuer's discovery document cannot be fetched: %v", err)
+		return bad("the issuer's discovery document cannot be fetched: %v", err)
 	}
 	var found struct {
-		Issuer string `json:"issuer"`
-		Keys   string `json:"jwks_uri"`
+		Issuer       string `json:"issuer"`
+		AccessTokens string `json:"access_token_issuer"`
+		Keys         string `json:"jwks_uri"`
 	}
-	switch {
-	case json.Unmarshal(body, &found) != nil || found.Keys == "":
-		return "", bad("the issuer's discovery document is not JSON with a jwks_uri")
-	case found.Issuer != issuer:
-		return "", bad("the provider calls itself %.200q; the issuer must be exactly that", found.Issuer)
+	if json.Unmarshal(body, &found) != nil || found.Keys == "" {
+		return bad("the issuer's discovery document is not JSON with a jwks_uri")
 	}
-	return found.Keys, nil
+	issuer := cmp.Or(found.AccessTokens, found.Issuer)
+	if n.Issuer != found.Issuer && n.Issuer != issuer || !isIssuerName(issuer) {
+		return bad("the provider calls itself %.200q; the issuer must be exactly that", issuer)
+	}
+	n.Issuer, n.KeysUrl = issuer, found.Keys
+	return nil
 }

@@ -72,7 +72,7 @@ func (s *Tokens) keyCacheOf(t *command.Tenant) (k *keyCache, err error) {
 }
 
 func (s *Tokens) newClient(issuer *command.TokenIssuer) (*http.Client, error) {
-	t, err := NewTransport(s.Allow, s.Dialer, issuer.Authority, s.Now)
+	t, err := NewTransport(s.Allow, s.Proxies, s.Dialer, issuer.Authority, s.Now)
 	if err != nil {
 		return nil, err
 	}
@@ -203,7 +203,7 @@ func get(ctx context.Context, client *http.Client, address string) ([]byte, erro
 	response, err := client.Do(r)
 	switch untrusted := (*tls.CertificateVerificationError)(nil); {
 	case errors.Is(err, egress.ErrForbidden):
-		return nil, fmt.Errorf("the node may not connect to %s: allow its network with 'gatehouse run --provider-allow'", r.URL.Host)
+		return nil, fmt.Errorf("the node may not connect to %s: %s", r.URL.Host, ForbiddenAdvice)
 	case errors.As(err, &untrusted):
 		return nil, fmt.Errorf("the node does not trust the certificate of %s (%w): add its CA with --authority", r.URL.Host, untrusted.Err)
 	case err != nil:

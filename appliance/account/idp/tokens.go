@@ -23,8 +23,9 @@ import (
 // TokenConfig holds the dependencies of a Service.
 type TokenConfig struct {
 	proposal.Backend
-	Allow  egress.Networks // from which signing keys may be fetched; nil means egress.PrivateNetworks
-	Dialer egress.Dialer
+	Allow   egress.Networks // from which signing keys may be fetched; nil means egress.PrivateNetworks
+	Proxies egress.Proxies
+	Dialer  egress.Dialer
 }
 
 // Tokens authenticates API clients by the OAuth2 access tokens (JWT) of the bank's identity provider. It must never

@@ -13,6 +13,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -20,6 +21,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -83,6 +85,8 @@ func newBank(t testing.TB) *bank {
 			w.WriteHeader(http.StatusBadGateway)
 		case r.URL.Path == "/keys":
 			fmt.Fprint(w, keySet(b.published...))
+		case r.URL.Path == "/adfs/.well-known/openid-configuration":
+			fmt.Fprintf(w, `{"issuer":"https://%s/adfs","access_token_issuer":"http://%[1]s/adfs/services/trust","jwks_uri":"https://%[1]s/keys"}`, r.Host)
 		default:
 			fmt.Fprintf(w, `{"issuer":"https://%s","jwks_uri":"https://%[1]s/keys"}`, r.Host)
 		}
@@ -337,6 +341,8 @@ func TestBadSettingsAreRefused(t *testing.T) {
 	b := newBank(t)
 	for says, change := range map[string]func(*command.TokenIssuer){
 		"must begin with https":   func(n *command.TokenIssuer) { n.Issuer = "http://login.bank.example" },
+		"issuer must have":        func(n *command.TokenIssuer) { n.Issuer, n.Keys = "two words", keySet(b.key.Public()) },
+		"keys_url must begin":     func(n *command.TokenIssuer) { n.KeysUrl = "http://login.bank.example/keys" },
 		"calls itself":            func(n *command.TokenIssuer) { n.Issuer += "/" },
 		"does not trust":          func(n *command.TokenIssuer) { n.Authority = "" },
 		"audience must":           func(n *command.TokenIssuer) { n.Audience = "two words" },
@@ -355,6 +361,75 @@ func TestBadSettingsAreRefused(t *testing.T) {
 	wantProblem(t, elsewhere.SetIssuer(t.Context(), admin(kyctest.Bank), b.settings("api")), problem.BadValue, "--provider-allow")
 	old := &bank{Cluster: kyctest.NewAt(t, 4), network: b.network}
 	wantProblem(t, old.newService().SetIssuer(t.Context(), admin(kyctest.Bank), b.settings("api")), problem.ClusterState, "finalised")
+}
+
+func TestIssuerOfADFS(t *testing.T) {
+	b := newBank(t)
+	name := "http://" + b.server.Listener.Addr().String() + "/adfs/services/trust"
+	for how, change := range map[string]func(*command.TokenIssuer){
+		"name":     func(*command.TokenIssuer) {},
+		"address":  func(n *command.TokenIssuer) { n.Issuer = b.server.URL + "/adfs" },
+		"keys":     func(n *command.TokenIssuer) { n.Keys = keySet(b.key.Public()) },
+		"keys-url": func(n *command.TokenIssuer) { n.KeysUrl = b.server.URL + "/keys" },
+	} {
+		n := b.settings(how)
+		n.Issuer = name
+		change(n)
+		b.set(kyctest.Bank, n)
+		b.accepts(b.token(claims{"iss": name, "aud": how, "sub": nil, "appid": "teller"}))
+		b.refuses(b.token(claims{"iss": b.server.URL + "/adfs", "aud": how}), problem.Unauthorized, "issuer") // that of its ID tokens
+	}
+	n := b.settings("api")
+	n.Issuer, n.Keys = "urn:bank:sts", keySet(b.key.Public())
+	b.set(kyctest.Bank, n)
+	b.accepts(b.token(claims{"iss": "urn:bank:sts"}))
+}
+
+func TestOnlyNamedHostsGoThroughTheProxy(t *testing.T) {
+	b := newBank(t)
+	var refuse atomic.Bool
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodConnect || r.Host != "example.com:443" { // the name in the test server's certificate
+			t.Errorf("the proxy was asked for %s %s", r.Method, r.Host)
+		}
+		if refuse.Load() {
+			w.WriteHeader(http.StatusProxyAuthRequired)
+			return
+		}
+		near, _, err := http.NewResponseController(w).Hijack()
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer near.Close()
+		far := b.network.Dialer().InMemory(netip.MustParseAddrPort(b.server.Listener.Addr().String()))
+		defer far.Close()
+		fmt.Fprint(near, "HTTP/1.1 200 OK\r\n\r\n")
+		go io.Copy(far, near)
+		io.Copy(near, far)
+	}))
+	defer proxy.Close()
+	b.network.Admit(proxy.Listener.Addr().String())
+	b.network.Resolve("example.com", "192.0.2.1")
+	b.network.Resolve("other.example.com", "192.0.2.1")
+	b.service = b.newService(netip.MustParsePrefix("10.0.0.0/8"))
+	if err := b.service.Proxies.Add("Example.com=" + proxy.URL); err != nil {
+		t.Fatal(err)
+	}
+	set := func(issuer string) error {
+		n := b.settings("api")
+		n.Issuer = issuer
+		return b.service.SetIssuer(t.Context(), admin(kyctest.Bank), n)
+	}
+	if err := set("https://example.com"); err != nil {
+		t.Fatal(err)
+	}
+	b.accepts(b.token(claims{"iss": "https://example.com"}))
+	for _, issuer := range []string{"https://other.example.com", "https://example.com:8443", proxy.URL} {
+		wantProblem(t, set(issuer), problem.BadValue, "--provider-proxy")
+	}
+	refuse.Store(true)
+	wantProblem(t, set("https://example.com"), problem.BadValue, "answered with status 407")
 }
 
 // FuzzToken signs foreign claims, so that they reach every check, and also sends the bytes as a token and as keys.

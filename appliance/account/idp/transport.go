@@ -21,28 +21,30 @@ const (
 	Timeout = 10 * time.Second
 	// maxResponse limits a response, in bytes. Key sets and discovery documents are a few KB.
 	maxResponse = 1 << 20
+	// ForbiddenAdvice says what to do about egress.ErrForbidden.
+	ForbiddenAdvice = "the node's operator can allow the network with 'gatehouse run --provider-allow', or name a proxy with --provider-proxy"
 )
 
-// Transport is an HTTP transport that connects only to allowed networks.
+// Transport is an HTTP transport that connects only to allowed networks, and to the hosts that have a proxy.
 type Transport struct {
-	http.RoundTripper
-	now func() time.Time
+	direct, proxied *http.Transport
+	proxies         egress.Proxies
+	now             func() time.Time
 
 	mu  sync.Mutex
 	off time.Duration // offset of our clock from the last response's Date
 }
 
 // NewTransport returns a Transport that trusts the host's CAs and those in authority, which is PEM.
-func NewTransport(allow egress.Networks, dialer egress.Dialer, authority string, now func() time.Time) (*Transport, error) {
+func NewTransport(allow egress.Networks, proxies egress.Proxies, dialer egress.Dialer, authority string, now func() time.Time) (*Transport, error) {
 	roots, err := x509.SystemCertPool()
 	if err != nil {
 		return nil, err
 	}
-	roots.AppendCertsFromPEM([]byte(authority))                // the PEM was validated when it was stored
-	return &Transport{now: now, RoundTripper: &http.Transport{ // no Proxy: it would hide the destination
-		DialContext: allow.Restrict(dialer), TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
-		DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10,
-	}}, nil
+	roots.AppendCertsFromPEM([]byte(authority)) // the PEM was validated when it was stored
+	direct := &http.Transport{DialContext: allow.Restrict(dialer), TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+		DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10}
+	return &Transport{direct: direct, proxied: proxies.Tunnel(direct, dialer), proxies: proxies, now: now}, nil
 }
 
 // ClientContext returns a context that makes the OIDC and OAuth2 libraries use this transport.
@@ -57,7 +59,11 @@ func (l *Transport) Client() *http.Client {
 
 // RoundTrip records the provider's clock offset and limits the size of the response.
 func (l *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	a, err := l.RoundTripper.RoundTrip(r)
+	route := l.direct
+	if l.proxies.For(r.URL) != nil {
+		route = l.proxied
+	}
+	a, err := route.RoundTrip(r)
 	if err != nil {
 		return nil, err
 	}

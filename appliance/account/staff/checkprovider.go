@@ -118,7 +118,7 @@ func connectionFinding(err error) (f ProviderFinding, found bool) {
 	}
 	f = ProviderFinding{Field: "issuer", Text: fmt.Sprintf("the node gets no answer from %.200s: %v", request.URL, request.Err)}
 	if errors.Is(err, egress.ErrForbidden) {
-		f.Text += "; the node's operator can allow the network with 'gatehouse run --provider-allow'"
+		f.Text += "; " + idp.ForbiddenAdvice
 	}
 	return f, true
 }

@@ -116,7 +116,7 @@ func (s *Service) newProvider(t *command.Tenant, row *command.Provider) (one *pr
 		}
 		one.secret = string(b)
 	}
-	one.transport, err = idp.NewTransport(s.Allow, s.Dialer, row.Authority, s.Now)
+	one.transport, err = idp.NewTransport(s.Allow, s.Proxies, s.Dialer, row.Authority, s.Now)
 	return one, err
 }
 
@@ -219,7 +219,7 @@ func (p *provider) explainError(err error) *problem.Problem {
 	switch off := p.transport.Skew(); {
 	case errors.Is(err, egress.ErrForbidden):
 		bad.Detail = fmt.Sprintf("the node may not connect to %s", p.row.Name)
-		bad.Next = "the node's operator can allow the network with 'gatehouse run --provider-allow'"
+		bad.Next = idp.ForbiddenAdvice
 	case errors.As(err, &untrusted):
 		bad.Detail = fmt.Sprintf("the node does not trust the certificate of %s: %v", p.row.Name, untrusted.Err)
 		bad.Next = "if the bank's own CA issued the certificate, add the CA with 'gatehouse user provider set --authority'"

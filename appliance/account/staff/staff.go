@@ -46,9 +46,10 @@ const (
 // Config configures a Service. Zero fields take the defaults in parentheses.
 type Config struct {
 	proposal.Backend
-	Allow  egress.Networks // networks a provider may be in (egress.PrivateNetworks)
-	Dialer egress.Dialer
-	Pause  time.Duration // duration of a failed sign-in (1 s)
+	Allow   egress.Networks // networks a provider may be in (egress.PrivateNetworks)
+	Proxies egress.Proxies
+	Dialer  egress.Dialer
+	Pause   time.Duration // duration of a failed sign-in (1 s)
 	// DemoSecret opens the demo sign-in. It is empty unless the node runs as a demo.
 	DemoSecret string
 }

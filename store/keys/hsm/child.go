@@ -63,7 +63,7 @@ func (s *session) respond(q request) (r response) {
 	var err error
 	switch q.Op {
 	case opOpen:
-		r.Token, err = s.open(q.Library, q.Label)
+		r.Token, err = s.open(q.Library, q.Label, q.Slot)
 	case opLogin:
 		err = s.login(q.Data)
 	case opEncrypt:

@@ -46,9 +46,15 @@ func New(c Config) (*Client, error) {
 // Token returns the label of the client's token.
 func (c *Client) Token() string { return c.config.Token }
 
-// Encrypt encrypts plaintext with AES-GCM under the key with the given label. The result includes the IV.
+// Encrypt encrypts and authenticates plaintext under the key with the given label, in a way that the token accepts.
+// The result says which. Only Decrypt proves that the token also reverses it.
 func (c *Client) Encrypt(ctx context.Context, label string, plaintext, aad []byte) ([]byte, error) {
-	return c.call(ctx, request{Op: opEncrypt, Label: label, Data: plaintext, AAD: aad})
+	ciphertext, err := c.call(ctx, request{Op: opEncrypt, Label: label, Data: plaintext, AAD: aad})
+	if bytes.HasPrefix(ciphertext, []byte(formMark)) && c.config.MayRollBack != nil && c.config.MayRollBack() {
+		return nil, fmt.Errorf("%w: the previous release cannot read what token %q encrypts: finalise the upgrade first, with 'gatehouse cluster finalise'",
+			ErrUnavailable, c.config.Token)
+	}
+	return ciphertext, err
 }
 
 // Decrypt reverses Encrypt. It tries every key with the label, and returns ErrKeyGone if none decrypts ciphertext.

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -47,6 +48,7 @@ const (
 type Config struct {
 	Library string // absolute path of the vendor's PKCS#11 library
 	Token   string // label of the token
+	Slot    string // optional number of the token's PKCS#11 slot, for tokens that share a label
 	PINFile string // file with the user PIN, which is read again for each login
 
 	// Timeout limits each call to the library. Zero means 30 seconds.
@@ -60,10 +62,14 @@ type Config struct {
 	LoginFile string
 	// Counter counts the logins of all nodes. If it is nil, they are counted in LoginFile.
 	Counter Counter
+	// MayRollBack reports whether release 0.4.0 may still have to read what is encrypted now. Nil means that it will not.
+	MayRollBack func() bool
 }
 
 // IsSet reports whether any part of a token's address is given.
-func (c Config) IsSet() bool { return c.Library != "" || c.Token != "" || c.PINFile != "" }
+func (c Config) IsSet() bool {
+	return c.Library != "" || c.Token != "" || c.Slot != "" || c.PINFile != ""
+}
 
 // Validate checks the form of the settings. It reads no file, because a node must start while its HSM is away.
 func (c Config) Validate() error {
@@ -75,7 +81,20 @@ func (c Config) Validate() error {
 	case !isLabel(c.Token, maxTokenLabel):
 		return fmt.Errorf("--hsm-token %.40q is not a token label: give 1 to %d bytes of printable text", c.Token, maxTokenLabel)
 	}
+	if _, ok := parseSlot(c.Slot); !ok && c.Slot != "" {
+		return fmt.Errorf("--hsm-slot %.40q is not a slot's number: give one such as 3 or 0x1f", c.Slot)
+	}
 	return nil
+}
+
+// parseSlot reads a slot's number as vendors' tools print it: in decimal, or in hexadecimal after 0x.
+func parseSlot(text string) (uint, bool) {
+	base := 10
+	if digits, ok := strings.CutPrefix(text, "0x"); ok {
+		text, base = digits, 16
+	}
+	n, err := strconv.ParseUint(text, base, 0)
+	return uint(n), err == nil
 }
 
 // CheckLabel returns ErrLabel unless label can name a key.
@@ -101,4 +120,16 @@ type Token struct {
 	// FinalTry reports that one more wrong PIN locks the token.
 	FinalTry bool
 	Locked   bool
+	// Lacks holds the mechanisms that the token's list omits.
+	Lacks []Mechanism
 }
+
+// Mechanism is the name of a PKCS#11 mechanism.
+type Mechanism string
+
+// The mechanisms that this package uses.
+const (
+	GCM    Mechanism = "CKM_AES_GCM"
+	CBC    Mechanism = "CKM_AES_CBC" // only if the token refuses GCM
+	KeyGen Mechanism = "CKM_AES_KEY_GEN"
+)

@@ -38,9 +38,9 @@ const (
 )
 
 type request struct {
-	Op             operation
-	Library, Label string
-	Data, AAD      []byte
+	Op                   operation
+	Library, Label, Slot string
+	Data, AAD            []byte
 }
 
 // fault classifies a failure in the child.
@@ -87,7 +87,7 @@ func openToken(ctx context.Context, c Config) (*process, Token, error) {
 	if err != nil {
 		return nil, Token{}, fmt.Errorf("%w: the process for its library cannot be started: %w", ErrUnavailable, err)
 	}
-	r, err := p.exchange(ctx, request{Op: opOpen, Library: c.Library, Label: c.Token})
+	r, err := p.exchange(ctx, request{Op: opOpen, Library: c.Library, Label: c.Token, Slot: c.Slot})
 	if err != nil {
 		p.kill()
 		return nil, Token{}, err

@@ -2,7 +2,6 @@ package hsm
 
 import (
 	"cmp"
-	"crypto/rand"
 	"errors"
 	"os"
 	"slices"
@@ -10,15 +9,8 @@ import (
 	"github.com/miekg/pkcs11"
 )
 
-// AES-GCM is used with the IV and tag sizes that SP 800-38D recommends.
-const (
-	keyBytes = 32
-	ivBytes  = 12
-	tagBytes = 16
-
-	// errAEADDecryptFailed is CKR_AEAD_DECRYPT_FAILED, which PKCS#11 3.0 added.
-	errAEADDecryptFailed = 0x42
-)
+// errAEADDecryptFailed is CKR_AEAD_DECRYPT_FAILED, which PKCS#11 3.0 added.
+const errAEADDecryptFailed = 0x42
 
 // session is the child's session on a token. Keys are looked up for each call, so that a withdrawn key is noticed.
 type session struct {
@@ -28,7 +20,7 @@ type session struct {
 	handle  pkcs11.SessionHandle
 }
 
-func (s *session) open(library, token string) (Token, error) {
+func (s *session) open(library, token, slot string) (Token, error) {
 	s.token = token
 	if _, err := os.Stat(library); err != nil {
 		return Token{}, faultf(faultDevice, "%v: set --hsm-library to the vendor's PKCS#11 library", err)
@@ -39,7 +31,7 @@ func (s *session) open(library, token string) (Token, error) {
 	if err := s.library.Initialize(); err != nil {
 		return Token{}, err
 	}
-	info, err := s.findToken()
+	info, err := s.findToken(slot)
 	if err != nil {
 		return Token{}, err
 	}
@@ -48,29 +40,49 @@ func (s *session) open(library, token string) (Token, error) {
 	}
 	return Token{Manufacturer: info.ManufacturerID, Model: info.Model, MinPIN: info.MinPinLen, MaxPIN: info.MaxPinLen,
 		CountLow: info.Flags&pkcs11.CKF_USER_PIN_COUNT_LOW != 0, FinalTry: info.Flags&pkcs11.CKF_USER_PIN_FINAL_TRY != 0,
-		Locked: info.Flags&pkcs11.CKF_USER_PIN_LOCKED != 0}, err
+		Locked: info.Flags&pkcs11.CKF_USER_PIN_LOCKED != 0, Lacks: s.missingMechanisms()}, err
 }
 
-// findToken finds the token by its label, because slot numbers change between restarts.
-func (s *session) findToken() (found pkcs11.TokenInfo, err error) {
+// findToken finds the token by its label, because slot numbers can change between restarts. A slot only narrows the
+// search, so the PIN never goes to another token that has taken its number.
+func (s *session) findToken(only string) (found pkcs11.TokenInfo, err error) {
 	slots, err := s.library.GetSlotList(true)
 	if err != nil {
 		return found, err
 	}
-	matches := 0
+	wanted, narrowed := parseSlot(only)
+	var matches []uint
 	for _, slot := range slots {
 		if info, err := s.library.GetTokenInfo(slot); err == nil && info.Label == s.token {
-			s.slot, found = slot, info
-			matches++
+			if matches = append(matches, slot); !narrowed || slot == wanted {
+				s.slot, found = slot, info
+			}
 		}
 	}
-	switch matches {
-	case 0:
+	switch {
+	case len(matches) == 0:
 		return found, faultf(faultDevice, "token %q is not present: connect the HSM, or correct --hsm-token", s.token)
-	case 1:
-		return found, nil
+	case narrowed && !slices.Contains(matches, wanted):
+		return found, faultf(faultDevice, "token %q is not in slot %s, but in %d: connect the HSM, or correct --hsm-slot", s.token, only, matches)
+	case !narrowed && len(matches) > 1:
+		return found, faultf(faultDevice, "the tokens in the slots %d have the label %q: choose one with --hsm-slot", matches, s.token)
 	}
-	return found, faultf(faultDevice, "%d tokens have the label %q: give each its own label", matches, s.token)
+	return found, nil
+}
+
+// missingMechanisms returns the mechanisms of this package that the token does not list, or nil if it gives no list.
+func (s *session) missingMechanisms() (missing []Mechanism) {
+	listed, err := s.library.GetMechanismList(s.slot)
+	if err != nil || len(listed) == 0 {
+		return nil
+	}
+	for name, kind := range map[Mechanism]uint{GCM: pkcs11.CKM_AES_GCM, CBC: pkcs11.CKM_AES_CBC, KeyGen: pkcs11.CKM_AES_KEY_GEN} {
+		if !slices.ContainsFunc(listed, func(m *pkcs11.Mechanism) bool { return m.Mechanism == kind }) {
+			missing = append(missing, name)
+		}
+	}
+	slices.Sort(missing)
+	return missing
 }
 
 func (s *session) login(pin []byte) error {
@@ -146,32 +158,13 @@ func (s *session) ambiguous(label string) error {
 	return faultf(faultRefused, "token %q has several keys with the label %q: give each its own label", s.token, label)
 }
 
-// encrypt returns the IV, followed by the ciphertext and its tag.
 func (s *session) encrypt(label string, plaintext, aad []byte) ([]byte, error) {
 	key, err := s.findKey(label)
 	if err != nil {
 		return nil, err
 	}
-	return s.encryptWith(key, plaintext, aad)
-}
-
-func (s *session) encryptWith(key pkcs11.ObjectHandle, plaintext, aad []byte) ([]byte, error) {
-	iv := make([]byte, ivBytes)
-	rand.Read(iv)
-	params := pkcs11.NewGCMParams(iv, aad, 8*tagBytes)
-	defer params.Free()
-	if err := s.library.EncryptInit(s.handle, gcm(params), key); err != nil {
-		return nil, err
-	}
-	ciphertext, err := s.library.Encrypt(s.handle, plaintext)
-	if err != nil {
-		return nil, err
-	}
-	// Some HSMs ignore the caller's IV and write their own into the parameters.
-	if iv = params.IV(); len(iv) != ivBytes || len(ciphertext) != len(plaintext)+tagBytes {
-		return nil, faultf(faultRefused, "token %q does not use AES-GCM with a 12-byte IV and a 16-byte tag: check its mechanism settings", s.token)
-	}
-	return append(iv, ciphertext...), nil
+	e, err := s.encryptWith(key, plaintext, aad)
+	return e.bytes(), err
 }
 
 // decrypt tries every key with the label, so that a second one neither hides a withdrawal nor causes one. The key is
@@ -191,7 +184,7 @@ func (s *session) decrypt(label string, ciphertext, aad []byte) ([]byte, error) 
 		case err == nil:
 			return plaintext, nil
 		case isForbidden(err):
-			gone = faultf(faultKeyGone, "key %q of token %q may not decrypt: allow it in the HSM", label, s.token)
+			gone = faultf(faultKeyGone, "key %q of token %q may not decrypt: allow that, and the mechanism that encrypted, in the HSM", label, s.token)
 		case !errors.Is(err, errOtherKey):
 			failed = err
 		}
@@ -203,16 +196,20 @@ var errOtherKey = errors.New("another key encrypted the data")
 
 // tryKey decrypts with one key. It returns errOtherKey if the token works and the key does not fit.
 func (s *session) tryKey(key pkcs11.ObjectHandle, ciphertext, aad []byte) ([]byte, error) {
-	if len(ciphertext) < ivBytes+tagBytes {
-		return nil, errOtherKey
+	e, err := parseEnvelope(ciphertext)
+	if err != nil {
+		return nil, err
 	}
-	plaintext, err := s.decryptWith(key, ciphertext, aad)
+	plaintext, err := s.decryptWith(key, e, aad)
+	if e.form == formCBC { // the token checks no tag, so none of its errors means a wrong key
+		return plaintext, err
+	}
 	// Some libraries report a wrong tag like a failure of the device. A round trip tells the two apart.
 	if !hasCode(err, pkcs11.CKR_ENCRYPTED_DATA_INVALID, pkcs11.CKR_ENCRYPTED_DATA_LEN_RANGE, errAEADDecryptFailed) &&
 		!(hasCode(err, pkcs11.CKR_GENERAL_ERROR, pkcs11.CKR_FUNCTION_FAILED) && s.answers(key)) {
 		return plaintext, err
 	}
-	if plaintext, err := s.decryptWith(key, ciphertext, aad); err == nil { // the failure was transient
+	if plaintext, err := s.decryptWith(key, e, aad); err == nil { // the failure was transient
 		return plaintext, nil
 	}
 	return nil, errOtherKey
@@ -223,26 +220,13 @@ func isForbidden(err error) bool {
 	return hasCode(err, pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_MECHANISM_INVALID)
 }
 
-func (s *session) decryptWith(key pkcs11.ObjectHandle, ciphertext, aad []byte) ([]byte, error) {
-	params := pkcs11.NewGCMParams(ciphertext[:ivBytes], aad, 8*tagBytes)
-	defer params.Free()
-	if err := s.library.DecryptInit(s.handle, gcm(params), key); err != nil {
-		return nil, err
-	}
-	return s.library.Decrypt(s.handle, ciphertext[ivBytes:])
-}
-
 // answers reports whether the token completes a round trip with a key, or says that the key may not make one.
 func (s *session) answers(key pkcs11.ObjectHandle) bool {
-	ciphertext, err := s.encryptWith(key, make([]byte, keyBytes), nil)
+	e, err := s.encryptWith(key, make([]byte, keyBytes), nil)
 	if err == nil {
-		_, err = s.decryptWith(key, ciphertext, nil)
+		_, err = s.decryptWith(key, e, nil)
 	}
 	return err == nil || isForbidden(err)
-}
-
-func gcm(params *pkcs11.GCMParams) []*pkcs11.Mechanism {
-	return []*pkcs11.Mechanism{pkcs11.NewMechanism(pkcs11.CKM_AES_GCM, params)}
 }
 
 func (s *session) generate(label string) error {
@@ -256,7 +240,10 @@ func (s *session) generate(label string) error {
 	for _, a := range []uint{pkcs11.CKA_EXTRACTABLE, pkcs11.CKA_WRAP, pkcs11.CKA_UNWRAP} {
 		template = append(template, pkcs11.NewAttribute(a, false))
 	}
-	_, err := s.library.GenerateKey(s.handle, []*pkcs11.Mechanism{pkcs11.NewMechanism(pkcs11.CKM_AES_KEY_GEN, nil)}, template)
+	_, err := s.library.GenerateKey(s.handle, mechanism(pkcs11.CKM_AES_KEY_GEN, nil), template)
+	if hasCode(err, pkcs11.CKR_MECHANISM_INVALID) {
+		return faultf(faultRefused, "token %q lacks %s: make an AES key with the vendor's tool, and name it with --hsm-key", s.token, KeyGen)
+	}
 	return err
 }
 

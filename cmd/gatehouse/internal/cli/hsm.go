@@ -12,6 +12,7 @@ import (
 func DefineHSM(fs *flag.FlagSet, c *hsm.Config) {
 	fs.StringVar(&c.Library, "hsm-library", "", "absolute `PATH` of the HSM vendor's PKCS#11 library")
 	fs.StringVar(&c.Token, "hsm-token", "", "`LABEL` of the token in the HSM")
+	fs.StringVar(&c.Slot, "hsm-slot", "", "`NUMBER` of the token's PKCS#11 slot, if several tokens have its label")
 	fs.StringVar(&c.PINFile, "hsm-pin-file", "", "`FILE` with the token's user PIN")
 }
 
@@ -37,7 +38,11 @@ func HSMArgs(c hsm.Config) []string {
 	if !c.IsSet() {
 		return nil
 	}
-	return []string{"--hsm-library", c.Library, "--hsm-token", c.Token, "--hsm-pin-file", c.PINFile}
+	args := []string{"--hsm-library", c.Library, "--hsm-token", c.Token, "--hsm-pin-file", c.PINFile}
+	if c.Slot != "" {
+		args = append(args, "--hsm-slot", c.Slot)
+	}
+	return args
 }
 
 // FormatHSMArgs returns HSMArgs for the end of a command that a person copies into a shell, each after a space.

@@ -37,8 +37,8 @@ If the settings name a GPU, it also checks NVIDIA's driver, the module nvidia-uv
 device files, the service's access to them, each GPU's compute capability and memory,
 and the CUDA pack. To check a GPU before you install anything, name it with --device.
 
-If the settings name an HSM, it checks the library, the token and the PIN file, without
-logging in. Run as root, it does so with the permissions of the node's user.
+If the settings name an HSM, it checks the library, the token, its mechanisms and the
+PIN file, without logging in. Run as root, it does so as the node's user.
 
 If a node runs here, the last rows show its own health and that of its cluster. For the
 details, the profile must have the key of an administrator, or of a client with the role
@@ -287,5 +287,22 @@ func (r *runFlags) checkHSM(ctx context.Context) []installer.Check {
 		check.Verdict, check.Found = installer.Warn, fmt.Sprintf("token %q has seen a wrong PIN since its last login", c.Token)
 		check.Remedy = "check the PIN file of every node and standby"
 	}
-	return []installer.Check{check}
+	return append([]installer.Check{check}, checkMechanisms(token.Lacks)...)
+}
+
+// checkMechanisms names the mechanisms that a token lacks, and says what follows from that.
+func checkMechanisms(lacks []hsm.Mechanism) (all []installer.Check) {
+	const name = "HSM mechanisms"
+	switch noGCM := slices.Contains(lacks, hsm.GCM); {
+	case noGCM && slices.Contains(lacks, hsm.CBC):
+		all = append(all, installer.Check{Name: name, Verdict: installer.Fail, Found: fmt.Sprintf("the token has neither %s nor %s", hsm.GCM, hsm.CBC),
+			Remedy: "enable one of them in the token's policy, or update its firmware"})
+	case noGCM:
+		all = append(all, installer.Check{Name: name, Verdict: installer.Pass, Found: fmt.Sprintf("the token lacks %s, so the node uses %s", hsm.GCM, hsm.CBC)})
+	}
+	if slices.Contains(lacks, hsm.KeyGen) {
+		all = append(all, installer.Check{Name: name, Verdict: installer.Warn, Found: fmt.Sprintf("the token lacks %s", hsm.KeyGen),
+			Remedy: "enable it, or make an AES key with the vendor's tool and name it with --hsm-key"})
+	}
+	return all
 }

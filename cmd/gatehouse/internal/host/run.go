@@ -124,6 +124,8 @@ func (r *runFlags) define(fs *flag.FlagSet) {
 		r.config.ProviderNetworks = append(r.config.ProviderNetworks, p)
 		return err
 	}}, "provider-allow", "connect to an identity provider in this `NETWORK`; may be repeated (default: private networks)")
+	fs.Var(&validatedFlag{many: true, check: r.config.ProviderProxies.Add},
+		"provider-proxy", "reach an identity provider's host through a proxy, as `HOST=URL`; may be repeated")
 	fs.StringVar(&r.config.FontsDir, "fonts-dir", "", "`DIR` with .ttf, .otf or .ttc fonts for further scripts in PDF reports")
 	cli.DefineAcceptSpecimens(fs)
 	fs.BoolVar(&r.config.Demo, "demo", false, "create or open a demo directory, with a link that signs in with every role; only on loopback")

@@ -38,7 +38,19 @@ const (
 	CrashInLogin Fault = "crash-in-login" // the library aborts after the token has checked the PIN
 	FinalTry     Fault = "final-try"      // the token reports that one more wrong PIN locks it
 	Forbidden    Fault = "forbidden"      // no key may decrypt
+	Failing      Fault = "failing"        // AES-GCM fails with a general error
 	OwnIV        Fault = "own-iv"         // the token replaces the caller's IV
+)
+
+// The conventions of other vendors' tokens, as their documentation describes them. They are injected like faults.
+const (
+	ZeroIV     Fault = "zero-iv"     // the IV must be zeros, which the token overwrites: AWS CloudHSM
+	KeptIV     Fault = "kept-iv"     // with ZeroIV: the token encrypts with the zeros
+	AppendedIV Fault = "appended-iv" // the token appends a 16-byte IV of its own to the result: Luna 7 in FIPS mode
+	NoIV       Fault = "no-iv"       // with AppendedIV: the caller must pass no IV
+	NoGCM      Fault = "no-gcm"      // YubiHSM 2 and NetHSM
+	NoCBC      Fault = "no-cbc"
+	NoKeyGen   Fault = "no-key-gen"
 )
 
 // Token is a SoftHSM token in a temporary directory.
@@ -63,8 +75,15 @@ func New(t testing.TB) *Token {
 	k.write("shim.c", shimSource)
 	k.WritePIN(PIN)
 	k.run("gcc", "-shared", "-fPIC", "-o", k.Config.Library, filepath.Join(dir, "shim.c"), "-ldl")
-	k.run("softhsm2-util", "--init-token", "--free", "--label", k.Config.Token, "--pin", PIN, "--so-pin", "officer-"+PIN)
+	k.AddTwin()
 	return k
+}
+
+// AddTwin creates another token with the same label and PIN, and returns the number of its slot.
+func (t *Token) AddTwin() (slot string) {
+	t.t.Helper()
+	words := strings.Fields(t.run("softhsm2-util", "--init-token", "--free", "--label", t.Config.Token, "--pin", PIN, "--so-pin", "officer-"+PIN))
+	return words[len(words)-1] // "… is reassigned to slot N"
 }
 
 // Client returns a client with a login file of its own, such as the bank's key custodian would use to generate and
@@ -82,7 +101,13 @@ func (t *Token) Client() *hsm.Client {
 // ImportKey adds a random AES key, even if the token has one with that label.
 func (t *Token) ImportKey(label string) {
 	t.t.Helper()
-	t.write("key", (rand.Text() + rand.Text())[:32])
+	t.ImportKnownKey(label, (rand.Text() + rand.Text())[:32])
+}
+
+// ImportKnownKey adds an AES key with the given 32 bytes.
+func (t *Token) ImportKnownKey(label, key string) {
+	t.t.Helper()
+	t.write("key", key)
 	t.run("softhsm2-util", "--import", filepath.Join(t.dir, "key"), "--aes", "--token", t.Config.Token, "--pin", PIN,
 		"--label", label, "--id", hex.EncodeToString([]byte(rand.Text())))
 }
@@ -124,13 +149,15 @@ func (t *Token) write(name, content string) {
 	t.check(os.Rename(path+".new", path))
 }
 
-func (t *Token) run(program string, args ...string) {
+func (t *Token) run(program string, args ...string) string {
 	t.t.Helper()
 	cmd := exec.Command(program, args...)
 	cmd.Env = append(os.Environ(), t.Config.Env...)
-	if out, err := cmd.CombinedOutput(); err != nil {
+	out, err := cmd.CombinedOutput()
+	if err != nil {
 		t.t.Fatalf("%s: %v: %s (run 'cmd/deps.sh test' to install what the tests need)", program, err, strings.TrimSpace(string(out)))
 	}
+	return string(out)
 }
 
 func (t *Token) check(err error) {

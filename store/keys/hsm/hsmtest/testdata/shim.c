@@ -6,18 +6,23 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 typedef unsigned long ulong;
 
 // Positions in CK_FUNCTION_LIST, after the version.
-enum { GET_TOKEN_INFO = 6, LOGIN = 18, FIND_OBJECTS_INIT = 26, ENCRYPT_INIT = 29, DECRYPT_INIT = 33, FUNCTIONS = 68 };
-enum { CKR_KEY_FUNCTION_NOT_PERMITTED = 0x68, CKR_DEVICE_REMOVED = 0x32, CKR_TOKEN_NOT_PRESENT = 0xe0 };
+enum { GET_TOKEN_INFO = 6, GET_MECHANISM_LIST = 7, LOGIN = 18, FIND_OBJECTS_INIT = 26, ENCRYPT_INIT = 29, ENCRYPT = 30, DECRYPT_INIT = 33 };
+enum { GENERATE_KEY = 58, FUNCTIONS = 68 };
+enum { CKR_GENERAL_ERROR = 5, CKR_KEY_FUNCTION_NOT_PERMITTED = 0x68, CKR_DEVICE_REMOVED = 0x32, CKR_TOKEN_NOT_PRESENT = 0xe0 };
+enum { CKR_MECHANISM_INVALID = 0x70, CKR_MECHANISM_PARAM_INVALID = 0x71 };
+enum { CKM_AES_KEY_GEN = 0x1080, CKM_AES_CBC = 0x1082, CKM_AES_GCM = 0x1087 };
 enum { CKF_USER_PIN_FINAL_TRY = 0x20000 };
 
 static struct list { unsigned char version[2]; void *f[FUNCTIONS]; } *softhsm, real, shim;
 struct token_info { char text[96]; ulong flags; };
-struct mechanism { ulong type; struct { unsigned char *iv; ulong iv_size; } *gcm; };
+struct gcm { unsigned char *iv; ulong iv_size, iv_bits; void *aad; ulong aad_size, tag_bits; };
+struct mechanism { ulong type; struct gcm *gcm; ulong size; };
 
 static const char *path(const char *name) {
 	static char buffer[4096];
@@ -72,12 +77,62 @@ static ulong find_objects_init(ulong session, void *template, ulong size) {
 	return ((typeof(&find_objects_init))real.f[FIND_OBJECTS_INIT])(session, template, size);
 }
 
+static int lacks(ulong type) {
+	return (type == CKM_AES_GCM && fault("no-gcm")) || (type == CKM_AES_CBC && fault("no-cbc")) || (type == CKM_AES_KEY_GEN && fault("no-key-gen"));
+}
+
+static ulong get_mechanism_list(ulong slot, ulong *types, ulong *size) {
+	ulong rv = ((typeof(&get_mechanism_list))real.f[GET_MECHANISM_LIST])(slot, types, size), kept = 0;
+	if (rv != 0 || !types) return rv;
+	for (ulong i = 0; i < *size; i++)
+		if (!lacks(types[i])) types[kept++] = types[i];
+	*size = kept;
+	return 0;
+}
+
+static ulong generate_key(ulong session, struct mechanism *m, void *template, ulong size, ulong *key) {
+	return lacks(m->type) ? CKR_MECHANISM_INVALID : ((typeof(&generate_key))real.f[GENERATE_KEY])(session, m, template, size, key);
+}
+
+static void randomise(unsigned char *bytes, ulong size) {
+	if (getrandom(bytes, size, 0) != size) abort();
+}
+
+// The trailer is what the current encryption appends to its result.
+static unsigned char trailer[16];
+static ulong trailer_size;
+
 static ulong encrypt_init(ulong session, struct mechanism *m, ulong key) {
-	if (fault("own-iv")) memset(m->gcm->iv, 7, m->gcm->iv_size);
-	return ((typeof(&encrypt_init))real.f[ENCRYPT_INIT])(session, m, key);
+	typeof(&encrypt_init) next = real.f[ENCRYPT_INIT];
+	trailer_size = 0;
+	if (lacks(m->type)) return CKR_MECHANISM_INVALID;
+	if (m->type != CKM_AES_GCM) return next(session, m, key);
+	if (fault("failing")) return CKR_GENERAL_ERROR;
+	struct gcm gcm = *m->gcm;
+	if (fault("no-iv") ? gcm.iv_size != 0 : gcm.iv_size == 0) return CKR_MECHANISM_PARAM_INVALID;
+	if (fault("own-iv")) memset(gcm.iv, 7, gcm.iv_size);
+	if (fault("zero-iv")) {
+		if (gcm.iv_size != 12 || memcmp(gcm.iv, (char[12]){0}, 12) != 0) return CKR_MECHANISM_PARAM_INVALID;
+		if (!fault("kept-iv")) randomise(gcm.iv, gcm.iv_size);
+	}
+	if (fault("appended-iv")) {
+		randomise(trailer, trailer_size = sizeof trailer);
+		gcm.iv = trailer, gcm.iv_size = trailer_size, gcm.iv_bits = 8 * trailer_size;
+	}
+	return next(session, &(struct mechanism){m->type, &gcm, sizeof gcm}, key);
+}
+
+// The caller asks for the size first, so the trailer fits.
+static ulong encrypt_data(ulong session, void *data, ulong size, unsigned char *result, ulong *result_size) {
+	ulong rv = ((typeof(&encrypt_data))real.f[ENCRYPT])(session, data, size, result, result_size);
+	if (rv != 0) return rv;
+	if (result) memcpy(result + *result_size, trailer, trailer_size);
+	*result_size += trailer_size;
+	return 0;
 }
 
 static ulong decrypt_init(ulong session, struct mechanism *m, ulong key) {
+	if (lacks(m->type)) return CKR_MECHANISM_INVALID;
 	if (fault("forbidden")) return CKR_KEY_FUNCTION_NOT_PERMITTED;
 	return ((typeof(&decrypt_init))real.f[DECRYPT_INIT])(session, m, key);
 }
@@ -92,6 +147,9 @@ ulong C_GetFunctionList(struct list **list) {
 	shim.f[LOGIN] = login;
 	shim.f[FIND_OBJECTS_INIT] = find_objects_init;
 	shim.f[ENCRYPT_INIT] = encrypt_init;
+	shim.f[ENCRYPT] = encrypt_data;
+	shim.f[GET_MECHANISM_LIST] = get_mechanism_list;
+	shim.f[GENERATE_KEY] = generate_key;
 	shim.f[DECRYPT_INIT] = decrypt_init;
 	*list = &shim;
 	return 0;
