@@ -16,7 +16,7 @@ func TestAmazonHostIsKept(t *testing.T) {
 		{"s3.amazonaws.com", "eu-west-1", "s3.eu-west-1.amazonaws.com", "eu-west-1"},
 		{"s3.bank.example:9000", "", "s3.bank.example:9000", "us-east-1"},
 	} {
-		b, err := openBucket(c.host, c.region, "bank", "", Credentials{Key: "key", Secret: "secret"}, tlsConfig(nil, false))
+		b, err := openBucket(c.host, c.region, "bank", "", nil, Credentials{Key: "key", Secret: "secret"}, tlsConfig(nil, false))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -39,7 +39,7 @@ const (
 )
 
 // Bucket is a Target in a folder of an S3-compatible store. It uses path-style addressing, follows no
-// redirects, and connects only to the store.
+// redirects, and connects only to the store, or to the proxy that its address names.
 type Bucket struct {
 	store  minio.Core
 	bucket string
@@ -50,6 +50,7 @@ type Bucket struct {
 	sawVersion      atomic.Bool // the store has shown that the bucket keeps versions
 	askedVersioning atomic.Bool // the versioning configuration has been requested
 	plainDeletes    atomic.Bool // deleting by version ID failed where a plain DELETE worked
+	plainPuts       atomic.Bool // the store has refused If-None-Match
 }
 
 // tlsConfig requires TLS 1.3, or allows TLS 1.2 with forward secrecy and authenticated encryption.
@@ -64,7 +65,7 @@ func tlsConfig(roots *x509.CertPool, allowTLS12 bool) *tls.Config {
 	}}
 }
 
-func openBucket(host, region, bucket, folder string, a Credentials, config *tls.Config) (*Bucket, error) {
+func openBucket(host, region, bucket, folder string, proxy *url.URL, a Credentials, config *tls.Config) (*Bucket, error) {
 	dial := &net.Dialer{Timeout: 10 * time.Second, Control: rejectLinkLocal}
 	// Amazon's hosts name their region. The client derives the host from the region, so the two must agree.
 	region = cmp.Or(region, s3utils.GetRegionFromURL(url.URL{Host: host}), defaultRegion)
@@ -79,6 +80,7 @@ func openBucket(host, region, bucket, folder string, a Credentials, config *tls.
 				}
 				return idleTimeoutConn{c}, nil
 			},
+			Proxy: http.ProxyURL(proxy), OnProxyConnectResponse: checkTunnel,
 			TLSClientConfig: config, ResponseHeaderTimeout: storeTimeout, IdleConnTimeout: storeTimeout / 2, DisableCompression: true,
 		},
 	})
@@ -95,8 +97,19 @@ func openBucket(host, region, bucket, folder string, a Credentials, config *tls.
 // rejectLinkLocal rejects link-local addresses. No store is there, but a cloud's metadata service with its
 // credentials is.
 func rejectLinkLocal(_, address string, _ syscall.RawConn) error {
-	if a, err := netip.ParseAddrPort(address); err != nil || a.Addr().Unmap().IsLinkLocalUnicast() {
+	if a, err := netip.ParseAddrPort(address); err != nil || isLinkLocal(a.Addr()) {
 		return fmt.Errorf("%s is not allowed as a store address", address)
+	}
+	return nil
+}
+
+func isLinkLocal(a netip.Addr) bool { return a.Unmap().IsLinkLocalUnicast() }
+
+// checkTunnel names the proxy in its refusal, which would otherwise look like the store's.
+func checkTunnel(_ context.Context, proxy *url.URL, connect *http.Request, answer *http.Response) error {
+	if answer.StatusCode != http.StatusOK {
+		return fmt.Errorf("the proxy %s answered with status %d: let this server connect to %s there, without a password",
+			proxy.Host, answer.StatusCode, connect.Host)
 	}
 	return nil
 }
@@ -121,27 +134,57 @@ func (b idleTimeoutConn) Write(p []byte) (int, error) {
 // Clean does nothing, because uploads are atomic.
 func (b *Bucket) Clean() error { return nil }
 
+// Put implements Target. If the store does not support If-None-Match, only the look-up before the upload protects an
+// existing object, so two writers that start at the same moment can both succeed.
 func (b *Bucket) Put(ctx context.Context, name string, r io.Reader) error {
+	if err := b.checkAbsent(ctx, name); err != nil {
+		return err
+	}
+	var first bytes.Buffer
+	if _, err := io.CopyN(&first, r, uploadPartSize); err == io.EOF {
+		r = nil
+	} else if err != nil {
+		return err
+	}
+	if !b.plainPuts.Load() {
+		start := bytes.NewReader(first.Bytes())
+		err := b.upload(ctx, name, start, r, true)
+		if minio.ToErrorResponse(err).StatusCode != http.StatusNotImplemented {
+			return b.translateError(err)
+		}
+		b.plainPuts.Store(true)
+		if r != nil && start.Len() == 0 { // r cannot be read again, but the caller's next attempt will work
+			return b.translateError(err)
+		}
+	}
+	if err := b.checkAbsent(ctx, name); err != nil { // again, because reading the content may have taken long
+		return err
+	}
+	return b.translateError(b.upload(ctx, name, bytes.NewReader(first.Bytes()), r, false))
+}
+
+func (b *Bucket) checkAbsent(ctx context.Context, name string) error {
 	if _, err := b.stat(ctx, name, ""); err == nil {
 		return fmt.Errorf("%s: %w", name, fs.ErrExist)
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	var first bytes.Buffer
-	n, err := io.CopyN(&first, r, uploadPartSize)
-	if err != nil && err != io.EOF {
-		return err
-	}
+	return nil
+}
+
+// upload stores start, followed by rest unless that is nil. It returns the store's own error.
+func (b *Bucket) upload(ctx context.Context, name string, start *bytes.Reader, rest io.Reader, ifAbsent bool) error {
 	o := minio.PutObjectOptions{PartSize: uploadPartSize, SendContentMd5: true} // a bucket with retention requires Content-MD5
-	o.SetMatchETagExcept("*")
-	var put minio.UploadInfo
-	if err == io.EOF {
-		put, err = b.store.Client.PutObject(ctx, b.bucket, b.folder+name, bytes.NewReader(first.Bytes()), n, o)
-	} else {
-		put, err = b.store.Client.PutObject(ctx, b.bucket, b.folder+name, io.MultiReader(&first, &contextReader{ctx, r}), -1, o)
+	if ifAbsent {
+		o.SetMatchETagExcept("*")
 	}
+	content, size := io.Reader(start), start.Size()
+	if rest != nil {
+		content, size = io.MultiReader(start, &contextReader{ctx, rest}), -1
+	}
+	put, err := b.store.Client.PutObject(ctx, b.bucket, b.folder+name, content, size, o)
 	b.recordVersionID(put.VersionID)
-	return b.translateError(err)
+	return err
 }
 
 // Replace overwrites a small object.

@@ -13,7 +13,10 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"golang.org/x/text/encoding/unicode"
@@ -104,6 +107,103 @@ func TestStore(t *testing.T) {
 	}
 }
 
+// inFrontOf starts a server that passes each request on to the store, unless refuse has answered it.
+func inFrontOf(t *testing.T, store *s3test.Server, refuse func(http.ResponseWriter, *http.Request) bool) backup.Location {
+	to, err := url.Parse(store.URL)
+	must(t, err)
+	pass := httputil.NewSingleHostReverseProxy(to)
+	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !refuse(w, r) {
+			pass.ServeHTTP(w, r)
+		}
+	}))
+	t.Cleanup(s.Close)
+	pass.Transport = s.Client().Transport // all test servers have one certificate
+	l := store.Location("bank", s3test.AppendOnly)
+	l.Address = s.URL + "/bank"
+	return l
+}
+
+func TestStoreWithoutConditionalWrites(t *testing.T) {
+	store := s3test.Start(t)
+	store.CreateBucket(t, "bank", s3test.BucketOptions{})
+	var refusals atomic.Int32
+	at := inFrontOf(t, store, func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Header.Get("If-None-Match") == "" {
+			return false
+		}
+		refusals.Add(1)
+		io.Copy(io.Discard, r.Body)
+		w.WriteHeader(http.StatusNotImplemented)
+		io.WriteString(w, "<Error><Code>NotImplemented</Code></Error>")
+		return true
+	})
+	for name, size := range map[string]int{"empty": 0, "small": 100, "in-parts": 16<<20 + 100} {
+		b, err := at.Open("nod_a")
+		must(t, err)
+		content := make([]byte, size)
+		rand.Read(content)
+		refusals.Store(0)
+		must(t, b.Put(t.Context(), name, bytes.NewReader(content)))
+		must(t, b.Put(t.Context(), name+"-next", strings.NewReader("x")))
+		if err := b.Put(t.Context(), name, strings.NewReader("other")); !errors.Is(err, fs.ErrExist) || refusals.Load() != 1 {
+			t.Errorf("%s was written again, after %d refusals: %v", name, refusals.Load(), err)
+		}
+		rival := after(func() { must(t, b.Put(t.Context(), name+"-raced", strings.NewReader("first"))) })
+		if err := b.Put(t.Context(), name+"-raced", rival); !errors.Is(err, fs.ErrExist) {
+			t.Errorf("the slower writer has won: %v", err)
+		}
+		r, err := b.Get(t.Context(), name)
+		must(t, err)
+		if back, err := io.ReadAll(r); err != nil || !bytes.Equal(back, content) {
+			t.Errorf("%s: %d bytes came back, %v", name, len(back), err)
+		}
+		must(t, r.Close())
+	}
+}
+
+func TestStoreBehindAProxy(t *testing.T) {
+	store := s3test.Start(t)
+	store.CreateBucket(t, "bank", s3test.BucketOptions{})
+	gone := freeAddress(t) // only the proxy gets from there to the store
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodConnect || r.Host != gone {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		far, err := net.Dial("tcp", strings.TrimPrefix(store.URL, "https://"))
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer far.Close()
+		near, _, err := http.NewResponseController(w).Hijack()
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer near.Close()
+		io.WriteString(near, "HTTP/1.1 200 OK\r\n\r\n")
+		go io.Copy(far, near)
+		io.Copy(near, far)
+	}))
+	defer proxy.Close()
+	l := store.Location("bank", s3test.AppendOnly)
+	put := func(address string) error {
+		l.Address = address + "/bank?proxy=" + proxy.URL
+		b, err := l.Open("nod_a")
+		must(t, err)
+		return b.Put(t.Context(), "piece", strings.NewReader("x"))
+	}
+	must(t, put("https://"+gone))
+	if !l.HasProxy() || len(store.Versions(t, "bank", "piece")) != 1 {
+		t.Error("the piece has not arrived through the proxy")
+	}
+	if err := put(store.URL); !errors.Is(err, backup.ErrStore) || !strings.Contains(err.Error(), "the proxy") {
+		t.Errorf("a store that the proxy refuses: %v", err)
+	}
+}
+
 var errFailed = errors.New("failed")
 
 type failed struct{}
@@ -147,6 +247,9 @@ func TestLocations(t *testing.T) {
 		"https://s3.bank.example/bucket": true, "https://10.0.0.1:9000/bucket/a/b?region=eu-1": true,
 		"http://s3.bank.example/bucket": false, "https://s3.bank.example": false, "https://a:b@s3.bank.example/bucket": false,
 		"https://s3.bank.example/bucket?x=1": false, "s3://bucket": false, "https://%zz/x": false,
+		"https://s3.bank.example/bucket?region=eu-1&proxy=http://proxy:3128": true, "https://s3.bank.example/bucket?proxy=": false,
+		"https://s3.bank.example/bucket?proxy=proxy:3128": false, "https://s3.bank.example/bucket?proxy=http://a:b@proxy:3128": false,
+		"https://169.254.0.1/bucket?proxy=http://proxy:3128": false, "https://s3.bank.example/bucket?region=a&region=b": false,
 	} {
 		if _, err := (backup.Location{Address: address, Access: access}).Open("nod_a"); (err == nil) != good ||
 			err != nil && !errors.Is(err, backup.ErrLocation) {

@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net/netip"
 	"net/url"
 	"strings"
 
@@ -13,7 +14,7 @@ import (
 
 // Location is the address of a target: the absolute path of a folder, or a folder in an S3-compatible store:
 //
-//	https://HOST[:PORT]/BUCKET[/FOLDER][?region=REGION]
+//	https://HOST[:PORT]/BUCKET[/FOLDER][?region=REGION][&proxy=http://HOST:PORT]
 //
 // A store needs credentials. Authority optionally holds the bank's own CA certificate, in PEM.
 type Location struct {
@@ -52,11 +53,39 @@ func (l Location) parse() (*url.URL, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: malformed address: %s", ErrLocation, form) // err may quote a password
 	}
-	onlyRegion := u.RawQuery == "" || u.RawQuery == "region="+u.Query().Get("region")
-	if u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") == "" || u.Fragment != "" || !onlyRegion {
+	options, err := url.ParseQuery(u.RawQuery)
+	if _, ok := options["proxy"]; ok && parseProxy(options.Get("proxy")) == nil { // the address may quote a password
+		return nil, fmt.Errorf("%w: a store's proxy looks like ?proxy=http://proxy.bank.example:3128, without a password", ErrLocation)
+	}
+	known := err == nil
+	for name, values := range options {
+		known = known && (name == "region" || name == "proxy") && len(values) == 1
+	}
+	if u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") == "" || u.Fragment != "" || !known {
 		return nil, fmt.Errorf("%w: %s, not %q", ErrLocation, form, u.Redacted())
 	}
+	if a, err := netip.ParseAddr(u.Hostname()); err == nil && options.Has("proxy") && isLinkLocal(a) { // the dialer sees only the proxy
+		return nil, fmt.Errorf("%w: %s is not allowed as a store address", ErrLocation, a)
+	}
 	return u, nil
+}
+
+// parseProxy returns nil unless text has the form http://HOST:PORT.
+func parseProxy(text string) *url.URL {
+	u, err := url.Parse(text)
+	if err != nil || u.Hostname() == "" || u.Port() == "" || strings.TrimSuffix(text, "/") != "http://"+u.Host {
+		return nil
+	}
+	return u
+}
+
+// ProxyVersion is the command version from which every node can read an address with a proxy.
+const ProxyVersion = 6
+
+// HasProxy reports whether l is a store that is reached through a proxy.
+func (l Location) HasProxy() bool {
+	u, err := l.parse()
+	return err == nil && u.Query().Has("proxy")
 }
 
 // Open opens the target. writer must be unique among concurrent writers. Errors: ErrLocation, ErrNoArchive.
@@ -79,7 +108,7 @@ func (l Location) Open(writer string) (Target, error) {
 		return nil, fmt.Errorf("%w: the CA certificate is not in PEM format", ErrLocation)
 	}
 	bucket, folder, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
-	return openBucket(u.Host, u.Query().Get("region"), bucket, folder, l.Access, tlsConfig(roots, l.AllowTLS12))
+	return openBucket(u.Host, u.Query().Get("region"), bucket, folder, parseProxy(u.Query().Get("proxy")), l.Access, tlsConfig(roots, l.AllowTLS12))
 }
 
 // ParseCredentials finds a store's credentials in a text with one line per store:
