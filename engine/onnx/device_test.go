@@ -345,6 +345,7 @@ typedef struct { unsigned long long total, free, used; } memory;
 typedef struct { unsigned int gpu, memory; } use;
 int nvmlInit_v2(void) { return 0; }
 int nvmlDeviceGetHandleByIndex_v2(unsigned int i, void **gpu) { *gpu = (void *)(long)(i + 1); return i > 1; }
+int nvmlDeviceGetHandleByUUID(const char *uuid, void **gpu) { *gpu = (void *)3; return __builtin_strcmp(uuid, "MIG-3"); }
 int nvmlDeviceGetTemperature(void *gpu, int sensor, unsigned int *t) { *t = 60 + (long)gpu; return sensor || (long)gpu == 1; }
 int nvmlDeviceGetTemperatureThreshold(void *gpu, int kind, unsigned int *t) { *t = 95; return kind != 1; }
 int nvmlDeviceGetMemoryInfo(void *gpu, memory *m) { m->total = 16ull << 30; m->free = 15ull << 30; m->used = 1ull << 30; return 0; }
@@ -358,6 +359,15 @@ func TestWhatTheDriverSays(t *testing.T) {
 	}
 	if out, err := exec.Command("cc", "-shared", "-fPIC", "-o", lib, source).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
+	}
+	t.Setenv("CUDA_VISIBLE_DEVICES", "1, MIG-3,GPU-absent")
+	for gpu, degrees := range []int{62, 63, 0, 0} {
+		if h, ok := onnx.ReadHealth(lib, gpu); h.Degrees != degrees || ok != (degrees != 0) {
+			t.Errorf("visible GPU %d: %+v, %t", gpu, h, ok)
+		}
+	}
+	if err := os.Unsetenv("CUDA_VISIBLE_DEVICES"); err != nil {
+		t.Fatal(err)
 	}
 	if h, ok := onnx.ReadHealth(lib, 1); !ok || h != (onnx.Health{Used: 1 << 30, Memory: 16 << 30, Load: .5, Degrees: 62, ThrottleDegrees: 95}) {
 		t.Errorf("%+v, %t", h, ok)

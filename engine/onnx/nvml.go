@@ -12,6 +12,7 @@ typedef struct {
 	void *lib;
 	int (*init)(void);
 	int (*handle)(unsigned int, void **);
+	int (*named)(const char *, void **);
 	int (*temperature)(void *, int, unsigned int *);
 	int (*threshold)(void *, int, unsigned int *);
 	int (*memory)(void *, memory *);
@@ -23,6 +24,7 @@ static int nvml_open(nvml *n, const char *name) {
 	if (!n->lib) return 0;
 	n->init = dlsym(n->lib, "nvmlInit_v2");
 	n->handle = dlsym(n->lib, "nvmlDeviceGetHandleByIndex_v2");
+	n->named = dlsym(n->lib, "nvmlDeviceGetHandleByUUID");
 	n->temperature = dlsym(n->lib, "nvmlDeviceGetTemperature");
 	n->threshold = dlsym(n->lib, "nvmlDeviceGetTemperatureThreshold");
 	n->memory = dlsym(n->lib, "nvmlDeviceGetMemoryInfo");
@@ -30,9 +32,10 @@ static int nvml_open(nvml *n, const char *name) {
 	return n->init && n->handle && n->temperature && n->threshold && n->memory && n->use && n->init() == 0;
 }
 
-static int nvml_read(nvml *n, unsigned int index, unsigned int *degrees, unsigned int *most, memory *m, use *u) {
+static int nvml_read(nvml *n, unsigned int index, const char *uuid, unsigned int *degrees, unsigned int *most, memory *m, use *u) {
 	void *gpu;
-	if (n->handle(index, &gpu) || n->memory(gpu, m)) return 0;
+	if (uuid ? !n->named || n->named(uuid, &gpu) : n->handle(index, &gpu)) return 0;
+	if (n->memory(gpu, m)) return 0;
 	// Virtual and partitioned GPUs report their memory alone.
 	if (n->temperature(gpu, 0, degrees)) *degrees = 0;
 	if (n->use(gpu, u)) u->gpu = 0;
@@ -43,6 +46,9 @@ static int nvml_read(nvml *n, unsigned int index, unsigned int *degrees, unsigne
 import "C"
 
 import (
+	"os"
+	"strconv"
+	"strings"
 	"sync"
 	"unsafe"
 )
@@ -66,19 +72,40 @@ type nvmlLibrary struct {
 // driver is the process-wide NVML handle.
 var driver = nvmlLibrary{name: "libnvidia-ml.so.1"}
 
+// visibleDevice returns the index or the UUID by which NVML knows CUDA's GPU with this number. Only CUDA renumbers
+// the GPUs by CUDA_VISIBLE_DEVICES.
+func visibleDevice(gpu int) (name string, ok bool) {
+	list, isSet := os.LookupEnv("CUDA_VISIBLE_DEVICES")
+	if !isSet {
+		return strconv.Itoa(gpu), true
+	}
+	names := strings.Split(list, ",")
+	if gpu >= len(names) {
+		return "", false
+	}
+	return strings.TrimSpace(names[gpu]), true
+}
+
 func (m *nvmlLibrary) readHealth(gpu int) (h Health, ok bool) {
 	m.once.Do(func() {
 		name := C.CString(m.name)
 		defer C.free(unsafe.Pointer(name))
 		m.open = C.nvml_open(&m.lib, name) != 0
 	})
-	if !m.open {
+	name, visible := visibleDevice(gpu)
+	if !m.open || !visible {
 		return h, false
+	}
+	var uuid *C.char
+	index, err := strconv.ParseUint(name, 10, 32)
+	if err != nil {
+		uuid = C.CString(name)
+		defer C.free(unsafe.Pointer(uuid))
 	}
 	var degrees, most C.uint
 	var memory C.memory
 	var use C.use
-	if C.nvml_read(&m.lib, C.uint(gpu), &degrees, &most, &memory, &use) == 0 {
+	if C.nvml_read(&m.lib, C.uint(index), uuid, &degrees, &most, &memory, &use) == 0 {
 		return h, false
 	}
 	return Health{uint64(memory.used), uint64(memory.total), float64(use.gpu) / 100, int(degrees), int(most)}, true
