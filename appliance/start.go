@@ -211,6 +211,10 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 
 	if c := n.HSM; c.IsSet() { // after Raft, which counts the logins
 		c.LoginFile, c.Counter = n.hsmLoginFile(), hsmseal.Counter{Backend: n.backend, Peers: n.rpc}
+		c.MayRollBack = func() bool {
+			active, err := n.state.ActiveVersion()
+			return err != nil || active < hsm.FormsVersion
+		}
 		n.hsm, err = hsm.New(c)
 	}
 	return errors.Join(n.members.CheckMember(), n.checkQuarantine(), err)
@@ -339,7 +343,8 @@ func (n *Node) openOperations() (err error) {
 	if err := disk.MkdirAll(audited); err != nil {
 		return err
 	}
-	n.staff = staff.New(staff.Config{Backend: n.backend, Allow: n.ProviderNetworks, Dialer: n.EgressDialer, DemoSecret: n.demoSecret})
+	n.staff = staff.New(staff.Config{Backend: n.backend, Allow: n.ProviderNetworks, Proxies: n.ProviderProxies, Dialer: n.EgressDialer,
+		DemoSecret: n.demoSecret})
 	n.auditLog, err = auditlog.Open(auditlog.Config{Backend: n.backend, Dir: audited, KeyRotator: n.distributor, IsLeader: n.raft.IsLeader,
 		Witness: func() (*trust.Witness, error) { return n.identity.Witness(n.proposer.Node) }, Others: n.rpc, Tick: n.anchorLogs, Version: n.Version,
 		ActorName: n.staff.ActorName})
@@ -399,7 +404,7 @@ func (n *Node) openAPI() error {
 	n.hsmSlots = hsmseal.New(hsmseal.Config{Counter: hsmseal.Counter{Backend: n.backend, Peers: n.rpc}, Keys: n.seal, Settings: n.HSM, Client: n.hsm,
 		Unseal: n.admin.AutoUnseal, Enforce: n.admin.EnforceSealPolicy,
 		Alarm: func(problem string) { n.setAlarm(watch.HSMFailing, problem) }, Fatal: n.fail, Log: n.Log})
-	tokens := idp.NewTokens(idp.TokenConfig{Backend: n.backend, Allow: n.ProviderNetworks, Dialer: n.EgressDialer})
+	tokens := idp.NewTokens(idp.TokenConfig{Backend: n.backend, Allow: n.ProviderNetworks, Proxies: n.ProviderProxies, Dialer: n.EgressDialer})
 	fonts := document.NewFonts(n.Font, n.FontsDir)
 	for _, err := range fonts.Problems() {
 		n.Log.Warn("PDF reports will lack a font of --fonts-dir", "error", err)

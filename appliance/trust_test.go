@@ -196,10 +196,10 @@ func TestEmergencyAccess(t *testing.T) {
 	// Whoever has just made the shares gains no second pair of eyes, and neither does whoever uses them twice.
 	propose := func(c *appliancetest.Client, age string) *appliancetest.Body {
 		document := map[string]string{"document": "{format: 1, changes: {second_person: true}, minimum_age: " + age + "}"}
-		change := c.Do(t, "PUT", "/v1/settings", appliancetest.JSON(document)).Want(t, 200).Text(t, "waiting.change")
-		return appliancetest.JSON(`{"approve":true,"change":` + change + `}`)
+		change := c.Do(t, "POST", "/v1/settings", appliancetest.JSON(document)).Want(t, 200).Number(t, "waiting.change")
+		return appliancetest.JSON(map[string]any{"approve": true, "change": change})
 	}
-	propose(bank.Admin, "18")
+	bank.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(`{"document":"{format: 1, changes: {second_person: true}}"}`)).Want(t, 200)
 	approval := propose(bank.Admin, "19")
 	one.Do(t, "POST", "/v1/settings/approval", approval).Refused(t, "second-person")
 	n.Clock.Advance(25 * time.Hour)
@@ -240,8 +240,8 @@ func TestGoLive(t *testing.T) {
 	office.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
 	periods, second := appliancetest.JSON(`{"pictures":60,"templates":60,"results":60}`), n.Home.NewKey(t, access.Compliance)
 	office.Do(t, "PUT", "/v1/retention", periods).Want(t, 200)
-	second.Do(t, "POST", "/v1/retention/approval", periods).Want(t, 200)
-	root.Do(t, "PUT", "/v1/settings", appliancetest.JSON(map[string]string{"document": `{format: 1, changes: {second_person: true},
+	second.Do(t, "POST", "/v1/retention/approve", periods).Want(t, 200)
+	root.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": `{format: 1, changes: {second_person: true},
 		api: {minimum_version: 2}, capture: {consent: {en: {version: "1", text: "I agree."}}}}`})).Want(t, 200)
 	await(root, "nodes key_custody") // the key file lies beside the data
 }

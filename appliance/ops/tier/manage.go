@@ -91,6 +91,11 @@ func (s *Service) checkLocation(l backup.Location) error {
 	if err := l.Check(); err != nil {
 		return bad("%v", err)
 	}
+	if active, err := s.State.ActiveVersion(); err != nil {
+		return err
+	} else if active < backup.ProxyVersion && l.HasProxy() {
+		return problem.NotFinalised("a store cannot have a proxy", "")
+	}
 	if !l.IsRemote() && !filepath.IsAbs(l.Address) || len(l.Address) > maxAddress {
 		return bad("the target must be the absolute path of a folder, or the address of an object store, not %.100q", l.Address)
 	}

@@ -114,6 +114,9 @@ func (in *installFlags) installRestored(ctx context.Context, c *cli.Call, i *ins
 	r.flags["data"], r.flags["seal-file"] = i.Data, i.KeyFile
 	if c := in.config.HSM; c.IsSet() {
 		r.flags["hsm-library"], r.flags["hsm-token"], r.flags["hsm-pin-file"] = c.Library, c.Token, c.PINFile
+		if c.Slot != "" {
+			r.flags["hsm-slot"] = c.Slot
+		}
 	}
 	steps, err := i.Steps()
 	if err != nil {

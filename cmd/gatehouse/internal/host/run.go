@@ -42,7 +42,7 @@ in progress. 'gatehouse install' sets the node up as a service.
 Settings come from the file --config and from flags, which override it. Each flag below,
 except --config, --json and --jsonl, is also a key of the file.
 
-The first start creates a self-signed certificate (DIR/tls/cert.pem) and a key file
+The first start creates a TLS certificate (DIR/tls/cert.pem) and a key file
 (DIR.seal). Anyone who has both the data and the key file can read everything. Each start
 prints a new setup code until you use one with 'gatehouse setup'.
 
@@ -332,7 +332,7 @@ func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
 			strings.Join(s.MissingNames, ", "))
 	}
 	if s.DemoLink != "" {
-		fmt.Fprintf(c.Out, "  demo         %s (the browser will warn about a self-signed certificate)\n", s.DemoLink)
+		fmt.Fprintf(c.Out, "  demo         %s (the browser will warn about the certificate)\n", s.DemoLink)
 	}
 	if s.Sealed {
 		fmt.Fprint(c.Out, "  sealed       waiting for 'gatehouse unseal' with --file, --hsm, --passphrase-file FILE or --share-file FILE\n")
