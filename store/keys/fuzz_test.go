@@ -53,6 +53,7 @@ func FuzzKeyring(f *testing.F) {
 	f.Add(whole)
 	f.Add(read(f, "keyring-overlap"))
 	f.Add(read(f, "../v2/keyring"))
+	f.Add(read(f, "../v3/keyring"))
 	f.Add(whole[:20])
 	f.Fuzz(func(t *testing.T, data []byte) {
 		ring, err := parseKeyring(data, "clu_test")
