@@ -69,6 +69,8 @@ type Installation struct {
 	KeyFile string   // if empty, the node remembers the path
 	Writes  []string // other directories that the node writes to
 	Reads   []string // other files that it reads
+	Folders []string // of backups and storage tiers, which other servers use too
+	Restart bool     // a running service is restarted
 	PINFile string   // of the HSM, if the node has one
 	GPU     GPUSetup
 	// NewConfig, if not empty, replaces the text of the existing configuration file.
@@ -91,7 +93,7 @@ type Step struct {
 }
 
 // ReleaseSteps returns the steps that install the release beside the others. If there is no current release,
-// it becomes current.
+// or no node that depends on it, it becomes current.
 func (i *Installation) ReleaseSteps() (steps []Step, err error) {
 	switch same, err := i.isInstalled(); {
 	case err != nil:
@@ -103,7 +105,7 @@ func (i *Installation) ReleaseSteps() (steps []Step, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if now == "" {
+	if now == "" || now != i.Version && i.onlyPrunes() {
 		steps = append(steps, Step{"make it the current release", func(context.Context) error { return i.SwitchRelease(i.Version) }})
 	}
 	to, path := current+"/"+program, i.path(Command)
@@ -153,6 +155,10 @@ func (i *Installation) Steps() ([]Step, error) {
 	if st, err := os.Lstat(i.path(customUnit)); err == nil && st.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s %w: see %s", i.path(customUnit), ErrOwnUnit, startedByHand)
 	}
+	if i.exists(pruneCredentials) && !i.exists(ConfigFile) {
+		return nil, fmt.Errorf("%s can delete the backup, which no node may: move the prune timer to another server, and run 'gatehouse uninstall' here",
+			pruneCredentials)
+	}
 	node, err := i.ReadNode(i.Data)
 	if err != nil {
 		return nil, err
@@ -194,8 +200,11 @@ func (i *Installation) fileSteps() (steps []Step, err error) {
 	} else if i.NewConfig != "" {
 		steps = append(steps, Step{"change the devices in " + ConfigFile, i.replaceConfig})
 	}
-	written := false
-	units := append([][2]string{{unitFile, Unit}, {pathsDropIn, i.dropIn()}}, i.gpuUnits()...)
+	sharing, units, err := i.folderUnits()
+	if err != nil {
+		return nil, err
+	}
+	units = slices.Concat([][2]string{{unitFile, Unit}, {pathsDropIn, i.dropIn()}}, i.gpuUnits(), units)
 	if i.Restore != nil {
 		text, err := i.backupDropIn()
 		if err != nil {
@@ -203,6 +212,12 @@ func (i *Installation) fileSteps() (steps []Step, err error) {
 		}
 		units = append(units, [2]string{backupPaths, text})
 	}
+	written, err := i.unitSteps(units)
+	return slices.Concat(steps, sharing, written), err
+}
+
+// unitSteps returns the steps that give files their texts, and make systemd read them. An empty text removes its file.
+func (i *Installation) unitSteps(units [][2]string) (steps []Step, err error) {
 	for _, f := range units {
 		file, text := f[0], f[1]
 		b, err := os.ReadFile(i.path(file))
@@ -216,9 +231,8 @@ func (i *Installation) fileSteps() (steps []Step, err error) {
 		default:
 			steps = append(steps, i.writeStep(file, text))
 		}
-		written = true
 	}
-	if written && i.hasSystemd() {
+	if len(steps) > 0 && i.hasSystemd() {
 		steps = append(steps, Step{"reload the systemd units", func(ctx context.Context) error { return i.Run(ctx, "systemctl", "daemon-reload") }})
 	}
 	return steps, nil
@@ -249,6 +263,9 @@ func (i *Installation) writeStep(file, text string) Step {
 		if err := makeDir(filepath.Dir(i.path(file)), 0o755); err != nil {
 			return err
 		}
+		if file == pruneCredentials {
+			return disk.WriteFile(i.path(file), []byte(text), 0o600)
+		}
 		return disk.WriteFile(i.path(file), []byte(text), 0o644)
 	}}
 }
@@ -275,18 +292,37 @@ func (i *Installation) dropIn() string {
 		return ""
 	}
 	slices.Sort(all)
-	return "# Written by 'gatehouse install' from " + ConfigFile + ".\n[Service]\nReadWritePaths=" + strings.Join(slices.Compact(all), " ") + "\n"
+	return "# Written by 'gatehouse install' from " + ConfigFile + ".\n[Unit]\nAfter=remote-fs.target\n\n[Service]\nReadWritePaths=" +
+		strings.Join(slices.Compact(all), " ") + "\n"
 }
 
 // isServiceDir reports whether a directory belongs, or will belong, to the service's user. The node creates
 // key files only in such directories.
 func (i *Installation) isServiceDir(dir string) bool {
 	owner, err := ownerOf(i.path(dir))
-	if err != nil {
+	if err != nil || i.isNewKeyMedium(dir) {
 		return true
 	}
 	uid, err := i.lookupServiceUID()
 	return err == nil && owner == uid
+}
+
+// isNewKeyMedium reports whether a new node's key file goes into an empty directory, such as a new medium's, which can be
+// handed to the service. An empty /mnt or /media is the system's.
+func (i *Installation) isNewKeyMedium(dir string) bool {
+	st, err1 := os.Stat(i.path(dir))
+	parent, err2 := os.Stat(i.path(filepath.Dir(dir)))
+	return !i.hasNode && err1 == nil && err2 == nil && dir == filepath.Dir(i.KeyFile) && isEmptyDir(i.path(dir)) &&
+		(filepath.Dir(dir) != "/" || st.Sys().(*syscall.Stat_t).Dev != parent.Sys().(*syscall.Stat_t).Dev)
+}
+
+// KeyFileAt returns the key file for a path that an operator has named. In a directory it gets a folder of its own, so that
+// the service need not be able to write to the rest of the medium.
+func (l Layout) KeyFileAt(path string) string {
+	if st, err := os.Stat(l.path(path)); err == nil && st.IsDir() {
+		return filepath.Join(path, "gatehouse-key", "key")
+	}
+	return path
 }
 
 // isOnlyOwnerWritable reports whether only its owner can write to a directory. The group bits also reflect
@@ -321,8 +357,10 @@ func (i *Installation) directorySteps() (steps []Step, err error) {
 			}})
 		case err != nil:
 			return nil, err
+		case dir != i.Data && owner != uid && i.isNewKeyMedium(dir):
+			steps = append(steps, i.chownStep(dir))
 		case !i.hasNode && dir == filepath.Dir(i.KeyFile) && dir != i.Data && owner != uid:
-			return nil, fmt.Errorf("%s %w: name a new directory, or one that belongs to %s, for seal-file", path, ErrWrongOwner, User)
+			return nil, fmt.Errorf("%s %w: use --seal-file %s, which gives the key a folder of its own there", path, ErrWrongOwner, dir)
 		case dir == i.Data && owner != uid:
 			if (Server{Layout: i.Layout, Data: i.Data}).IsRunning() {
 				return nil, fmt.Errorf("%s: %w", path, ErrRunning)
@@ -362,8 +400,11 @@ func (i *Installation) serviceSteps() (steps []Step, err error) {
 	if _, err := os.Lstat(i.path(enabledLink)); errors.Is(err, fs.ErrNotExist) || i.Restore != nil { // a restore disables the service first
 		steps = append(steps, Step{"start the service at every boot", i.autostartAction("enable")})
 	}
-	if i.hasSystemd() && !i.isServiceActive() {
+	switch active := i.isServiceActive(); {
+	case i.hasSystemd() && !active:
 		steps = append(steps, Step{Start, func(ctx context.Context) error { return i.Run(ctx, "systemctl", "start", unitName) }})
+	case active && i.Restart:
+		steps = append(steps, Step{"restart the service", func(ctx context.Context) error { return i.Run(ctx, "systemctl", "restart", unitName) }})
 	}
 	return steps, nil
 }
@@ -380,43 +421,6 @@ func (i *Installation) autostartAction(verb string) func(context.Context) error 
 func (i *Installation) isServiceActive() bool {
 	return i.hasSystemd() && i.Run(context.Background(), "systemctl", "is-active", "--quiet", unitName) == nil
 }
-
-// RemovalSteps returns the steps that uninstall Gatehouse. They keep the data, keys, configuration and user.
-func (i *Installation) RemovalSteps() (steps []Step, err error) {
-	if _, err := os.Lstat(i.path(packagedBinary)); err == nil {
-		return nil, fmt.Errorf("%s was installed by a package: remove that with apt or dnf, which keeps the data as well", i.Home())
-	}
-	if _, err := os.Lstat(i.path(enabledLink)); err == nil {
-		args := []string{"disable", "--quiet", "--now", unitName}
-		if !i.hasSystemd() {
-			args = []string{"--root=" + i.path("/"), "disable", "--quiet", unitName}
-		}
-		steps = append(steps, Step{"stop the service", func(ctx context.Context) error { return i.Run(ctx, "systemctl", args...) }})
-	}
-	for _, file := range []string{gpuDropInFile, gpuUnitFile, pathsDropIn, unitFile, Command, home} {
-		path := i.path(file)
-		if _, err := os.Lstat(path); err != nil {
-			continue
-		}
-		if to, err := os.Readlink(path); file == Command && (err != nil || to != current+"/"+program) {
-			continue // not installed by us
-		}
-		steps = append(steps, Step{"remove " + file, func(context.Context) error {
-			err := os.RemoveAll(path)
-			if file == pathsDropIn || file == gpuDropInFile {
-				_ = os.Remove(filepath.Dir(path)) // fails if it holds an administrator's files
-			}
-			return err
-		}})
-	}
-	if len(steps) > 0 && i.hasSystemd() {
-		steps = append(steps, Step{"reload the systemd units", func(ctx context.Context) error { return i.Run(ctx, "systemctl", "daemon-reload") }})
-	}
-	return steps, nil
-}
-
-// packagedBinary is where a deb or rpm package puts its binary.
-const packagedBinary = "/usr/lib/gatehouse/gatehouse"
 
 func (l Layout) hasSystemd() bool {
 	if l.Root != "" {

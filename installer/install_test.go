@@ -38,15 +38,18 @@ func image(t *testing.T) *installer.Installation {
 		Layout: installer.Layout{Root: root}, Version: "1.0.0", Program: filepath.Join(root, "medium/gatehouse"),
 		Config: "data: /var/lib/gatehouse\n", Data: installer.Data, KeyFile: installer.KeyFile,
 		Run: func(_ context.Context, name string, args ...string) error {
-			wants := root + "/etc/systemd/system/multi-user.target.wants"
+			unit, wants := args[len(args)-1], root+"/etc/systemd/system/multi-user.target.wants"
+			if strings.HasSuffix(unit, ".timer") {
+				wants = root + "/etc/systemd/system/timers.target.wants"
+			}
 			switch {
 			case name == "systemd-sysusers":
 				save(t, root, "etc/passwd", fmt.Sprintf("gatehouse:x:%d:%d::/:/usr/sbin/nologin\n", serviceID(), os.Getgid()))
 				return nil
 			case name == "systemctl" && slices.Contains(args, "enable"):
-				return errors.Join(os.MkdirAll(wants, 0o755), os.Symlink("/usr/lib/systemd/system/gatehouse.service", wants+"/gatehouse.service"))
+				return errors.Join(os.MkdirAll(wants, 0o755), os.Symlink("/usr/lib/systemd/system/"+unit, wants+"/"+unit))
 			case name == "systemctl" && slices.Contains(args, "disable"):
-				return os.Remove(wants + "/gatehouse.service")
+				return os.Remove(wants + "/" + unit)
 			}
 			return fmt.Errorf("%s %q is not for an image", name, args)
 		},

@@ -14,15 +14,15 @@ func twoNodes(active int, release string) reply {
 func TestFinaliseSaysWhatItDid(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		after         int
+		after, code   int
 		release, says string
 	}{
-		{5, "0.10.0", "Finalised: command version 5"},
-		{4, "0.10.0", "Nothing to finalise"},
-		{4, "0.3.0", "Upgrade server-1 (0.3.0), then"},
+		{5, 0, "0.10.0", "Finalised: command version 5"},
+		{4, 0, "0.10.0", "Nothing to finalise"},
+		{4, 3, "0.3.0", "Upgrade server-1 (0.3.0), then"},
 	} {
 		n := newStandIn(t, map[string]reply{"GET /v1/cluster": twoNodes(4, c.release), "POST /v1/cluster/finalise": twoNodes(c.after, c.release)})
-		if o := n.do(t, "cluster", "finalise"); o.code != 0 || !strings.Contains(o.stdout, c.says) {
+		if o := n.do(t, "cluster", "finalise"); o.code != c.code || !strings.Contains(o.stdout, c.says) {
 			t.Errorf("want %q: %+v", c.says, o)
 		}
 		got := one[struct{ Finalised, Quorum bool }](t, n.do(t, "cluster", "finalise", "--json").stdout)

@@ -111,3 +111,16 @@ func TestInstallRestoreRefusesWrongUsage(t *testing.T) {
 		gatehouse(t, append([]string{"install", "--dry-run", "--json"}, strings.Fields(args)...)...).fails(t, 2, "", want)
 	}
 }
+
+func TestInstallRefusesWrongUsageForTheBackup(t *testing.T) {
+	t.Parallel()
+	for want, args := range map[string]string{
+		"--days needs --prune": "--days 10",
+		"at least 3":           "--prune --from /mnt/b --keys-from /mnt/k --days 0",
+		"--keys-from":          "--prune --from /mnt/b",
+		"installs no node":     "--prune --from /mnt/b --keys-from /mnt/k --join ghj1.x",
+		"--store-credentials":  "--prune --from https://localhost/b --keys-from /mnt/k",
+	} {
+		gatehouse(t, append([]string{"install", "--dry-run", "--json"}, strings.Fields(args)...)...).fails(t, 2, "", want)
+	}
+}

@@ -145,7 +145,9 @@ func (c *three) waits(now, old *served) {
 	now.as(c.T, "admin", "cluster", "status").advises(c.T, name)
 	now.as(c.T, "admin", "cluster", "finalise", "--json").fails(c.T, 3, "", name, "version, 2")
 	now.as(c.T, "admin", "cluster", "rotate-authority", "--json").fails(c.T, 3, "", "cluster finalise")
-	old.as(c.T, "admin", "cluster", "finalise").code0(c.T)
+	if o := old.as(c.T, "admin", "cluster", "finalise"); o.code != 3 {
+		c.Errorf("finalise at a node of the earlier release: %+v", o)
+	}
 	c.active(2)
 }
 

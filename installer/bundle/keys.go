@@ -68,7 +68,8 @@ func (k *Keys) verify(msg []byte) (text []byte, signers []string, err error) {
 	}
 	if len(n.UnverifiedSigs) > 0 {
 		s := n.UnverifiedSigs[0]
-		return nil, nil, fmt.Errorf("%w: %s+%08x", ErrKey, s.Name, s.Hash)
+		return nil, nil, fmt.Errorf("%w: %s+%08x; if it is several releases ahead, upgrade to those in between first, and otherwise do not use it",
+			ErrKey, s.Name, s.Hash)
 	}
 	if err := checkCanonical(n, msg); err != nil {
 		return nil, nil, err
@@ -77,7 +78,7 @@ func (k *Keys) verify(msg []byte) (text []byte, signers []string, err error) {
 		signers = append(signers, fmt.Sprintf("%s+%08x", s.Name, s.Hash))
 	}
 	if len(signers) < k.need {
-		return nil, nil, fmt.Errorf("%w: %d of %d", ErrSignatures, len(signers), k.need)
+		return nil, nil, fmt.Errorf("%w: %d of %d; ask for the published release", ErrSignatures, len(signers), k.need)
 	}
 	return []byte(n.Text), signers, nil
 }

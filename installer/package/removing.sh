@@ -7,3 +7,8 @@ if [ -z "$DPKG_ROOT" ] && [ -d /run/systemd/system ]; then
 else
 	rm -f "$DPKG_ROOT/etc/systemd/system/multi-user.target.wants/gatehouse.service"
 fi
+if [ -z "$DPKG_ROOT" ] && [ -d /run/systemd/system ] && [ -e /etc/systemd/system/gatehouse-prune.timer ]; then
+	systemctl --quiet disable --now gatehouse-prune.timer
+else
+	rm -f "$DPKG_ROOT/etc/systemd/system/timers.target.wants/gatehouse-prune.timer"
+fi

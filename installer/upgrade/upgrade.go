@@ -65,7 +65,7 @@ func (s *Server) Apply(ctx context.Context) error {
 		return err
 	}
 	if err := s.Test(ctx, s.Binary(to)); err != nil {
-		return fmt.Errorf("release %s %w: %w", to, ErrUnfit, err)
+		return unfitError(to, err)
 	}
 	if was != to { // otherwise this resumes an interrupted upgrade
 		if err := now.checkLeaderLast(to); err != nil {
@@ -208,14 +208,19 @@ func (s *Server) alreadyRuns(now *ClusterStatus, was, to string) bool {
 	return true
 }
 
+func unfitError(release string, cause error) error {
+	return fmt.Errorf("release %s %w, so the node keeps its current one; fix this, and run the command again: %w", release, ErrUnfit, cause)
+}
+
 // checkCompatible returns an error unless the release supports the cluster's active version.
 func (s *Server) checkCompatible(ctx context.Context, to string, now *ClusterStatus) error {
 	known, err := s.MaxVersion(ctx, s.Binary(to))
 	if err != nil {
-		return fmt.Errorf("release %s %w: %w", to, ErrUnfit, err)
+		return unfitError(to, err)
 	}
 	if known < now.Active {
-		return fmt.Errorf("%w than %s, which would stop at the first log entry that it does not support", ErrFinalised, to)
+		return fmt.Errorf("%w than %s, which would stop at the first log entry that it does not support: keep the current release, or upgrade to a newer one",
+			ErrFinalised, to)
 	}
 	return nil
 }

@@ -36,7 +36,8 @@ Example:
   gatehouse backup secret`,
 		Run: runBackupSecret,
 	}, {
-		Name: "backup enable", Online: true, Args: "--to DIR --keys-to DIR [--second] [--secret-file FILE]", Summary: "enable continuous backup of the cluster",
+		Name: "backup enable", Online: true, Args: "--to DIR --keys-to DIR [--second] [--new-secret] [--secret-file FILE]",
+		Summary: "enable continuous backup of the cluster",
 		Manual: `
 Starts a continuous backup into two folders. The cluster writes its log every ten
 seconds, a copy of its state every six hours, and pictures as they arrive. If all
@@ -49,10 +50,8 @@ minute.
 
 Both folders must exist on every node at the same path, for example as NFS mounts from
 another building. The command checks that every node can write to the folders, and lists
-the nodes that it could not check because they are down. Files inherit the owner and
-mode of these folders. If the node's user has different UIDs on your servers, assign the
-folders to a common group with mode 2770. The systemd unit also needs ReadWritePaths=
-and UMask=0007 (see docs/operations/backup.md).
+the nodes that it could not check because they are down. 'gatehouse install
+--backup-folder' gives a server's service access to a folder.
 
 Either folder can also be in an S3-compatible store inside the bank, with an address
 like https://s3.bank.example:9000/BUCKET/FOLDER (add ?region=REGION if the store has a
@@ -70,16 +69,18 @@ folders.
 The recovery secret ('gatehouse backup secret') is read from --secret-file, or from
 stdin; on a terminal the input is hidden. Type it in from your stored copy, to confirm
 that the copy is correct. The node checks that the secret decrypts what it has written,
-and then discards the secret.
+and then discards the secret. --new-secret first generates one, and prints it or writes
+it to --secret-file.
 
 After an upgrade, run 'gatehouse cluster finalise' first.
 
 Example:
-  gatehouse backup enable --to /mnt/backup --keys-to /mnt/keys`,
+  gatehouse backup enable --to /mnt/backup --keys-to /mnt/keys --new-secret`,
 		Flags: func(fs *flag.FlagSet) {
 			fs.StringVar(&o.source.Target, "to", "", "`DIR` or object store for the data; must be the same on every node")
 			fs.StringVar(&o.source.Keys, "keys-to", "", "`DIR` or object store for the keys; must be the same on every node")
 			fs.BoolVar(&o.second, "second", false, "write this backup in addition to the first")
+			fs.BoolVar(&o.newSecret, "new-secret", false, "generate the recovery secret, and print it or write it to --secret-file")
 			o.access.define(fs)
 		},
 		Requires: "--to DIR and --keys-to DIR", Run: o.runEnable,
@@ -171,6 +172,7 @@ Example:
 type backupOptions struct {
 	source     offline.Source
 	second     bool
+	newSecret  bool
 	access     backupAccessFlags
 	secretFile string
 }
@@ -185,7 +187,11 @@ func runBackupSecret(_ context.Context, c *cli.Call, _ []string) error {
 }
 
 func (o *backupOptions) runEnable(ctx context.Context, c *cli.Call, _ []string) error {
-	if err := o.access.load(ctx, c, &o.source); err != nil {
+	load := o.access.load
+	if o.newSecret {
+		load = o.access.loadWithNewSecret
+	}
+	if err := load(ctx, c, &o.source); err != nil {
 		return err
 	}
 	b := api.BackupRequest{Target: o.source.Target, KeysTarget: o.source.Keys, Secret: o.source.Secret, Access: storeAccess(o.source.Access),

@@ -163,8 +163,8 @@ needed to restore to any time within --days.
 In a bucket with versioning, it also deletes the noncurrent versions. Versions under an
 object lock are deleted by the first run after the lock expires.
 
-Run it every day on a server outside the cluster, so that an intruder in the cluster
-cannot destroy the backup. It needs no recovery secret and can decrypt nothing. For an
+'gatehouse install --prune' runs it every day. Do that on a server outside the cluster,
+so that the nodes need no right to delete. It needs no secret and decrypts nothing. For an
 object store, its credentials must allow reading, listing and deleting objects and their
 versions. They must also allow writing to the folder 'pruned'. The command leaves a
 report there, which the cluster copies into the audit log.
@@ -211,8 +211,8 @@ func (o *offlineOptions) runDrill(ctx context.Context, c *cli.Call, _ []string) 
 }
 
 func (o *offlineOptions) runPrune(ctx context.Context, c *cli.Call, _ []string) error {
-	if o.days < minPruneDays {
-		return cli.Usagef("--days must be at least %d", minPruneDays)
+	if o.days < MinPruneDays {
+		return cli.Usagef("--days must be at least %d", MinPruneDays)
 	}
 	if err := o.access.loadStoreAccess(&o.source); err != nil {
 		return err
@@ -263,8 +263,8 @@ func describeDrillResult(d *offline.DrillResult) string {
 	return text + describeTenantKeys(d.TenantKeys)
 }
 
-// minPruneDays is the shortest backup retention: a mistake may only be noticed after a weekend.
-const minPruneDays = 3
+// MinPruneDays is the shortest backup retention: a mistake may only be noticed after a weekend.
+const MinPruneDays = 3
 
 func describePruneResult(p *offline.PruneResult, dry bool) string {
 	did := "Deleted"

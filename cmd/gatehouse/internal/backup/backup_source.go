@@ -1,7 +1,9 @@
 package backup
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"flag"
 	"fmt"
 	"time"
@@ -52,6 +54,43 @@ func (o *backupAccessFlags) load(ctx context.Context, c *cli.Call, s *offline.So
 	return err
 }
 
+// loadWithNewSecret generates the recovery secret, and then loads it from the operator's copy, which proves that copy correct.
+func (o *backupAccessFlags) loadWithNewSecret(ctx context.Context, c *cli.Call, s *offline.Source) error {
+	_, err := c.Node.Client() // before anybody copies a secret in vain
+	if err := cmp.Or(err, o.loadStoreAccess(s)); err != nil {
+		return err
+	}
+	secret, err := backup.NewSecret(rand.Reader)
+	if err != nil {
+		return err
+	}
+	const again = "If you have to repeat the command, leave --new-secret out"
+	if o.secret == "-" {
+		fmt.Fprintf(c.Err, "The recovery secret, which no server stores:\n\n  %s\n\nCopy it for two safes, and enter it from that copy. %s.\n",
+			secret.Text(), again)
+	} else {
+		if cli.CheckNotExist(o.secret) != nil {
+			return cli.Refusef(o.secret, "the file already exists: leave --new-secret out to use its secret, or name a new file")
+		}
+		file, err := cli.NewPrivateFile(o.secret, false)
+		if err != nil {
+			return err
+		}
+		defer file.Discard()
+		if err := file.Commit([]byte(secret.Text() + "\n")); err != nil {
+			return err
+		}
+		c.Warn(o.secret + " holds the recovery secret: move it to two safes, and delete it here")
+	}
+	if s.Secret, err = ReadRecoverySecret(ctx, c, o.secret); err != nil {
+		return fmt.Errorf("%w. %s", err, again)
+	}
+	if entered, err := backup.ParseSecret(s.Secret); err != nil || entered.Text() != secret.Text() {
+		return cli.Refusef(o.secret, "this is not the new secret. %s", again)
+	}
+	return nil
+}
+
 func (o *backupAccessFlags) loadStoreAccess(s *offline.Source) error {
 	s.AllowTLS12 = o.tls12
 	if o.authority != "" {
@@ -61,6 +100,7 @@ func (o *backupAccessFlags) loadStoreAccess(s *offline.Source) error {
 		}
 		s.Authority = string(b)
 	}
+	var credentials []byte // read once, because they may come from stdin
 	for address, to := range map[string]*backup.Credentials{s.Target: &s.Access, s.Keys: &s.KeysAccess} {
 		if !(backup.Location{Address: address}).IsRemote() {
 			continue
@@ -71,11 +111,13 @@ func (o *backupAccessFlags) loadStoreAccess(s *offline.Source) error {
 		if o.credentials == "" {
 			return cli.Usagef("a store needs --store-credentials FILE")
 		}
-		b, err := cli.ReadSmall(o.credentials, MaxCredentials)
-		if err != nil {
-			return err
+		var err error
+		if credentials == nil {
+			if credentials, err = cli.ReadSmall(o.credentials, MaxCredentials); err != nil {
+				return err
+			}
 		}
-		if *to, err = backup.ParseCredentials(string(b), address); err != nil {
+		if *to, err = backup.ParseCredentials(string(credentials), address); err != nil {
 			return &cli.InputError{File: o.credentials, Err: err}
 		}
 	}

@@ -23,11 +23,9 @@ release.
 
 The command fails if any node still runs the earlier release. A node that is down counts
 with the release that it last ran. 'gatehouse cluster status' shows each node's release.
-If the node that you ask runs the earlier release itself, it reports no error but
-changes nothing.
 
-The last line of the output says whether the cluster was finalised. With --json, see the
-field "finalised".
+Exit codes: 0 the cluster is finalised, now or before (with --json, see the field
+"finalised"); 3 a node runs an earlier release.
 
 Example:
   gatehouse cluster finalise`,
@@ -37,7 +35,7 @@ Example:
 
 // runClusterFinalise compares the active version before and after, because the answer of a node of any
 // release is the same whether or not it has changed anything.
-func runClusterFinalise(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*finaliseResult, error) {
+func runClusterFinalise(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*finaliseResult, error) {
 	before, err := n.Cluster(ctx)
 	if err != nil {
 		return nil, err
@@ -46,7 +44,11 @@ func runClusterFinalise(ctx context.Context, _ *cli.Call, n *client.Client, _ []
 	if err != nil {
 		return nil, err
 	}
-	return &finaliseResult{after, after.ActiveVersion > before.ActiveVersion}, nil
+	raised := after.ActiveVersion > before.ActiveVersion
+	if _, older := olderNodes(after); !raised && len(older) > 0 {
+		c.Exit = cli.ExitRefused
+	}
+	return &finaliseResult{after, raised}, nil
 }
 
 // finaliseResult is the result of 'cluster finalise'.

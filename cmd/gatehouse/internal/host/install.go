@@ -21,6 +21,7 @@ import (
 	members "gatehouse/appliance/ops/membership"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/installer"
+	"gatehouse/store/backup"
 )
 
 func InstallCommands() []cli.Command {
@@ -49,6 +50,16 @@ To turn a manually started node into a service, stop the node and run this comma
 the flags that you started it with. The node keeps its data, and remembers --peer,
 --node-name and --seal-file.
 
+--backup-folder lets the service write to a mounted folder of the backup or the storage
+tier. It shares an empty folder with the group 4242, through which all servers reach it.
+A running node needs --restart too: do that on one server at a time.
+
+--seal-file puts a new node's key file on another medium. If it names a directory, the
+key gets a folder of its own there.
+
+--prune installs no node, but a timer that runs 'gatehouse backup prune' every day. It
+keeps a copy of --store-credentials for root alone, and refuses them on a node's server.
+
 --join makes the server a node of an existing cluster: pass the token that 'gatehouse
 cluster invite' prints on another server.
 
@@ -61,8 +72,8 @@ interrupted, the service is not started: repeat the command.
 --standby does the same with 'gatehouse standby init', and the service then follows the
 backup until it is promoted.
 
-It is safe to run the command again: it performs only the missing steps. It never
-restarts a node, and never replaces the release that a node runs.
+It is safe to run the command again: it performs only the missing steps. It
+restarts a node only with --restart, and never replaces the release that a node runs.
 
 Exit codes: 0 installed; 1 failure, or a check failed; 2 wrong usage; 3 the token or the
 CUDA pack is refused, or the cluster rejected the node; with --restore, also the exit
@@ -72,7 +83,8 @@ Examples:
   gatehouse install --dry-run
   gatehouse install --name idv.bank.example
   gatehouse install --device cuda:0 --runtime gatehouse-cuda.pack
-  gatehouse install --join ghj1.eyJ…
+  gatehouse install --join ghj1.eyJ… --backup-folder /mnt/backup --backup-folder /mnt/keys
+  gatehouse install --prune --from /mnt/backup --keys-from /mnt/keys
   gatehouse install --restore --from /mnt/backup --keys-from /mnt/keys`,
 		Flags: func(fs *flag.FlagSet) {
 			in.define(fs)
@@ -80,15 +92,25 @@ Examples:
 			fs.StringVar(&in.root,
 				"root", "", "install into the system that is mounted at this `DIR`; host names and addresses are not detected, so set them with flags")
 			fs.BoolVar(&in.dry, "dry-run", false, "print what would be done, and change nothing")
-			fs.BoolVar(&in.force, "force", false, "install even if a check fails")
+			fs.BoolVar(&in.force, "force", false, "install even if a check fails; with --prune, replace the timer of another backup")
 			fs.BoolVar(&in.place, "place", false, "only copy this release to /opt/gatehouse/releases, as a package does")
+			fs.Func("backup-folder", "let the service write to this `DIR` of a backup or the storage tier (repeatable)", func(dir string) error {
+				if dir == "" || (backup.Location{Address: dir}).IsRemote() {
+					return errors.New("it takes a folder; an object store needs nothing on the servers")
+				}
+				dir, err := filepath.Abs(dir)
+				in.folders = append(in.folders, dir)
+				return err
+			})
+			fs.BoolVar(&in.restart, "restart", false, "restart the node if it is running, so that the changes take effect")
 			in.restore.define(fs)
+			in.prune.define(fs)
 		},
 		Run: in.install,
 	}, {
 		Name: "uninstall", Plain: true, Summary: "remove the service from this server and keep its data",
 		Manual: `
-Stops the service and removes its units and /opt/gatehouse, with any CUDA packs. The
+Stops the service and any prune timer, and removes their units and /opt/gatehouse. The
 data, the key file, the configuration and the user gatehouse are kept, and a later
 'gatehouse install' reuses them.
 
@@ -124,6 +146,9 @@ type installFlags struct {
 	runFlags
 	token, root       string
 	dry, force, place bool
+	folders           []string
+	restart           bool
+	prune             pruneFlags
 	restore           restoreFlags
 	packSum           string // identifies the CUDA pack that this program accepts
 }
@@ -151,6 +176,10 @@ func (in *installFlags) install(ctx context.Context, c *cli.Call, _ []string) (e
 		return errors.New("only root can install a service: run it with sudo")
 	}
 	i := &installer.Installation{Layout: installer.Layout{Root: in.root}, Version: c.Build.Version, Program: "/proc/self/exe", Run: runProgram}
+	i.Folders, i.Restart = in.folders, in.restart
+	if in.prune.on {
+		return in.installPrune(ctx, c, i)
+	}
 	if in.place {
 		steps, err := i.ReleaseSteps()
 		if err != nil {
@@ -186,7 +215,8 @@ func (in *installFlags) install(ctx context.Context, c *cli.Call, _ []string) (e
 	if err != nil {
 		return err
 	}
-	if i.NewConfig != "" && in.root == "" && !slices.ContainsFunc(steps, func(s installer.Step) bool { return s.What == installer.Start }) {
+	if (i.NewConfig != "" || len(i.Folders) > 0) && in.root == "" && !in.restart &&
+		!slices.ContainsFunc(steps, func(s installer.Step) bool { return s.What == installer.Start }) {
 		out.Next = "a running node uses the new settings after a restart: systemctl restart gatehouse"
 	}
 	return in.run(ctx, c, steps, out)
@@ -212,6 +242,12 @@ func (in *installFlags) configure(c *cli.Call, i *installer.Installation) error 
 	file := filepath.Join("/", in.root, installer.ConfigFile)
 	if in.file != "" {
 		return cli.Usagef("the service reads %s: copy the file there instead of using --config", installer.ConfigFile)
+	}
+	if in.config.SealFile != "" {
+		path, err := filepath.Abs(in.config.SealFile)
+		if err := cmp.Or(err, in.flags.Set("seal-file", i.KeyFileAt(path))); err != nil {
+			return err
+		}
 	}
 	changes, err := in.takeGPUFlags(i)
 	if err != nil {

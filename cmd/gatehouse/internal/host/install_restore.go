@@ -47,15 +47,39 @@ func (r *restoreFlags) define(fs *flag.FlagSet) {
 		if b, ok := f.Value.(interface{ IsBoolFlag() bool }); ok && b.IsBoolFlag() {
 			define = fs.BoolFunc
 		}
-		define(f.Name, "with --restore: "+f.Usage, func(value string) error {
+		with := "with --restore: "
+		if isPruneFlag(f.Name) {
+			with = "with --restore, --standby or --prune: "
+		}
+		define(f.Name, with+f.Usage, func(value string) error {
 			r.given[f.Name] = value
 			return f.Value.Set(value)
 		})
 	})
 }
 
+// folders makes the backup's paths absolute, and returns those that are not in an object store.
+func (r *restoreFlags) folders() (all []string, err error) {
+	for _, name := range []string{"from", "keys-from"} {
+		if (backup.Location{Address: r.given[name]}).IsRemote() {
+			if r.given["store-credentials"] == "" {
+				return nil, cli.Usagef("a store needs --store-credentials FILE")
+			}
+			continue
+		}
+		if r.given[name], err = filepath.Abs(r.given[name]); err != nil {
+			return nil, err
+		}
+		all = append(all, r.given[name])
+	}
+	return all, nil
+}
+
 // checkRestore refuses flags that do not go together, before anything is changed.
 func (in *installFlags) checkRestore() error {
+	if in.prune.on || in.prune.days != 0 {
+		return in.checkPrune()
+	}
 	if in.restore.standby {
 		return in.checkStandby()
 	}
@@ -97,20 +121,11 @@ func (in *installFlags) installRestored(ctx context.Context, c *cli.Call, i *ins
 		r.command, r.flags["node-name"] = []string{"standby", "init"}, in.config.Name
 	}
 	readOnly, _ := strconv.ParseBool(r.flags["copy"]) // false if the flag is absent
-	i.Restore = &installer.Restore{ReadOnly: readOnly, Run: r.run}
-	for _, name := range []string{"from", "keys-from"} {
-		if (backup.Location{Address: r.flags[name]}).IsRemote() {
-			if r.flags["store-credentials"] == "" {
-				return cli.Usagef("a store needs --store-credentials FILE")
-			}
-			continue
-		}
-		dir, err := filepath.Abs(r.flags[name])
-		if err != nil {
-			return err
-		}
-		r.flags[name], i.Restore.Folders = dir, append(i.Restore.Folders, dir)
+	folders, err := in.restore.folders()
+	if err != nil {
+		return err
 	}
+	i.Restore = &installer.Restore{Folders: folders, ReadOnly: readOnly, Run: r.run}
 	r.flags["data"], r.flags["seal-file"] = i.Data, i.KeyFile
 	if c := in.config.HSM; c.IsSet() {
 		r.flags["hsm-library"], r.flags["hsm-token"], r.flags["hsm-pin-file"] = c.Library, c.Token, c.PINFile
@@ -152,8 +167,12 @@ func (in *installFlags) postRestoreAdvice(i *installer.Installation, steps []ins
 	if i.Restore.ReadOnly {
 		return text + "  - This is a copy with real personal data: keep clients away from it, and wipe it when the trial is over."
 	}
+	join := "gatehouse install --join TOKEN"
+	for _, dir := range i.Restore.Folders {
+		join += " --backup-folder " + dir
+	}
 	return text + `  - Check 'gatehouse cluster status' until no pictures are missing, and 'gatehouse backup status'.
-  - Add the other servers: 'gatehouse cluster invite' here, 'gatehouse install --join TOKEN' there.
+  - Add the other servers: 'gatehouse cluster invite' here, '` + join + `' there.
   - Add a second way to unseal the node ('gatehouse seal add'), and send auditors the new keys ('gatehouse audit trust').`
 }
 
@@ -172,16 +191,24 @@ type restoreProcess struct {
 
 // readFiles reads the secret and the files for object stores while this process is root.
 func (r *restoreProcess) readFiles(ctx context.Context) (err error) {
-	r.files = map[string][]byte{}
-	for name, limit := range map[string]int64{"store-credentials": backupcmd.MaxCredentials, "store-ca": cli.MaxCertificate} {
-		if path := r.flags[name]; path != "" {
-			if r.files[name], err = cli.ReadSmall(path, limit); err != nil {
-				return err
-			}
-		}
+	if r.files, err = readStoreFiles(r.flags); err != nil {
+		return err
 	}
 	r.secret, err = backupcmd.ReadRecoverySecret(ctx, r.Call, cmp.Or(r.flags["secret-file"], "-"))
 	return err
+}
+
+// readStoreFiles returns the contents of the files for object stores, by the flags that name them.
+func readStoreFiles(flags map[string]string) (files map[string][]byte, err error) {
+	files = map[string][]byte{}
+	for name, limit := range map[string]int64{"store-credentials": backupcmd.MaxCredentials, "store-ca": cli.MaxCertificate} {
+		if path := flags[name]; path != "" {
+			if files[name], err = cli.ReadSmall(path, limit); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return files, nil
 }
 
 func (r *restoreProcess) run(ctx context.Context, as *syscall.Credential) error {
