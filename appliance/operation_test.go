@@ -165,8 +165,8 @@ func TestMetricsOfATenant(t *testing.T) {
 		t.Errorf("the tenant sees:\n%s", seen)
 	}
 	all := metrics(n.Home)
-	for _, want := range []string{own, `tenant="` + n.Home.ID + `"`, "# TYPE gatehouse_jobs_done counter\n",
-		"# TYPE gatehouse_copies_healed counter\n", "# TYPE gatehouse_copies_rotten counter\n"} {
+	for _, want := range []string{own, `tenant="` + n.Home.ID + `"`, "# TYPE gatehouse_jobs_done_total counter\n",
+		"# TYPE gatehouse_copies_healed_total counter\n", "# TYPE gatehouse_copies_rotten_total counter\n"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("the platform's monitor does not see %q", want)
 		}

@@ -3,6 +3,7 @@ package health
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -45,8 +46,15 @@ func (m *Metrics) registerGauge(name, help string, labels prometheus.Labels, val
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}, value))
 }
 
-// registerCounter registers a counter that is read from value.
+// registerCounter registers a counter that is read from value. Prometheus expects a counter's name to end in _total. One
+// that was released without that is served under both names, and has no type under the old one.
 func (m *Metrics) registerCounter(name, help string, labels prometheus.Labels, value func() float64) {
+	if !strings.HasSuffix(name, "_total") {
+		old := prometheus.UntypedOpts{Name: name, Help: "Earlier name of " + name + "_total.", ConstLabels: labels}
+		m.describe("untyped", name, old.Help, slices.Sorted(maps.Keys(labels)))
+		m.registry.MustRegister(prometheus.NewUntypedFunc(old, value))
+		name += "_total"
+	}
 	m.describe("counter", name, help, slices.Sorted(maps.Keys(labels)))
 	m.registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help, ConstLabels: labels}, value))
 }

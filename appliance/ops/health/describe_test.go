@@ -3,6 +3,9 @@ package health
 import (
 	"strings"
 	"testing"
+
+	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
+	dto "github.com/prometheus/client_model/go"
 )
 
 func TestEveryMetricIsDescribed(t *testing.T) {
@@ -14,6 +17,24 @@ func TestEveryMetricIsDescribed(t *testing.T) {
 	for name := range described(t) {
 		if strings.HasPrefix(name, "gatehouse_") && help[name] == "" {
 			t.Errorf("the manual would lack %s: register it with a method of describe.go, and give it a help text", name)
+		}
+	}
+}
+
+// This is the linter of 'promtool check metrics'.
+func TestMetricsFollowPrometheusConventions(t *testing.T) {
+	node, standby := Describe()
+	var all []*dto.MetricFamily
+	for _, d := range append(node, standby...) {
+		kind := dto.MetricType(dto.MetricType_value[strings.ToUpper(d.Type)])
+		all = append(all, &dto.MetricFamily{Name: &d.Name, Help: &d.Help, Type: &kind})
+	}
+	if problems, err := promlint.NewWithMetricFamilies(all).Lint(); err != nil || len(problems) > 0 {
+		t.Error(problems, err)
+	}
+	for _, name := range []string{"gatehouse_jobs_done", "gatehouse_jobs_done_total"} {
+		if described(t)[name] == "" {
+			t.Errorf("%s is not served", name)
 		}
 	}
 }

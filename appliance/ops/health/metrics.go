@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -83,7 +84,7 @@ type Metrics struct {
 	outcomes *prometheus.CounterVec
 	captures *prometheus.CounterVec
 	commits  prometheus.Observer
-	pictures prometheus.Counter
+	pictures atomic.Int64 // bytes
 
 	described []Description
 }
@@ -99,8 +100,8 @@ func NewMetrics(version string) *Metrics {
 	m.captures = m.registerCounters("gatehouse_capture_refused_total",
 		"Requests to the capture page that were refused, by the code that the customer's device got.", "code")
 	m.commits = m.registerHistograms("gatehouse_state_commit_seconds", "Duration of the state's synced commits.").WithLabelValues()
-	m.pictures = m.registerCounters("gatehouse_jobs_picture_bytes",
-		"Size of the pictures of all verifications processed since the start, load tests included.").WithLabelValues()
+	m.registerCounter("gatehouse_jobs_picture_bytes", "Size of the pictures of all verifications processed since the start, load tests included.",
+		nil, func() float64 { return float64(m.pictures.Load()) })
 	m.registerGauge("gatehouse_info", "Version of the program.", prometheus.Labels{"version": version}, func() float64 { return 1 })
 	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
@@ -419,7 +420,7 @@ func (m *Metrics) CountCaptureRefusal(code string) { m.captures.WithLabelValues(
 func (m *Metrics) ObserveCommit(took time.Duration) { m.commits.Observe(took.Seconds()) }
 
 // AddPictureBytes records the size of a verification's pictures.
-func (m *Metrics) AddPictureBytes(bytes int64) { m.pictures.Add(float64(bytes)) }
+func (m *Metrics) AddPictureBytes(bytes int64) { m.pictures.Add(bytes) }
 
 // CountOutcome counts a finished verification by tenant and outcome.
 func (m *Metrics) CountOutcome(tenant, outcome string) {

@@ -23,12 +23,26 @@ groups:
           runbook: docs/runbook.md#one-node-is-away
           runbook_url: https://{{ query "sort_desc(up{job='gatehouse'})" | first | label "instance" }}/manual/runbook.html#one-node-is-away
       - alert: GatehouseAlarm
-        expr: gatehouse_alarm{alarm!~"canary_rolled_back|recomputation_stalled|pack_not_loaded|list_outdated|trust_stale"} == 1
+        expr: gatehouse_alarm{alarm!~"backup_late|tenant_locked|canary_rolled_back|recomputation_stalled|pack_not_loaded|list_outdated|trust_stale"} == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has raised the alarm {{ $labels.alarm }}."
           runbook: docs/runbook.md#alarms-in-a-nodes-log
           runbook_url: https://{{ query "sort_desc(up{job='gatehouse'})" | first | label "instance" }}/manual/runbook.html#alarms-in-a-nodes-log
+      - alert: GatehouseBackupFailing
+        expr: max by (job) (gatehouse_alarm{alarm="backup_late"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The backup fails or is late. If the servers are lost, so is the newest data.
+          runbook: docs/runbook.md#the-backup-is-missing-or-fails
+          runbook_url: https://{{ query "sort_desc(up{job='gatehouse'})" | first | label "instance" }}/manual/runbook.html#the-backup-is-missing-or-fails
+      - alert: GatehouseTenantLocked
+        expr: gatehouse_alarm{alarm="tenant_locked"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use a tenant's key in the HSM, and so cannot serve that tenant."
+          runbook: docs/runbook.md#a-tenant-is-locked
+          runbook_url: https://{{ query "sort_desc(up{job='gatehouse'})" | first | label "instance" }}/manual/runbook.html#a-tenant-is-locked
       - alert: GatehouseCanaryRolledBack
         expr: max by (job) (gatehouse_alarm{alarm="canary_rolled_back"}) == 1
         labels: {severity: warning}
