@@ -69,7 +69,8 @@ func TestCertificateOfACopy(t *testing.T) {
 	office.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
 	var k api.ErasureCertificate
 	body := office.Do(t, "GET", "/v1/subjects/"+subject+"/certificate", nil).Want(t, 200).Body
-	if err := json.Unmarshal(body, &k); err != nil || k.Copy == nil || k.RemovedNodes != nil || k.FormerBackups != nil || k.Nodes[0].Down != nil {
+	if err := json.Unmarshal(body, &k); err != nil || k.Copy == nil || k.RemovedNodes != nil || k.FormerBackups != nil || k.Nodes[0].Down != nil ||
+		strings.Contains(k.Note, "\nremoved ") || strings.Contains(k.Note, "\nformer-") {
 		t.Errorf("%s, %v", body, err)
 	}
 }

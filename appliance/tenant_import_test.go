@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -275,5 +277,52 @@ func (m *movingTenant) goOn(t *testing.T, c *appliancetest.Client) {
 			last = c.Do(t, "GET", "/v1/subjects/"+subject+"/certificate", nil).Want(t, 200)
 			return last.Text(t, "keys_destroyed_at") != ""
 		}, func() string { return string(last.Body) })
+	}
+}
+
+func TestTenantThatARestoreHasEmptiedStaysSuspended(t *testing.T) {
+	t.Parallel()
+	n, tenant := backedUp(t, appliancetest.Port()), appliancetest.UnfinishedImport
+	n.Home.Admin.Do(t, "POST", "/v1/backup/run", nil).Want(t, 200)
+	n.until(t)
+	before := time.Now()
+	n.Home.Admin.Do(t, "PUT", "/v1/tenant-imports/"+tenant, appliancetest.EmptyExport(t, tenant)).Want(t, 201)
+	n.until(t)
+	n.Restart(t, func() {
+		err := errors.Join(os.RemoveAll(n.Data), os.Remove(n.Data+".seal"))
+		if err == nil {
+			_, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: n.Data, Until: before, ClusterIsGone: true}, time.Now())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	})
+	if a := n.Home.Admin.Do(t, "DELETE", "/v1/tenants/"+tenant+"/suspension", nil).Want(t, 409); !bytes.Contains(a.Body, []byte("unscreened")) {
+		t.Errorf("%s", a.Body)
+	}
+}
+
+func TestBlocklistPictureGoesWhereItsEntryGoes(t *testing.T) {
+	t.Parallel()
+	source, picture := backedUp(t), appliancetest.Evidence(t).Stranger
+	home := source.Tenant(t)
+	office := home.NewKey(t, access.Compliance)
+	entry := office.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: picture},
+		appliancetest.Part{Name: "reason", Bytes: []byte("forgery")})).Want(t, 201).Text(t, "id")
+	source.until(t)
+	export, target := exportOf(t, source.Node, home.ID), appliancetest.Start(t)
+	target.Home.Admin.Do(t, "PUT", "/v1/tenant-imports/"+home.ID, export).Want(t, 201)
+	for _, dir := range []string{filepath.Join(source.Data, "blobs"), filepath.Join(source.from.Target, "pictures"), filepath.Join(target.Data, "blobs")} {
+		all := files(t, dir)
+		if len(all) != 1 {
+			t.Fatalf("%s has %v", dir, all)
+		}
+		if b, err := os.ReadFile(all[0]); err != nil || len(b) < len(picture) || bytes.Contains(b, picture[1000:1064]) {
+			t.Errorf("%s is not the encrypted picture: %d bytes, %v", all[0], len(b), err)
+		}
+	}
+	office.Do(t, "DELETE", "/v1/blocklist/"+entry+"?reason=error", nil).Want(t, 200)
+	if left := files(t, filepath.Join(source.Data, "blobs")); len(left) > 0 {
+		t.Errorf("left: %v", left)
 	}
 }

@@ -43,7 +43,7 @@ func TestExportATenant(t *testing.T) {
 	want(s.as(t, "anna", "tenant", "export", tenant, "--out", file), 3, "no export is approved")
 	want(s.as(t, "anna", "tenant", "export", tenant, "--to", key), 3, "is a secret key")
 	want(s.as(t, "office", "tenant", "export", tenant, "--to", key+".pub"), 4, "")
-	request := regexp.MustCompile(`req_\w+`).FindString(want(s.as(t, "anna", "tenant", "export", tenant, "--to", key+".pub"), 0, "tenant approve"))
+	request := regexp.MustCompile(`req_\w+`).FindString(want(s.as(t, "anna", "tenant", "export", tenant, "--to", key+".pub"), 0, "model pack"))
 	if o := s.as(t, "anna", "tenant", "export", tenant, "--out", file); o.code == 0 || !strings.Contains(o.stderr, "not approved yet") {
 		t.Fatalf("%+v", o)
 	}
@@ -69,6 +69,7 @@ func TestExportATenant(t *testing.T) {
 		"subjects/" + second.Subject + "/" + second.ID + "/case.json":   remark,
 		"subjects/" + second.Subject + "/holds.jsonl":                   "court order 17",
 		"subjects/*/blocklist-entry.json":                               "known fraudster",
+		"subjects/*/selfie.jpeg":                                        "\xff\xd8\xff", // of the blocklist entry
 		"lists/watch/*/1-watch.csv":                                     "Utopia Trading",
 		"settings/users.jsonl":                                          "reviewer",
 		"audit/*/events.jsonl":                                          "tenant.request.approve",

@@ -12,6 +12,8 @@ import (
 	"io"
 	"io/fs"
 	"strings"
+
+	"github.com/minio/minio-go/v7"
 )
 
 const (
@@ -102,8 +104,15 @@ func (t *Tier) CheckEmpty(ctx context.Context) error {
 	return err
 }
 
-// CheckDeletable proves that what is written to the tier can be deleted again, as erasure needs.
+// CheckDeletable proves that what is written to the tier can be deleted again, as erasure needs. It asks a bucket
+// for its object lock first, because the lock would keep the probe.
 func (t *Tier) CheckDeletable(ctx context.Context) error {
+	if b, ok := t.target.(*Bucket); ok {
+		if locked := b.retention(ctx, minio.ObjectInfo{}); locked > 0 {
+			return fmt.Errorf("erased pictures could not be deleted there, because object lock retains new objects for %.0f days: use a bucket without it",
+				locked.Hours()/24)
+		}
+	}
 	id := rand.Text()
 	if err := PutProbe(ctx, t.target, id); err != nil {
 		return err

@@ -183,3 +183,14 @@ func (v *View) AllLogs() ([]string, error) {
 	}
 	return all, err
 }
+
+// IsCopy reports whether the cluster came from a trial restore. The answer is in the replicated state, so it also holds
+// for nodes that join the copy.
+func (s *State) IsCopy() bool {
+	b, err := s.Log(audit.System).Leaf(0)
+	if err != nil {
+		return false
+	}
+	first, err := audit.DecodeLeaf(b)
+	return err == nil && first.Action == audit.LogEpochStart && first.Reason == CopyReason
+}

@@ -210,8 +210,8 @@ func (c *checker) checkJobs() error {
 
 func (c *checker) checkBlobs() error {
 	return c.eachRow(blobs, nil, func(k, v []byte) error {
-		all := append(loadOrNil[command.Session](c, sessions, splitKey(v, 2)...).GetEvidence(),
-			loadOrNil[command.Case](c, cases, splitKey(v, 2)...).GetEarlier()...)
+		all := slices.Concat(loadOrNil[command.Session](c, sessions, splitKey(v, 2)...).GetEvidence(),
+			loadOrNil[command.Case](c, cases, splitKey(v, 2)...).GetEarlier(), BlockedEvidence(loadOrNil[command.Blocked](c, blocked, splitKey(v, 2)...)))
 		named := slices.ContainsFunc(all, func(e *command.Evidence) bool { return e.Blob == string(k) })
 		if l := loadOrNil[command.List](c, lists, splitKey(v, 2)...); l != nil {
 			named = slices.ContainsFunc(listFiles(l), func(f *command.ListFile) bool { return f.Blob == string(k) })

@@ -6,6 +6,20 @@ import (
 	"gatehouse/store/command"
 )
 
+// sinceBlockedPictures is the version from which a blocklist entry keeps the picture that it was made from.
+const sinceBlockedPictures = 6
+
+// SupportsBlockedPictures reports whether every node deletes a blocklist entry's picture with the entry.
+func (v *View) SupportsBlockedPictures() bool { return v.Version() >= sinceBlockedPictures }
+
+// BlockedEvidence returns the picture of a blocklist entry, if it has one.
+func BlockedEvidence(b *command.Blocked) []*command.Evidence {
+	if b.GetPicture() == nil {
+		return nil
+	}
+	return []*command.Evidence{b.Picture}
+}
+
 // blockFace enrols a face in the blocklist, under a subject of its own. There is no duplicate search first,
 // because a blocked face may be on file any number of times.
 func (a *applier) blockFace(p *command.Block) error {
@@ -36,6 +50,9 @@ func (a *applier) blockFace(p *command.Block) error {
 	if !a.hasCurrentKeyEpoch(u) {
 		return refuse(KeyEnded)
 	}
+	if err := a.keepBlockedPicture(t, b); err != nil {
+		return err
+	}
 	u.Blocked = b.Id
 	if err := a.store(subjects, key(a.Tenant, u.Id), u); err != nil {
 		return err
@@ -46,6 +63,21 @@ func (a *applier) blockFace(p *command.Block) error {
 	a.scheduleLoadTestExpiry(t, b.Id)
 	a.answer.Id = b.Id
 	return a.enrolFace(a.Tenant, FaceListBlocklist, u.Id, p.Template)
+}
+
+// keepBlockedPicture references the blob of an entry's picture, which makes the nodes replicate it, back it up and export it.
+func (a *applier) keepBlockedPicture(t *command.Tenant, b *command.Blocked) error {
+	switch e := b.Picture; {
+	case e == nil:
+		return nil
+	case !isValidName(e.Id) || !isValidName(e.Blob) || e.Slot != SlotSelfie || e.Stored < 0 || t.Test != "": // a test tenant holds no real files
+		return refuse(Malformed)
+	case a.get(blobs, key(e.Blob)) != nil: // a shared blob would be deleted with its first owner
+		return refuse(Exists)
+	}
+	a.put(blobs, key(b.Picture.Blob), key(b.Tenant, b.Id))
+	a.answer.Named = append(a.answer.Named, b.Picture.Blob)
+	return a.addUsage(b.Tenant, b.Picture.Stored)
 }
 
 // checkSourceSession checks that the session a blocked face comes from exists and is not erased.
@@ -74,6 +106,11 @@ func (a *applier) unblockFace(p *command.Unblock) error {
 	}
 	a.answer.Id = b.Id
 	a.del(blocked, k)
+	if e := b.Picture; e != nil {
+		if err := errors.Join(a.releaseBlob(e.Blob), a.addUsage(a.Tenant, -e.Stored)); err != nil {
+			return err
+		}
+	}
 	if err := a.unenrolFace(a.Tenant, b.Id); err != nil {
 		return err
 	}

@@ -2,6 +2,8 @@ package state_test
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -109,4 +111,38 @@ func TestTheBlocklist(t *testing.T) {
 	w.ok(w.tick(w.now + 1))
 	verifyLogs(t, w.s)
 	w.clean()
+}
+
+func blockedPicture(entry string) *command.Evidence {
+	return &command.Evidence{Id: "evd_" + entry, Slot: state.SlotSelfie, Class: "image/jpeg", Blob: fmt.Sprintf("%x", hash(entry)), Stored: 5000, Size: 4900}
+}
+
+func TestPictureLivesAsLongAsItsBlocklistEntry(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	picture := blockedPicture("blk_1")
+	block := func(entry string) *command.Answer {
+		p := blocking(entry, "", w.now)
+		p.Blocked.Picture = picture
+		return w.do(w.blockWith(p))
+	}
+	want := func(kept bool, bytes uint64) {
+		t.Helper()
+		w.view(func(v *state.View) {
+			if u, err := v.Usage("ten_a"); err != nil || v.HasBlob(picture.Blob) != kept || u.Bytes != bytes {
+				t.Errorf("referenced: %v, usage %v, %v", v.HasBlob(picture.Blob), u, err)
+			}
+		})
+		w.clean()
+	}
+	if a := block("blk_1"); !slices.Equal(a.Named, []string{picture.Blob}) {
+		t.Errorf("the nodes would not fetch the picture: %v", a)
+	}
+	if a := block("blk_2"); a.Refusal != string(state.Exists) {
+		t.Errorf("two entries share a picture: %v", a)
+	}
+	want(true, 5000)
+	if a := w.ok(w.unblock("blk_1")); !slices.Equal(a.Blobs, []string{picture.Blob}) {
+		t.Errorf("the nodes would not delete the picture: %v", a)
+	}
+	want(false, 0)
 }

@@ -126,6 +126,6 @@ func (c *checker) checkBlocklist(tenant string) error {
 				return err
 			}
 		}
-		return nil
+		return c.checkEvidence(tenant, b.Id, BlockedEvidence(b))
 	})
 }

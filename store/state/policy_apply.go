@@ -63,6 +63,9 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 		if h := p.Policy.CoolingOffHours; h != 0 && (h < MinCoolingOffHours || h > MaxCoolingOffHours) || !areValidConnectors(p.Policy.Connectors) {
 			return refuse(Malformed)
 		}
+		if days := p.Policy.StatisticsDays; days != 0 && (days < MinStatisticsDays || days > MaxStatisticsDays) {
+			return refuse(Malformed)
+		}
 		s.Newest++
 		p.Policy.Kind, p.Policy.Number, p.Policy.By, p.Policy.AtNs = p.Kind, s.Newest, a.Actor, a.ProposedAtNs
 		if err := a.store(policies, policyKey(a.Tenant, p.Kind, s.Newest), p.Policy); err != nil {

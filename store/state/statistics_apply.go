@@ -72,7 +72,7 @@ func (a *applier) hasSessions() (found bool) {
 }
 
 // count adds tallies to the statistics of a session's tenant and branch, at the command's time. The rows name
-// no session and no subject, and so erasure and retention leave them alone.
+// no session and no subject, and so erasure leaves them alone.
 func (a *applier) count(s *command.Session, tallies ...Tally) {
 	if tallies = sortTallies(tallies); len(tallies) == 0 || !a.isVersionActive(sinceStatistics) {
 		return

@@ -188,3 +188,46 @@ func TestStatisticsBeginWithTheUpgrade(t *testing.T) {
 		t.Errorf("counted %v", got)
 	}
 }
+
+func TestStatisticsEndWithTheirRetentionPeriod(t *testing.T) {
+	const day = int64(24 * time.Hour)
+	w := foundedAt(t, command.Version)
+	start := w.now
+	for _, age := range []int64{400, 50, 10} {
+		for _, tenant := range []string{"ten_a", "ten_b"} {
+			must(t, w.s.SeedStatistics(tenant, "Harbour", start-age*day, state.Tally{Counter: state.CountStarted, N: 1}))
+		}
+	}
+	w.ok(w.changePolicy(state.Settings,
+		&command.ChangePolicy{Policy: &command.Policy{Tenant: "ten_a", Sealed: []byte("sealed"), Sum: hash("settings"), StatisticsDays: 40}}))
+	want := func(when string, n uint64) {
+		t.Helper()
+		for _, branch := range []string{state.AllBranches, "Harbour"} {
+			byDays, byQuarters := w.counted(branch, 0, w.now)[state.CountStarted], uint64(0)
+			for _, age := range []int64{400, 50, 10} {
+				byQuarters += w.counted(branch, start-age*day, start-age*day+int64(time.Hour))[state.CountStarted]
+			}
+			if byDays != n || byQuarters != n {
+				t.Errorf("%s, branch %q: %d by days and %d by quarter hours, want %d", when, branch, byDays, byQuarters, n)
+			}
+		}
+	}
+	w.ok(w.tick(start + 1000*day))
+	want("after the clock has jumped", 3)
+	for _, step := range []struct {
+		until int64
+		left  uint64
+	}{{start + day - int64(time.Hour), 3}, {start + 3*day, 1}} {
+		for at := step.until - 2*day; at <= step.until; at += int64(30 * time.Minute) {
+			w.ok(w.tick(at))
+		}
+		want(time.Duration(step.until-start).String()+" after the change", step.left)
+	}
+	w.view(func(v *state.View) {
+		rows := 0
+		v.Statistics("ten_b", "Harbour", time.Unix(0, 0), time.Unix(0, start), func(state.StatisticsRow) { rows++ })
+		if rows != 3 {
+			t.Errorf("another tenant has %d rows left", rows)
+		}
+	})
+}

@@ -72,11 +72,13 @@ func (v *View) RecentStatistics(tenant string, from, to time.Time, do func(Stati
 	}
 }
 
-// CountedBranches returns the branches for which anything was ever counted, in byte order.
-func (v *View) CountedBranches(tenant string) (names []string) {
+// CountedBranches returns the branches that have statistics, in byte order.
+func (v *View) CountedBranches(tenant string) []string { return countedBranches(v, tenant) }
+
+func countedBranches(r scanner, tenant string) (names []string) {
 	for after, found := AllBranches, true; found; {
 		found = false
-		v.scan(statistics, tenantPrefix(tenant), append(key(tenant, after), 1), func(k, _ []byte) bool {
+		r.scan(statistics, tenantPrefix(tenant), append(key(tenant, after), 1), func(k, _ []byte) bool {
 			after, found = splitKey(k, 3)[1], true
 			names = append(names, after)
 			return false

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -111,7 +112,7 @@ func (m *restoreMerger) reportLaterImports() error {
 	return eachRow(m.newestRows, tenants, func(_ []byte, now *command.Tenant) error {
 		if m.isImportedLater(now) {
 			m.report.add(importDropped, now.Id, "imported", fmt.Sprintf("The tenant was imported later. Its data, rules and screening lists are gone, "+
-				"so it is suspended, and this cluster cannot import it again. To keep the data, restore to a time after %s.",
+				"so it stays suspended, and this cluster cannot import it again. To keep the data, restore to a time after %s.",
 				time.Unix(0, now.Imported.AtNs).UTC().Format(time.RFC3339Nano)))
 		}
 		return nil
@@ -122,12 +123,12 @@ func (m *restoreMerger) isImportedLater(now *command.Tenant) bool {
 	return now.Imported != nil && now.Deletion == nil && m.rows.get(tenants, key(now.Id)) == nil
 }
 
-// mergeTenants takes the newest rows of the tenants, and suspends those that were imported later. Their clients still
-// work, and would otherwise have customers approved without the tenant's rules and screening lists.
+// mergeTenants takes the newest rows of the tenants, and suspends for good those that were imported later. Their clients
+// still work, and would otherwise have customers approved without the tenant's rules and screening lists.
 func (m *restoreMerger) mergeTenants() error {
 	var emptied []*command.Tenant
 	err := eachRow(m.newestRows, tenants, func(_ []byte, now *command.Tenant) error {
-		if m.isImportedLater(now) && now.SuspendedNs == 0 {
+		if m.isImportedLater(now) {
 			emptied = append(emptied, now)
 		}
 		return nil
@@ -137,7 +138,7 @@ func (m *restoreMerger) mergeTenants() error {
 	}
 	for _, t := range emptied {
 		a := m.newApplier(t.Id)
-		t.SuspendedNs = max(a.ProposedAtNs, t.Imported.AtNs)
+		t.SuspendedNs, t.Imported.Emptied = cmp.Or(t.SuspendedNs, max(a.ProposedAtNs, t.Imported.AtNs)), true
 		if err := errors.Join(a.store(tenants, key(t.Id), t), m.flushWrites(&a.tx)); err != nil {
 			return err
 		}

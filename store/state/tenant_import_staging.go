@@ -210,6 +210,8 @@ func (s *Staging) adapt(m proto.Message, wrapKey func(subject string) ([]byte, e
 				return notImportable("a vote on session %.64q is in an audit log that it does not have", m.Session)
 			}
 		}
+	case *command.Blocked:
+		s.stored += m.Picture.GetStored()
 	case *command.Template:
 		m.NoPicture = 0
 	case *command.Usage:
@@ -223,6 +225,11 @@ func (s *Staging) DropBlob(name string) error {
 	s.addToDigest([]byte(name))
 	return s.write(func(a *applier) error {
 		owner := bytes.Clone(a.get(blobs, key(name)))
+		if b, err := load[command.Blocked](a, blocked, owner); err == nil {
+			s.stored, b.Picture = s.stored-b.Picture.GetStored(), nil
+			a.del(blobs, key(name))
+			return a.store(blocked, owner, b)
+		}
 		session, err := load[command.Session](a, sessions, owner)
 		if err != nil {
 			return notImportable("a screening list or the trust store changed while it was written: export the tenant again")

@@ -301,7 +301,7 @@ func TestRestoreToBeforeTheEndOfAnImport(t *testing.T) {
 		must(t, then.View(func(v *state.View) error {
 			emptied, err1 := v.Tenant("ten_a")
 			other, err2 := v.Tenant("ten_b")
-			if emptied.GetSuspendedNs() == 0 || other.GetSuspendedNs() != 0 {
+			if emptied.GetSuspendedNs() == 0 || !emptied.GetImported().GetEmptied() || other.GetSuspendedNs() != 0 {
 				t.Errorf("only the first must be suspended: %v, %v", emptied, other)
 			}
 			return errors.Join(err1, err2)

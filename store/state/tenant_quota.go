@@ -193,6 +193,10 @@ func (c *checker) checkUsage(tenant string) error {
 		}
 		return true
 	})
+	c.scan(blocked, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
+		sum += loadOrNil[command.Blocked](c, blocked, string(k)).GetPicture().GetStored()
+		return true
+	})
 	u := loadOrNil[command.Usage](c, usages, tenant)
 	return c.expect(int64(u.GetBytes()) == sum, "tenant", describeRow(usages, key(tenant)),
 		"the usage counter shows %d bytes of evidence, but there are %d", u.GetBytes(), sum)

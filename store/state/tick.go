@@ -46,6 +46,7 @@ func tickStages() []tickStage {
 		{"imports", (*applier).purgeAbandonedImports, hasImportToPurge},
 		{"markers", (*applier).dropStaleParkMarkers, nil},
 		{"proposals", (*applier).dropLapsedProposals, nil},
+		{"statistics", (*applier).pruneStatistics, nil},
 		{"anchors", (*applier).anchorLogs, nil},
 	}
 }

@@ -57,6 +57,9 @@ func (s *Service) issueCertificate(ctx context.Context, c access.Caller, log, su
 	if err := s.store.State.View(func(v *state.View) error { return fill(out, v, disks) }); err != nil {
 		return nil, err
 	}
+	if s.store.State.IsCopy() { // what a copy knows as former disks, backups and tiers is in use in production
+		out.Removed, out.FormerDisks, out.FormerBackups, out.KeyTargets, out.FormerTiers = nil, nil, nil, nil, nil
+	}
 	if !c.HasRole(access.PlatformAdmin) {
 		out.KeyTargets = nil
 	}

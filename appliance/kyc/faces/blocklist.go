@@ -1,6 +1,7 @@
 package faces
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -12,6 +13,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 
 	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/picture/format"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -20,7 +22,8 @@ import (
 )
 
 // Block adds a face to the blocklist. The entry gets its own subject, so that erasing another subject does
-// not remove it. The reason is stored encrypted. Searches that start after Block returns find the face.
+// not remove it. The reason, and a picture that the caller has sent, are stored encrypted. Searches that start after
+// Block returns find the face.
 func (s *Service) Block(ctx context.Context, c access.Caller, p Sample, reason string, idem *proposal.Idempotency) (*command.Blocked, error) {
 	again, err := proposal.LookupReplay(s.store.State, c.Client, idem)
 	if err != nil {
@@ -29,10 +32,16 @@ func (s *Service) Block(ctx context.Context, c access.Caller, p Sample, reason s
 	if again != nil {
 		return s.replayBlock(c, idem, again)
 	}
-	if p.Session == "" { // the picture is not stored, so its template by a next pack cannot be computed later
+	keepsPicture := false
+	if p.Session == "" {
 		if err := s.store.Cluster.Read(ctx); err != nil {
 			return nil, err
 		}
+		if err := s.store.State.View(func(v *state.View) error { keepsPicture = v.SupportsBlockedPictures() && c.Test == ""; return nil }); err != nil {
+			return nil, err
+		}
+	}
+	if p.Session == "" && !keepsPicture { // its template by a next pack cannot be computed later
 		if err := awaitNextPack(ctx, s.models, s.store.Now); err != nil {
 			return nil, err
 		}
@@ -60,6 +69,11 @@ func (s *Service) Block(ctx context.Context, c access.Caller, p Sample, reason s
 	template, err := SealTemplates(u, row.Id, t, second)
 	if err != nil {
 		return nil, err
+	}
+	if keepsPicture {
+		if err := s.storePicture(ctx, u, row, p.Picture); err != nil {
+			return nil, err
+		}
 	}
 	added := proposal.Event(c, audit.BlocklistAdd, "blocklist_entry", row.Id)
 	added.Subject, added.Facts = row.Subject, map[string]string{"model": t.Model, "source": p.source()}
@@ -90,6 +104,19 @@ func (s *Service) Block(ctx context.Context, c access.Caller, p Sample, reason s
 		return s.replayBlock(c, idem, a.Replay)
 	}
 	return row, s.galleries.Sync(c.Tenant)
+}
+
+// storePicture encrypts an entry's picture with the entry's own key. If the entry is then refused, the sweep collects the
+// blob, whose key was never stored.
+func (s *Service) storePicture(ctx context.Context, u *keys.Subject, row *command.Blocked, picture []byte) error {
+	kind, _ := format.Detect(picture) // it has just been decoded
+	e := &command.Evidence{Id: s.store.NewID(id.Evidence), Slot: state.SlotSelfie, Class: kind.MediaType(), AddedNs: row.CreatedNs}
+	ref, err := s.store.Copies.Put(ctx, u, records.BlobHeader(records.BlockedOwner(row), e), bytes.NewReader(picture), int64(len(picture)))
+	if err != nil {
+		return records.BlobProblem(err, "face")
+	}
+	e.Blob, e.Stored, e.Size, row.Picture = ref.Name, ref.Stored, ref.Size, e
+	return nil
 }
 
 // addedEntry is the response to Block, stored for idempotent replay because the entry may be removed later.
@@ -226,10 +253,14 @@ func (s *Service) Unblock(ctx context.Context, c access.Caller, entry, reason st
 	}
 	e := proposal.Event(c, audit.BlocklistRemove, "blocklist_entry", row.Id)
 	e.Subject, e.Reason = row.Subject, reason
-	if _, err := s.store.Propose(ctx, c, command.Type_UNBLOCK, &command.Unblock{Blocked: row.Id}, nil, e); err != nil {
+	a, err := s.store.Propose(ctx, c, command.Type_UNBLOCK, &command.Unblock{Blocked: row.Id}, nil, e)
+	if err != nil {
 		return nil, err
 	}
 	if err := s.galleries.SyncRemoval(c.Tenant); err != nil {
+		return nil, err
+	}
+	if _, err := s.store.RemoveBlobs(a.Blobs); err != nil {
 		return nil, err
 	}
 	return state.Read(s.store.State, func(v *state.View) (*command.Subject, error) { return v.Subject(c.Tenant, row.Subject) })

@@ -86,7 +86,8 @@ type source struct {
 	retaken bool                // a reviewer has asked for other pictures, so the template may be of any selfie, or of none that is left
 }
 
-// findSource returns a face's own session, or the one that a blocklist entry was made from. Error: state.ErrNotFound.
+// findSource returns a face's own session, or the picture or session that a blocklist entry was made from.
+// Error: state.ErrNotFound.
 func (r *Recomputer) findSource(tenant string, f state.WaitingFace) (from source, err error) {
 	err = r.Store.State.View(func(v *state.View) (err error) {
 		id := f.Id
@@ -94,6 +95,10 @@ func (r *Recomputer) findSource(tenant string, f state.WaitingFace) (from source
 			entry, err := v.BlocklistEntry(tenant, id)
 			if err != nil {
 				return err
+			}
+			if entry.Picture != nil {
+				from = source{session: records.BlockedOwner(entry), selfies: state.BlockedEvidence(entry)}
+				return nil
 			}
 			id = entry.Session
 		}

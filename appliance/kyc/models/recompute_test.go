@@ -83,14 +83,20 @@ func (b *bank) enrol(selfie []byte, t face.Template) *command.Session {
 	return b.Session(session)
 }
 
-// block blocks a face from a session, or from a picture if session is empty.
-func (b *bank) block(session string, t face.Template) (entry, subject string) {
+// block blocks a face from a session, or from a picture. With neither, it is from a picture that an earlier release did not store.
+func (b *bank) block(session string, t face.Template, picture []byte) (entry, subject string) {
 	entry, subject = b.Store.NewID(id.Block), b.Store.NewID(id.Subject)
 	u, wrapped, err := must(b.Store.TenantKey(kyctest.Bank)).NewSubject(subject)
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	b.Do(command.Type_BLOCK, kyctest.Bank, &command.Block{Blocked: &command.Blocked{Id: entry, Tenant: kyctest.Bank, Subject: subject, Session: session},
+	row := &command.Blocked{Id: entry, Tenant: kyctest.Bank, Subject: subject, Session: session}
+	if picture != nil {
+		e := &command.Evidence{Id: b.Store.NewID(id.Evidence), Slot: "selfie", Class: "image/jpeg"}
+		ref := must(b.Store.Copies.Put(b.t.Context(), u, records.BlobHeader(records.BlockedOwner(row), e), bytes.NewReader(picture), 1<<24))
+		e.Blob, e.Stored, e.Size, row.Picture = ref.Name, ref.Stored, ref.Size, e
+	}
+	b.Do(command.Type_BLOCK, kyctest.Bank, &command.Block{Blocked: row,
 		Subject: &command.Subject{Id: subject, Tenant: kyctest.Bank, Key: wrapped}, Template: must(faces.SealTemplates(u, entry, t, face.Template{}))})
 	return entry, subject
 }
@@ -158,8 +164,8 @@ func TestRecompute(t *testing.T) {
 	away := b.enrol(selfie, template)
 	smaller := b.enrol(pair, b.embed(old, pair, 1))
 	foreign := b.enrol(selfie, face.Template{Model: "third", Vector: []float32{1}})
-	entry, entrySubject := b.block(plain.Id, template)
-	b.block("", template)
+	entry, entrySubject := b.block(plain.Id, template, nil)
+	b.block("", template, nil)
 	b.enrol([]byte("no picture"), template)
 	if err := b.Store.Blobs.Remove(selfieBlob(b.enrol(selfie, template))); err != nil {
 		t.Fatal(err)
@@ -194,6 +200,16 @@ func TestRecompute(t *testing.T) {
 	}
 	b.wantTemplate(entry, entrySubject, next, want)
 	b.wantTemplate(smaller.Id, smaller.Subject, next, b.embed(next, pair, 1))
+}
+
+func TestRecomputeABlockedPicture(t *testing.T) {
+	b := newBank(t)
+	pair := sideBySide(t, "samples/obama.jpg", "samples/biden.jpg")
+	entry, subject := b.block("", b.embed(b.set.Active, pair, 0), pair)
+	b.importPack()
+	for s := b.service(func() jobs.Stats { return jobs.Stats{} }); must(s.Step(t.Context())); {
+	}
+	b.wantTemplate(entry, subject, b.set.Other, b.embed(b.set.Other, pair, 0))
 }
 
 func processCPU(b *testing.B) time.Duration {

@@ -169,7 +169,7 @@ func (m *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 			{"api", 6, false}, {"returning_customers", 6, false}, {"screening.second_person_for_exact_hits", 6, false},
 			{"screening.closed_to_operators", 6, false}, {"the kinds of a webhook", 6, bytes.Contains(members["webhooks"], []byte(`"kinds":`))},
 			{"capture.return_urls", 6, false}, {"capture.embed_origins", 6, false}, {"capture.texts", 6, false},
-			{"capture.require_camera", 6, false}, {"capture.require_challenge", 6, false},
+			{"capture.require_camera", 6, false}, {"capture.require_challenge", 6, false}, {"statistics", 6, false},
 			{"review.monitoring_hours", 6, false}, {"capture.other_consent_versions", 6, false}, {"capture.refuse_unknown_consent", 6, false},
 			{"the pictures of a connector", 6, s != nil && slices.ContainsFunc(s.Connectors, connector.Definition.ReceivesPictures)},
 		} {
@@ -273,7 +273,7 @@ func (m *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 	if kind == state.Settings {
 		p.Second, p.Without = d.Settings.Changes.Second, d.Settings.Screening.Without
 		p.CoolingOffHours, p.RefuseSameCreator = uint32(d.Settings.FourEyes.CoolingOffHours), d.Settings.FourEyes.RefuseSameCreator
-		p.SecondForExactHits = d.Settings.Screening.SecondForExactHits
+		p.SecondForExactHits, p.StatisticsDays = d.Settings.Screening.SecondForExactHits, uint32(d.Settings.Statistics.KeepDays)
 		for _, one := range d.Settings.Connectors {
 			p.Connectors = append(p.Connectors, one.Encode())
 		}

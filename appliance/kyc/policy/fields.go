@@ -138,6 +138,8 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		{Path: "discard/selfie", Label: "Discard the selfie", Inputs: toggle,
 			Help: "The same for the selfie and the frames. Nobody can look at the face again, and another face model needs a new selfie."},
 
+		{Path: "statistics/keep_days", Label: "Keep statistics", Inputs: []Input{{Kind: Integer, Unit: "days"}}, Otherwise: "for good",
+			Help: "Older figures are deleted from the reports, from a day after the settings have changed. That cannot be undone."},
 		{Section: "Four-eyes approval", Path: "changes/second_person", Label: "Approve every change", Inputs: toggle,
 			Help: "A second person must approve each change of the rules or the settings."},
 		{Path: "four_eyes/cooling_off_hours", Label: "Cooling-off period", Inputs: period(state.MinCoolingOffHours, "hours"),

@@ -364,6 +364,7 @@ format: 1
 #   max_attempts: 5             # failed attempts of one customer in a row
 # returning_customers: {require_face_on_file: true} # else a reviewer compares the faces
 # discard: {frames: true}       # deleted once a session is approved or rejected; also selfie
+# statistics: {keep_days: 730}  # older figures are deleted from the reports
 # review:
 #   minutes: [5, 30, 240, 1440] # to decide a case, by its priority
 #   monitoring_hours: 24        # to decide an alert from rescreening or a customer file

@@ -75,6 +75,10 @@ type Settings struct {
 		Frames bool `json:"frames"`
 		Selfie bool `json:"selfie"` // and the frames; the template stays
 	} `json:"discard"`
+	Statistics struct {
+		// KeepDays is the age at which the figures of the reports are deleted; 0 means never.
+		KeepDays int `json:"keep_days"`
+	} `json:"statistics"`
 	Screening struct {
 		// Days is the age at which a list that was not updated is treated as missing; 0 means the default.
 		Days int `json:"unavailable_after_days"`
@@ -210,6 +214,9 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 	}
 	if n := s.API.MinimumVersion; n < 0 || n > access.NewestVersion {
 		d.AddMistake("api/minimum_version", "minimum_version must be 1 to %d", access.NewestVersion)
+	}
+	if n := s.Statistics.KeepDays; n != 0 && (n < state.MinStatisticsDays || n > state.MaxStatisticsDays) {
+		d.AddMistake("statistics/keep_days", "keep_days must be %d to %d", state.MinStatisticsDays, state.MaxStatisticsDays)
 	}
 	s.checkPresence(d)
 	s.checkReview(d)

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 	"gatehouse/store/tenantfile"
 )
 
@@ -176,6 +177,8 @@ func (u *unpacker) remember(row tenantfile.Row, r *record) error {
 		return u.expectEvidence(r, m.Evidence, false)
 	case *command.Case:
 		return u.expectEvidence(r, m.Earlier, true)
+	case *command.Blocked:
+		return u.expectEvidence(r, state.BlockedEvidence(m), false)
 	case *command.List:
 		return u.expectListFiles(path.Dir(r.file), m)
 	case *command.Tenant:

@@ -76,7 +76,7 @@ func (a *Archiver) prepareArchive(ctx context.Context, t Targets, secret *backup
 	}
 	empty, err := backup.CheckTargets(ctx, data, ring, a.Cluster)
 	if err != nil {
-		return nil, nil, withWriteAccessHint(err)
+		return nil, nil, WithWriteAccessHint(err)
 	}
 	key, err := secret.ArchiveKey()
 	if err != nil {

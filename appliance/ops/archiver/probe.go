@@ -58,7 +58,7 @@ func (a *Archiver) probeFromAllNodes(ctx context.Context, t Targets, data, ring 
 	defer func() { err = errors.Join(err, backup.RemoveProbe(ctx, data, id), backup.RemoveProbe(ctx, ring, id)) }()
 	for _, target := range slices.Compact([]backup.Target{data, ring}) {
 		if err := backup.PutProbe(ctx, target, id); err != nil {
-			return nil, withWriteAccessHint(err)
+			return nil, WithWriteAccessHint(err)
 		}
 	}
 	request, err := json.Marshal(probeRequest{row.Target, row.Keys, row.Access, id})
@@ -112,13 +112,13 @@ func (a *Archiver) ServeProbe(w http.ResponseWriter, r *http.Request) {
 	}
 	var answer probeResponse
 	if err := runWithTimeout(r.Context(), probeTimeout, func(ctx context.Context) error { return a.probeTargets(ctx, t, p.ID) }); err != nil {
-		answer.Error = withWriteAccessHint(err).Error()
+		answer.Error = WithWriteAccessHint(err).Error()
 	}
 	_ = json.NewEncoder(w).Encode(answer) // fails only if the requesting node has disconnected
 }
 
 func (a *Archiver) probeTargets(ctx context.Context, t Targets, id string) error {
-	for _, l := range []backup.Location{t.Data, t.Keys} {
+	for _, l := range slices.Compact([]backup.Location{t.Data, t.Keys}) {
 		target, err := l.Open(a.adminWriterName())
 		if err != nil {
 			return err
@@ -151,16 +151,15 @@ func runWithTimeout(ctx context.Context, limit time.Duration, do func(context.Co
 	}
 }
 
-// withWriteAccessHint adds advice to an error about a folder that this node cannot write to.
-func withWriteAccessHint(err error) error {
+// WithWriteAccessHint adds advice to an error about a folder that this node cannot write to.
+func WithWriteAccessHint(err error) error {
+	const install = "run 'gatehouse install --backup-folder DIR --restart' on that server"
 	switch {
 	case errors.Is(err, unix.EROFS):
-		return fmt.Errorf("%w. Mount the folder writable; if the node runs as a service, add the folder to its ReadWritePaths= ('systemctl edit gatehouse')",
-			err)
+		return fmt.Errorf("%w. Mount the folder writable; if the node runs as a service, %s", err, install)
 	case errors.Is(err, fs.ErrPermission) && !errors.Is(err, backup.ErrStore):
-		return fmt.Errorf("%w. The node runs as user %d. Give the folder and its contents to a group that has the same number on all servers "+
-			"and includes the node's user, with mode 2770; a service also needs UMask=0007 "+
-			"(see 'gatehouse manual docs/operations/backup.md')", err, os.Geteuid())
+		return fmt.Errorf("%w. The node runs as user %d. If it is a service, %s. Otherwise give the folder and its contents to a group that has "+
+			"the same number on all servers and includes the node's user, with mode 2770", err, os.Geteuid(), install)
 	}
 	return err
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -167,13 +166,5 @@ func (w *writer) correctLag() {
 // CopyReason is the reason recorded when the audit logs of a trial restore start their epoch.
 const CopyReason = state.CopyReason
 
-// IsCopy reports whether the cluster came from a trial restore. The answer is in the replicated
-// state, so it also holds for nodes that join the copy.
-func IsCopy(s *state.State) bool {
-	b, err := s.Log(audit.System).Leaf(0)
-	if err != nil {
-		return false
-	}
-	first, err := audit.DecodeLeaf(b)
-	return err == nil && first.Action == audit.LogEpochStart && first.Reason == CopyReason
-}
+// IsCopy reports whether the cluster came from a trial restore.
+func IsCopy(s *state.State) bool { return s.IsCopy() }

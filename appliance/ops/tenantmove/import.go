@@ -117,7 +117,7 @@ func (i *Importer) checkManifest(ctx context.Context, m *tenantfile.Manifest, te
 	if err := i.Cluster.Read(ctx); err != nil {
 		return err
 	}
-	return i.State.View(func(v *state.View) error { return checkTarget(v, tenant) })
+	return i.State.View(func(v *state.View) error { return checkTarget(v, m) })
 }
 
 // choosePack returns the built-in pack that the cluster must take over for a tenant's faces, or nil if the active one fits.
@@ -142,11 +142,11 @@ func (i *Importer) choosePack(m *tenantfile.Manifest) (*command.ModelPack, error
 	return all[find(m.TemplateSpace)], nil
 }
 
-func checkTarget(v *state.View, tenant string) error {
-	if !v.SupportsImport() {
+func checkTarget(v *state.View, m *tenantfile.Manifest) error {
+	if !v.SupportsImport() || m.CommandVersion > v.Version() { // a member may not understand its rows
 		return cluster.ErrVersion
 	}
-	switch t, err := v.TenantRecord(tenant); {
+	switch t, err := v.TenantRecord(m.Tenant); {
 	case errors.Is(err, state.ErrNotFound):
 		return nil
 	case err != nil:

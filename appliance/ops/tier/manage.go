@@ -160,10 +160,13 @@ func (s *Service) prepare(ctx context.Context, t *command.Tier, l backup.Locatio
 	case known < 0 && len(t.Targets) == state.MaxTierTargets:
 		return "", nil, fmt.Errorf("%d earlier targets are still being emptied", len(t.Targets))
 	}
+	if err := in.CheckDeletable(ctx); err != nil { // first, or each node would leave a probe that cannot be deleted
+		return "", nil, archiver.WithWriteAccessHint(err)
+	}
 	if unasked, err = s.Backups.ProbeLocation(ctx, l); err != nil {
 		return "", nil, errors.New(strings.ReplaceAll(err.Error(), backup.ErrNoArchive.Error(), "the folder is not mounted"))
 	}
-	if err = in.CheckDeletable(ctx); err == nil && isNew {
+	if isNew {
 		err = in.CreateClaim(ctx, own)
 	}
 	return found.ID, unasked, err

@@ -308,6 +308,12 @@ func TestObjectStore(t *testing.T) {
 			t.Errorf("%s as %s: %v", l.Address, l.Access.Key, err)
 		}
 	}
+	if _, err := w.tier.Enable(t.Context(), w.admin, store.Location("locked/b", s3test.Root), 30); err == nil || !strings.Contains(err.Error(), "object lock") {
+		t.Errorf("a bucket with object lock: %v", err)
+	}
+	if seen, unseen := store.Versions(t, "locked", "b/"), store.Versions(t, "locked", "a/"); len(seen) > 0 || len(unseen) > 1 {
+		t.Errorf("locked probes: %v where the lock could be read, %v where it could not", seen, unseen)
+	}
 	_, err := w.tier.Enable(t.Context(), w.admin, store.Location("tier/b", s3test.Pruner), 30)
 	w.must(err)
 	s := w.verify(state.Approved)

@@ -209,7 +209,7 @@ func hasFailed(d *records.Decision, signal string) bool {
 }
 
 // compareCandidate compares the applicant's document with that of a person who has a similar face. It returns no
-// faces for a blocklist entry that was made from a picture, which is not stored, or from a customer who was erased.
+// faces for a blocklist entry that was made from a picture, or from a customer who was erased.
 func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultDetail) (*ui.SimilarPerson, *facesOf, error) {
 	of, o := c.ID, &ui.SimilarPerson{Name: c.Subject, Link: "/console/customers/" + c.Subject}
 	isEntry := id.Check(id.Block, c.ID) == nil

@@ -7,7 +7,6 @@ import (
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
-	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/audit"
 )
 
@@ -60,10 +59,7 @@ func (s *Server) certificateResult(k *customers.Certificate, err error) (*api.Er
 	if out.TierPending = opt.Of(k.TierPending); len(k.FormerTiers) > 0 {
 		out.FormerTiers = &k.FormerTiers
 	}
-	if archiver.IsCopy(s.Backup.State) { // what a copy knows as former disks and backups is in use in production
-		out.Copy = opt.Of(true)
-		return &out, nil
-	}
+	out.Copy = opt.Of(s.Backup.State.IsCopy())
 	if len(k.Removed) > 0 {
 		removed := erasureNodes(k, k.Removed)
 		for i, d := range k.FormerDisks {

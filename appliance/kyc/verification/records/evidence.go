@@ -32,6 +32,11 @@ func BlobHeader(row *command.Session, e *command.Evidence) blob.Header {
 	return blob.Header{Tenant: row.Tenant, Subject: row.Subject, Object: e.Id, KeyID: row.Subject, KeyVersion: 1, Class: e.Class}
 }
 
+// BlockedOwner returns what stands in for a session when the picture of a blocklist entry is stored or read.
+func BlockedOwner(b *command.Blocked) *command.Session {
+	return &command.Session{Id: b.Id, Tenant: b.Tenant, Subject: b.Subject}
+}
+
 // EvidenceEvent returns the audit event for evidence that was stored.
 func EvidenceEvent(c access.Caller, row *command.Session, e *command.Evidence) (added *command.Event, err error) {
 	added = proposal.Event(c, audit.SessionEvidenceAdd, "evidence", e.Id)

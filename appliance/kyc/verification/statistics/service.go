@@ -100,12 +100,18 @@ func (s *Service) Window(tenant string, from, to time.Time) (Totals, error) {
 
 // describe fills in the parts of a report that are not sums.
 func (r *Report) describe(v *state.View, tenant string, span span) error {
+	days, err := v.StatisticsDays(tenant)
+	if err != nil {
+		return err
+	}
 	if ns := v.StatisticsSince(); ns != 0 {
 		r.Since = time.Unix(0, ns).In(span.zone)
 	}
 	switch {
 	case !v.SupportsStatistics():
 		r.Notice = "There are no figures yet. Counting begins when the upgrade is finalised."
+	case days > 0 && time.Unix(0, v.Time()).AddDate(0, 0, -days).After(span.dayStart(-span.days)):
+		r.Notice = fmt.Sprintf("Figures are kept for %d days. Earlier verifications may no longer be counted.", days)
 	case r.Since.After(span.dayStart(-span.days)):
 		r.Notice = fmt.Sprintf("Figures exist since %s (%s), when the upgrade was finalised. Earlier verifications are not counted.",
 			r.Since.Format("2 Jan 2006 15:04"), span.Zone)

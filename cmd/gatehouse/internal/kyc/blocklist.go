@@ -17,9 +17,9 @@ func BlocklistCommands() []cli.Command {
 		Name: "blocklist add", Args: "FILE|--session SESSION --reason-file FILE", Online: true, Summary: "add a face to the blocklist",
 		Manual: `
 Adds the largest face in a picture, or with --session the face of a decided session, to
-the blocklist. Only the face template is stored, not the picture. From now on, any
-verification that shows this face goes to review with the reason code blocklist.face.
-Earlier verifications are not checked again.
+the blocklist. The picture is stored encrypted, for the next model migration, until the
+entry is removed. From now on, any verification that shows this face goes to review with
+the reason code blocklist.face. Earlier verifications are not checked again.
 
 The entry stays on the blocklist even if the session's subject is erased. The reason is
 a text of up to 1000 characters. It is personal data, so it is read from a file or

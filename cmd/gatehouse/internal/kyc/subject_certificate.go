@@ -82,8 +82,7 @@ func describeCertificate(k *api.ErasureCertificate) string {
 	}
 	w.Printf(title, cli.OneLine(k.Subject), cli.FormatTime(k.ErasedAt))
 	if cli.ValueOr(k.Copy, false) {
-		w.WriteString("This cluster is a copy from a trial restore: the erasure does not reach production.\n" +
-			"The signed text lists production's disks and backups as former ones. Do not wipe or delete them.\n")
+		w.WriteString("This cluster is a copy from a trial restore: the erasure does not reach production.\n")
 	}
 	if k.KeysDestroyedAt == nil {
 		w.Field("pending", "the keys that could open an old copy are destroyed by "+cli.FormatTime(k.ErasedAt.Add(24*time.Hour)))

@@ -1,0 +1,78 @@
+package state
+
+import (
+	"bytes"
+	"time"
+
+	"gatehouse/store/command"
+)
+
+// sinceStatisticsRetention is the version from which a tenant can limit how long its statistics are kept.
+const sinceStatisticsRetention = 6
+
+const (
+	// MinStatisticsDays leaves the four weeks from which the anomaly alarms take the usual volume.
+	MinStatisticsDays = 35
+	// MaxStatisticsDays is a hundred years.
+	MaxStatisticsDays = 36500
+	// statisticsGrace is the time in which a mistyped period can be undone before it deletes anything.
+	statisticsGrace = 24 * time.Hour
+)
+
+// StatisticsDays returns for how many days a tenant keeps its statistics, or 0 if it keeps them for good.
+func (v *View) StatisticsDays(tenant string) (int, error) {
+	days, _, err := statisticsPeriod(v, tenant)
+	return days, err
+}
+
+// statisticsPeriod returns the period of a tenant's active settings, and since when those are active.
+func statisticsPeriod(r reader, tenant string) (days int, sinceNs int64, err error) {
+	s, err := loadOptional[command.Standing](r, policyStatuses, key(tenant, Settings))
+	if s.GetNumber() == 0 {
+		return 0, 0, err
+	}
+	p, err := load[command.Policy](r, policies, policyKey(tenant, Settings, s.Number))
+	return int(p.GetStatisticsDays()), s.SinceNs, err
+}
+
+// pruneStatistics deletes a bounded number of the rows that have outlived their tenants' periods. Like all retention, it
+// waits while the clock may be wrong.
+func (a *applier) pruneStatistics() error {
+	if !a.isVersionActive(sinceStatisticsRetention) || !a.clockSteady {
+		return nil
+	}
+	var all []string
+	a.scan(tenants, nil, nil, func(k, _ []byte) bool {
+		if !isTenantDeleted(a, string(k)) {
+			all = append(all, string(k))
+		}
+		return true
+	})
+	var old [][]byte
+	for _, tenant := range all {
+		days, since, err := statisticsPeriod(a, tenant)
+		if err != nil {
+			return err
+		}
+		if days == 0 || a.ProposedAtNs-since < int64(statisticsGrace) {
+			continue
+		}
+		until := (a.ProposedAtNs/nsPerDay - int64(days)) * nsPerDay // whole days, so that their rows and those of quarter hours agree
+		for _, branch := range append(countedBranches(a, tenant), AllBranches) {
+			for _, length := range []time.Duration{quarterHour, wholeDay} {
+				end := statisticsKey(tenant, branch, length, until)
+				a.scan(statistics, nil, statisticsKey(tenant, branch, length, 0), func(k, _ []byte) bool {
+					due := len(old) < maxDeletedRows && bytes.Compare(k, end) < 0
+					if due {
+						old = append(old, bytes.Clone(k))
+					}
+					return due
+				})
+			}
+		}
+	}
+	for _, k := range old {
+		a.del(statistics, k)
+	}
+	return nil
+}
