@@ -234,7 +234,7 @@ func (n *Node) memberAppliedIndex(node string) uint64 {
 
 // isEventSender reports whether this node sends webhooks and audit events for its cluster. A copy from a trial
 // restore never does, because its receivers are production's.
-func (n *Node) isEventSender() bool { return n.raft.IsLeader() && !archiver.IsCopy(n.state) }
+func (n *Node) isEventSender() bool { return n.raft.IsLeader() && !n.state.IsCopy() }
 
 // kycNodes implements kyc.Nodes with the node's view of the cluster.
 type kycNodes struct {

@@ -319,7 +319,7 @@ func (n *Node) openKYC() error {
 		Leading: n.raft.IsLeader})
 	n.connectors = connector.New(connector.Config{Store: n.records,
 		Sender: egress.Sender{Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Dialer: n.EgressDialer},
-		IsCopy: func() bool { return archiver.IsCopy(n.state) }})
+		IsCopy: func() bool { return n.state.IsCopy() }})
 	n.verifier = measurement.New(n.engine, rules, n.Now)
 	if n.AcceptSpecimens {
 		n.Log.Warn("specimens are accepted as identities; never run with --accept-specimens in production")
@@ -368,7 +368,7 @@ func (n *Node) openOperations() (err error) {
 	if forward.Sinks, err = forwarding.ParseSinks(n.Forward); err != nil {
 		return err
 	}
-	if archiver.IsCopy(n.state) {
+	if n.state.IsCopy() {
 		n.Log.Warn("this cluster is a copy from a trial restore: it sends no webhooks and forwards no audit events")
 		forward.Sinks = nil
 	}

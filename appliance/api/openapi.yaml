@@ -4219,8 +4219,8 @@ paths:
       summary: Add a face to the blocklist
       description: |
         Adds the face of a decided `session`, or the largest face in the picture
-        `face`; exactly one of them is required. Of a picture, only the template is
-        stored. The entry is independent of the session's person: it remains if that
+        `face`; exactly one of them is required. The picture is stored encrypted until
+        the entry is removed. The entry is independent of the session's person: it remains if that
         person is erased.
 
         The next verification that shows the face goes to review, with the reason code

@@ -425,6 +425,9 @@ func (g *generator) blocklistMove() {
 	}
 	p := blocking(g.name("blk"), oneOf(g, "", g.pick().Id), g.now)
 	p.Subject.Key = g.subjectKey(p.Subject.Id)
+	if p.Blocked.Session == "" && g.knows(6) {
+		p.Blocked.Picture = blockedPicture(p.Blocked.Id)
+	}
 	g.usePacks(p.Template)
 	g.step(g.blockWith(p))
 }

@@ -124,6 +124,15 @@ func (s *Service) SuspendTenant(ctx context.Context, c access.Caller, tenant str
 
 // ResumeTenant ends a suspension, and drops a request to delete the tenant.
 func (s *Service) ResumeTenant(ctx context.Context, c access.Caller, tenant string) (*api.Tenant, error) {
+	if err := s.Cluster.Read(ctx); err != nil {
+		return nil, err
+	}
+	// Only a restore sets the mark, before any node runs. So it is checked here, which also covers a cluster that is not finalised.
+	if t, err := s.tenantRecord(tenant); err == nil && t.Deletion == nil && t.Imported.GetEmptied() {
+		return nil, problem.New(problem.ClusterState,
+			"a restore to a time before its import has left the tenant without data, rules and lists, so it would approve customers unscreened").
+			WithAdvice("import its export into another cluster, and delete the tenant here")
+	}
 	return s.changeTenant(ctx, c, tenant, command.Type_SUSPEND_TENANT, &command.SuspendTenant{Tenant: tenant, Resume: true}, audit.TenantResume, nil)
 }
 

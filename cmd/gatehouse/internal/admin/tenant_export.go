@@ -80,12 +80,27 @@ func (e *tenantExportOptions) run(ctx context.Context, c *cli.Call, args []strin
 			if _, err := n.RequestTenantAction(ctx, "", tenant, api.TenantActionRequest{Action: api.TenantActionExport, Recipients: &recipients}); err != nil {
 				return nil, err
 			}
+			if m, err := n.Models(ctx); err == nil { // the request stands without the warning
+				c.Warn(describePackNeeds(m))
+			}
 			return n.TenantExports(ctx, tenant)
 		}, describe)
 	case e.out != "":
 		return cli.CallAndPrint(c, func(n *client.Client) (*storedExport, error) { return e.download(ctx, c, n, tenant) }, (*storedExport).describe)
 	default:
 		return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantExports, error) { return n.TenantExports(ctx, tenant) }, describe)
+	}
+}
+
+// describePackNeeds says which clusters can import an export, before anybody has approved and downloaded it.
+func describePackNeeds(m *api.Models) string {
+	switch name := m.Active.Name; {
+	case m.Other != nil:
+		return "no cluster can import an export that is downloaded during a model migration: retire the other pack first"
+	case m.Active.Sha256 != nil:
+		return "only a cluster whose active model pack is " + name + " can import this tenant's faces"
+	default:
+		return "only a cluster whose active model pack is " + name + ", or one without faces, can import this tenant's faces"
 	}
 }
 

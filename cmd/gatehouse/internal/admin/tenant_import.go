@@ -11,9 +11,12 @@ import (
 	"io"
 	"os"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/command"
 	"gatehouse/store/tenantfile"
 )
 
@@ -90,9 +93,10 @@ func (o *tenantImportOptions) runImport(ctx context.Context, c *cli.Call, args [
 		return &watchedReader{ctx: ctx, r: io.NewSectionReader(f, 0, size), size: size, show: c.Progress(unit)}
 	}
 	verified, err := o.source.open(fromStart("MiB"), identity)
+	var tenant *command.Tenant
 	if err == nil {
 		verified.Secrets.Clear()
-		err = verified.Verify()
+		tenant, err = verifyExport(verified)
 	}
 	if err != nil {
 		return cmp.Or[error](ctx.Err(), &cli.InputError{File: args[0], Err: cli.UnwrapPathError(err)})
@@ -110,8 +114,24 @@ func (o *tenantImportOptions) runImport(ctx context.Context, c *cli.Call, args [
 		if err == nil && done.Digest != hex.EncodeToString(verified.Summary.Digest[:]) {
 			return nil, cli.Refusef(args[0], "the file changed after it was verified, and was imported; do not resume the tenant")
 		}
+		if key := tenant.HsmKey; err == nil && key != nil {
+			c.Warn(fmt.Sprintf("the tenant had its own key in the source's HSM (%q), and has none here: give it one with 'gatehouse tenant protect'", key.Label))
+		}
 		return done, err
 	}, describeImported)
+}
+
+// verifyExport verifies the rest of an export, and returns its first row, which is the tenant's.
+func verifyExport(r *tenantfile.Reader) (*command.Tenant, error) {
+	item, err := r.Next()
+	if err != nil {
+		return nil, err
+	}
+	t := &command.Tenant{}
+	if row, ok := item.(tenantfile.Row); !ok || proto.Unmarshal(row.Value, t) != nil {
+		return nil, fmt.Errorf("%w: the tenant's row cannot be decoded", tenantfile.ErrDamaged)
+	}
+	return t, r.Verify()
 }
 
 func describeImports(all *api.TenantImports) string {

@@ -57,7 +57,8 @@ func (a *app) groups() []group {
 			admin.TenantKeyCommands(),
 			admin.ClientCommands(), admin.UserCommands(), admin.SealCommands(), admin.KeysCommands(),
 			admin.CertificateCommands(), []cli.Command{admin.EmergencyCommand()})},
-		{"Monitoring and support", []cli.Command{diagnostics.CapacityCommand(), diagnostics.LoadTestCommand(), diagnostics.SupportCommand()}},
+		{"Monitoring and support", []cli.Command{diagnostics.MonitoringCommand(), diagnostics.CapacityCommand(), diagnostics.LoadTestCommand(),
+			diagnostics.SupportCommand()}},
 		{"Benchmarks on this machine", diagnostics.BenchCommands()},
 		{"About this program", []cli.Command{manual.Command(), host.VersionCommand(), host.LicencesCommand(), a.completionCommand(), a.manCommand()}},
 	}
@@ -87,6 +88,7 @@ func parentSummary(name string) string {
 		"keys":        "show and rotate the encryption keys",
 		"lists":       "manage the screening lists",
 		"models":      "list, build and measure model packs; move a cluster to another",
+		"monitoring":  "set up Prometheus and Grafana",
 		"report":      "show figures and write reports",
 		"rescreening": "rescreen all customers after an upgrade",
 		"retention":   "manage the retention periods",
