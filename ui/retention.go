@@ -12,7 +12,8 @@ type Retention struct {
 	Kept     string   // description; empty if nothing is deleted automatically
 	Periods  []Period // values of the form
 	Proposal *Proposal
-	Until    string // last day of the preview
+	Versions []RetentionVersion // newest first, so the first is active
+	Until    string             // last day of the preview
 	Due      []DueDeletion
 	Next     string // link to the next page, if any
 	Holds    []Hold
@@ -37,6 +38,15 @@ type Proposal struct {
 	From     time.Time // when it takes effect
 	Own      bool      // the user is its author, so someone else must approve it
 	Periods  []Period
+}
+
+// RetentionVersion is a set of periods that was in force.
+type RetentionVersion struct {
+	Number, Restores uint64
+	Text             string
+	By, Approved     string // By is empty if the author and the time are unknown
+	Since            time.Time
+	MayRestore       bool
 }
 
 // DueDeletion is a person with data that is due for deletion.

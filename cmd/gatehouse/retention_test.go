@@ -13,11 +13,13 @@ func TestRetentionCommands(t *testing.T) {
 	held := map[string]any{"held": subjectID, "subject": subjectID, "created_by": "cli_1", "created_at": at, "reason": "4 Js 17/26 \x1b[2J"}
 	due := map[string]any{"subject": subjectID, "ended_at": at, "pictures_at": at, "templates_at": "2100-01-01T00:00:00Z", "results_at": "2100-01-01T00:00:00Z",
 		"sessions": 1, "pictures": 2, "bytes": 1 << 30, "templates": 1, "on_hold": true}
+	versions := []any{map[string]any{"version": 3, "periods": five, "since": at, "proposed_by": "cli_2", "restores": 1},
+		map[string]any{"version": 2, "periods": two}}
 	n := newStandIn(t, map[string]reply{
-		"GET /v1/retention": {200, map[string]any{}}, "PUT /v1/retention": proposed, "POST /v1/retention/approve": proposed,
-		"POST /v1/retention/withdraw": {200, map[string]any{"periods": five}},
-		"GET /v1/retention/preview":   {200, map[string]any{"periods": two, "until": "2030-01-01T00:00:00Z", "subjects": []any{due}}},
-		"GET /v1/holds":               {200, map[string]any{"holds": []any{held}, "next": "nnn"}}, "GET /v1/holds/" + subjectID: {200, held},
+		"GET /v1/retention": {200, map[string]any{"versions": versions}}, "PUT /v1/retention": proposed, "POST /v1/retention/approve": proposed,
+		"POST /v1/retention/withdraw": {200, map[string]any{"periods": five}}, "POST /v1/retention/undo": proposed,
+		"GET /v1/retention/preview": {200, map[string]any{"periods": two, "until": "2030-01-01T00:00:00Z", "subjects": []any{due}}},
+		"GET /v1/holds":             {200, map[string]any{"holds": []any{held}, "next": "nnn"}}, "GET /v1/holds/" + subjectID: {200, held},
 		"PUT /v1/holds/" + subjectID: {200, held}, "DELETE /v1/holds/" + subjectID: {200, held},
 		"PUT /v1/subjects/" + subjectID + "/relationship": {200, map[string]any{"state": "ended", "since": at}},
 	})
@@ -32,6 +34,9 @@ func TestRetentionCommands(t *testing.T) {
 		{"retention approve --pictures 2y --templates 18m", "POST /v1/retention/approve", `{"pictures":24,"results":60,"templates":18}`,
 			[]string{"by             cli_1"}},
 		{"retention withdraw", "POST /v1/retention/withdraw", "", []string{"Retention: pictures 5 years"}},
+		{"retention undo", "POST /v1/retention/undo", `{}`, []string{"another person"}},
+		{"retention undo --version 3", "POST /v1/retention/undo", `{"version":3}`, []string{"another person"}},
+		{"retention history", "GET /v1/retention", "", []string{"Version 3: pictures 5 years", "cli_2", "returns to     version 1", "Version 2: pictures 2 years"}},
 		{"retention preview", "GET /v1/retention/preview", "", []string{subjectID, "2 pictures  ON HOLD", "1 subject, 2 pictures, 1.00 GiB"}},
 		{"retention preview --pictures 2y --until 2030-01-01T00:00:00Z",
 			"GET /v1/retention/preview?pictures=24&results=60&templates=60&until=2030-01-01T00%3A00%3A00Z", "", []string{subjectID}},

@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"gatehouse/store/audit"
 	"gatehouse/store/command"
 )
 
@@ -51,15 +50,11 @@ func loadRetention(r reader, tenant string) (*command.Retention, error) {
 // setRetention proposes, approves or withdraws retention periods. Periods that delete nothing sooner apply at
 // once.
 func (a *applier) setRetention(p *command.SetRetention) error {
-	if _, err := a.loadTenant(); err != nil {
-		return err
-	}
-	r, err := loadRetention(a, a.Tenant)
+	r, err := a.loadOwnRetention()
 	if err != nil {
 		return err
 	}
-	a.answer.Id = a.Tenant
-	switch was := r.Periods; {
+	switch {
 	case p.Withdraw:
 		if r.Next == nil {
 			return refuse(NoProposal)
@@ -80,16 +75,35 @@ func (a *applier) setRetention(p *command.SetRetention) error {
 		}
 		r.ApprovedBy, r.FromNs = a.Actor, a.monotonicTime()+int64(ShorteningDelay)
 		a.put(deadlines, periodsDeadlineKey(a.Tenant, r), nil)
+	default:
+		return a.proposePeriods(r, p.Periods, nil)
+	}
+	return a.store(retentions, key(a.Tenant), r)
+}
+
+// loadOwnRetention returns the retention settings of the command's tenant.
+func (a *applier) loadOwnRetention() (*command.Retention, error) {
+	if _, err := a.loadTenant(); err != nil {
+		return nil, err
+	}
+	a.answer.Id = a.Tenant
+	return loadRetention(a, a.Tenant)
+}
+
+// proposePeriods proposes periods, and activates them if they delete nothing sooner. undo is the request that has
+// chosen them, if any.
+func (a *applier) proposePeriods(r *command.Retention, p *command.Periods, undo *command.UndoRetention) error {
+	was := r.Periods
+	switch {
 	case r.Next != nil:
 		return refuse(ProposalPending)
-	case proto.Equal(was, p.Periods):
+	case proto.Equal(was, p):
 		a.Events = nil // no change, so no audit event
 		return nil
-	case was != nil && p.Periods.Pictures >= was.Pictures && p.Periods.Templates >= was.Templates && p.Periods.Results >= was.Results:
-		r.Periods = p.Periods
-		a.Events = append(a.Events, periodsActivatedEvent(a.Tenant, a.deriveEventID(0), r.Periods))
-	default:
-		r.Next, r.ProposedBy, r.ProposedNs = p.Periods, a.Actor, a.monotonicTime()
+	}
+	r.Next, r.ProposedBy, r.ProposedNs, r.Undo = p, a.Actor, a.monotonicTime(), undo
+	if was != nil && p.Pictures >= was.Pictures && p.Templates >= was.Templates && p.Results >= was.Results {
+		a.Events = append(a.Events, a.activatePeriods(a.Tenant, a.deriveEventID(0), r))
 	}
 	return a.store(retentions, key(a.Tenant), r)
 }
@@ -99,7 +113,7 @@ func periodsDeadlineKey(tenant string, r *command.Retention) []byte {
 }
 
 func clearProposal(r *command.Retention) {
-	r.Next, r.ProposedBy, r.ProposedNs, r.ApprovedBy, r.FromNs = nil, nil, 0, nil, 0
+	r.Next, r.ProposedBy, r.ProposedNs, r.ApprovedBy, r.FromNs, r.Undo = nil, nil, 0, nil, 0, nil
 }
 
 // activateShorterPeriods activates a tenant's approved periods, and restarts the scan for expired subjects.
@@ -108,18 +122,13 @@ func (a *applier) activateShorterPeriods(tenant, event string) error {
 	if err != nil {
 		return err
 	}
-	r.Periods, r.Looked = r.Next, ""
-	clearProposal(r)
+	e := a.activatePeriods(tenant, event, r)
+	r.Looked = ""
 	if err := a.store(retentions, key(tenant), r); err != nil {
 		return err
 	}
-	_, err = a.appendEvent(tenant, periodsActivatedEvent(tenant, event, r.Periods))
+	_, err = a.appendEvent(tenant, e)
 	return err
-}
-
-func periodsActivatedEvent(tenant, event string, p *command.Periods) *command.Event {
-	return &command.Event{Id: event, Action: string(audit.ConfigActivate), ObjectType: "retention", ObjectId: tenant,
-		Result: string(audit.OK), Facts: PeriodFacts(p)}
 }
 
 // PeriodFacts returns retention periods as the facts of an audit event.

@@ -74,6 +74,20 @@ func (s *Retention) Withdraw(ctx context.Context, c access.Caller, idem *proposa
 	return s.proposeChange(ctx, c, audit.ConfigReject, &command.SetRetention{Withdraw: true}, idem)
 }
 
+// Undo asks for the periods of an earlier version or, if version is 0, of the one before the active version. Like any
+// others, they apply at once only if nothing would be deleted sooner.
+func (s *Retention) Undo(ctx context.Context, c access.Caller, version uint64, idem *proposal.Idempotency) (*command.Retention, error) {
+	e := proposal.Event(c, audit.ConfigPropose, "retention", c.Tenant)
+	a, err := s.store.Propose(ctx, c, command.Type_UNDO_RETENTION, &command.UndoRetention{Version: version}, idem, e)
+	if state.Refusal(a.GetRefusal()) == state.NoPolicy && version == 0 {
+		return nil, problem.New(problem.NotFound, "there are no earlier retention periods").WithAdvice("set the periods that you want")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.Retention(ctx, c)
+}
+
 func (s *Retention) proposeChange(ctx context.Context, c access.Caller, what audit.Action, p *command.SetRetention,
 	idem *proposal.Idempotency) (*command.Retention, error) {
 	e := proposal.Event(c, what, "retention", c.Tenant)

@@ -3,10 +3,13 @@ package console
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -68,6 +71,17 @@ func (v *requestContext) retentionPage() (*ui.Retention, error) {
 		if r.ApprovedBy != nil {
 			p.Proposal.Approved = v.actorLabel(r.ApprovedBy.Id)
 		}
+	}
+	for _, one := range slices.Backward(state.RetentionVersions(r)) {
+		version := ui.RetentionVersion{Number: one.Number, Restores: one.Restores, Text: periodsText(one.Periods), Since: timeFromNs(one.SinceNs),
+			MayRestore: r.Next == nil && !proto.Equal(one.Periods, r.Periods)}
+		if one.By != nil {
+			version.By = v.actorLabel(one.By.Id)
+		}
+		if one.ApprovedBy != nil {
+			version.Approved = v.actorLabel(one.ApprovedBy.Id)
+		}
+		p.Versions = append(p.Versions, version)
 	}
 	goes, err := v.Retention.Preview(v.ctx(), v.who, customers.RetentionQuery{Periods: r.Next, Until: until, After: in.Get("after")})
 	if err != nil {
@@ -171,6 +185,18 @@ func (v *requestContext) withdrawRetention() error {
 	idem, err := v.idempotencyKey()
 	if err == nil {
 		_, err = v.Retention.Withdraw(v.ctx(), v.who, idem)
+	}
+	return v.finishRetentionForm(err, "retention")
+}
+
+func (v *requestContext) undoRetention() error {
+	version, err := strconv.ParseUint(v.r.PostForm.Get("version"), 10, 64)
+	if err != nil || version == 0 {
+		return v.finishRetentionForm(problem.New(problem.BadValue, "choose a version"), "")
+	}
+	idem, err := v.idempotencyKey()
+	if err == nil {
+		_, err = v.Retention.Undo(v.ctx(), v.who, version, idem)
 	}
 	return v.finishRetentionForm(err, "retention")
 }

@@ -14,7 +14,7 @@ func operationsWhileLocked() []string {
 	return []string{
 		"listSessions", "eraseSubject", "getErasureCertificate", "setRelationship",
 		"listHolds", "getHold", "setHold", "clearHold",
-		"getRetention", "setRetention", "approveRetention", "withdrawRetention", "previewRetention",
+		"getRetention", "setRetention", "approveRetention", "withdrawRetention", "undoRetention", "previewRetention",
 		"getCheckpoint", "getAuditKey", "listAuditEvents", "getAuditProof", "getConsistencyProof", "searchAudit", "exportAudit", "cosignAudit",
 		"getAuditPolicy", "listClients", "revokeClient", "getUsage",
 	}

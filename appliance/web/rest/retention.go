@@ -3,6 +3,7 @@ package rest
 import (
 	"mime"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -13,6 +14,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 )
 
 // periodsResponse converts retention periods to their API form. It returns nil for nil.
@@ -40,6 +42,14 @@ func retentionResult(r *command.Retention, err error) (*api.Retention, error) {
 		out.Proposal = &api.RetentionProposal{Periods: *periodsResponse(r.Next), ProposedBy: r.ProposedBy.GetId(), ProposedAt: timeFromNs(r.ProposedNs),
 			ApprovedBy: opt.Of(r.ApprovedBy.GetId()), EffectiveAt: opt.Time(r.FromNs)}
 	}
+	var versions []api.RetentionVersion
+	for _, v := range slices.Backward(state.RetentionVersions(r)) {
+		versions = append(versions, api.RetentionVersion{Version: int64(v.Number), Periods: *periodsResponse(v.Periods), Since: opt.Time(v.SinceNs),
+			ProposedBy: opt.Of(v.By.GetId()), ApprovedBy: opt.Of(v.ApprovedBy.GetId()), Restores: opt.Of(int64(v.Restores))})
+	}
+	if versions != nil {
+		out.Versions = &versions
+	}
 	return out, nil
 }
 
@@ -57,6 +67,13 @@ func (s *Server) approveRetention(r *request, in api.RetentionPeriods) (*api.Ret
 
 func (s *Server) withdrawRetention(r *request) (*api.Retention, error) {
 	return retentionResult(s.Retention.Withdraw(r.ctx, r.who, r.idem))
+}
+
+func (s *Server) undoRetention(r *request, in api.RetentionUndo) (*api.Retention, error) {
+	if in.Version != nil && *in.Version < 1 {
+		return nil, problem.New(problem.BadValue, "version must be at least 1").WithField("version")
+	}
+	return retentionResult(s.Retention.Undo(r.ctx, r.who, uint64(opt.Value(in.Version)), r.idem))
 }
 
 func (s *Server) previewRetention(r *request, params api.PreviewRetentionParams) (*api.RetentionPreview, error) {

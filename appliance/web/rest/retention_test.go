@@ -1,12 +1,18 @@
 package rest_test
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
+	"gatehouse/store/state"
+	"gatehouse/store/testwait"
 )
 
 func TestRetentionTakesTwo(t *testing.T) {
@@ -44,6 +50,62 @@ func TestRetentionTakesTwo(t *testing.T) {
 		t.Errorf("%s", a.Body)
 	}
 	one.Do(t, "POST", "/v1/retention/withdraw", nil).Refused(t, "no-proposal")
+}
+
+func TestRetentionHasVersions(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home := n.Tenant(t)
+	one, other := home.Key(t, access.Compliance), home.Key(t, access.TenantAdmin, access.Auditor)
+	undo := func(body string, headers ...string) *appliancetest.Response {
+		return one.Do(t, "POST", "/v1/retention/undo", appliancetest.JSON(body), headers...)
+	}
+	pictures := func(months int) *appliancetest.Body {
+		return appliancetest.JSON(fmt.Sprintf(`{"pictures":%d,"templates":60,"results":60}`, months))
+	}
+	approve := func(months int) (r api.Retention) {
+		other.Do(t, "POST", "/v1/retention/approve", pictures(months)).Want(t, 200)
+		n.Clock.Advance(state.ShorteningDelay + time.Minute)
+		testwait.For(t, "the periods to take effect", func() bool {
+			other.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(`{}`)).Want(t, 200) // advances the state's clock
+			r = api.Retention{}
+			other.Do(t, "GET", "/v1/retention", nil).Want(t, 200).JSON(t, &r)
+			return r.Proposal == nil
+		})
+		return r
+	}
+	undo(`{}`).Refused(t, "not-found")
+	one.Do(t, "PUT", "/v1/retention", pictures(24)).Want(t, 200)
+	approve(24)
+	one.Do(t, "PUT", "/v1/retention", pictures(36)).Want(t, 200)
+	undo(`{"version":0}`).Refused(t, "bad-value")
+	undo(`{"version":3}`).Refused(t, "not-found")
+	for range 2 {
+		if a := undo(`{}`, "Idempotency-Key: once").Want(t, 200); a.Text(t, "periods.pictures") != "36" || a.Text(t, "proposal.periods.pictures") != "24" {
+			t.Errorf("an undo that shortens a period: %s", a.Body)
+		}
+	}
+	one.Do(t, "POST", "/v1/retention/approve", pictures(24)).Refused(t, "second-person")
+	all := opt.Value(approve(24).Versions)
+	if len(all) != 3 {
+		t.Fatalf("%+v", all)
+	}
+	if v := all[0]; v.Version != 3 || v.Periods.Pictures != 24 || opt.Value(v.Restores) != 1 || opt.Value(v.ProposedBy) != one.ID ||
+		opt.Value(v.ApprovedBy) != other.ID || v.Since == nil {
+		t.Errorf("the active version: %+v", v)
+	}
+	if a := undo(`{"version":2}`).Want(t, 200); a.Text(t, "periods.pictures") != "36" || a.Text(t, "proposal") != "" {
+		t.Errorf("an undo that lengthens a period: %s", a.Body)
+	}
+	var logged []string
+	for _, l := range home.Leaves(t) {
+		if version := l.Data["restored_version"]; version != nil {
+			logged = append(logged, fmt.Sprint(l.Action, " ", version))
+		}
+	}
+	if want := []string{"config.propose 1", "config.rollback 1", "config.propose 2", "config.rollback 2"}; !slices.Equal(logged, want) {
+		t.Errorf("the log has %q, want %q", logged, want)
+	}
 }
 
 func TestHoldsAndRelationships(t *testing.T) {

@@ -72,6 +72,28 @@ Example:
   gatehouse retention withdraw`,
 		Idempotent: true, Run: cli.Online(runRetentionWithdraw, describeRetention),
 	}, {
+		Name: "retention history", Online: true, Summary: "list the versions of the retention periods",
+		Manual: `
+Prints the latest 100 versions, newest first, with who proposed and approved each. The
+first is active.
+
+Example:
+  gatehouse retention history`,
+		Run: cli.Method((*client.Client).Retention, describeRetentionHistory),
+	}, {
+		Name: "retention undo", Args: "[--version N]", Online: true, Summary: "return to earlier retention periods",
+		Manual: `
+Returns to the periods before the last change, as a new version. Run it again to go back
+further. As with 'retention set', a shorter period needs four-eyes approval and takes
+effect a day later. Deleted data does not come back.
+
+Example:
+  gatehouse retention undo`,
+		Flags: func(fs *flag.FlagSet) {
+			fs.Int64Var(&o.version, "version", 0, "return to version `N` of 'retention history' (default: the one before the last change)")
+		},
+		Idempotent: true, Run: cli.Online(o.runUndo, describeRetention),
+	}, {
 		Name: "retention preview", Args: "[--pictures TIME --templates TIME --results TIME] [--until TIME]", Online: true,
 		Summary: "show what would be deleted, without deleting it",
 		Manual: `
@@ -93,6 +115,7 @@ Example:
 type retentionOptions struct {
 	periods api.RetentionPeriods
 	until   *time.Time
+	version int64
 }
 
 func (o *retentionOptions) runSet(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*api.Retention, error) {
@@ -105,6 +128,14 @@ func (o *retentionOptions) runApprove(ctx context.Context, c *cli.Call, n *clien
 
 func runRetentionWithdraw(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.Retention, error) {
 	return n.WithdrawRetention(ctx, c.Key)
+}
+
+func (o *retentionOptions) runUndo(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.Retention, error) {
+	var to api.RetentionUndo
+	if c.IsSet("version") {
+		to.Version = &o.version
+	}
+	return n.UndoRetention(ctx, c.Key, to)
 }
 
 func (o *retentionOptions) runPreview(ctx context.Context, c *cli.Call, _ []string) error {
@@ -195,6 +226,22 @@ func describeRetention(r *api.Retention) string {
 		}
 	}
 	return w.String()
+}
+
+func describeRetentionHistory(r *api.Retention) string {
+	var w cli.Text
+	for _, v := range cli.ValueOr(r.Versions, nil) {
+		w.Printf("Version %d: %s\n", v.Version, describePeriods(&v.Periods))
+		if v.Since != nil {
+			w.Field("since", cli.FormatTime(*v.Since))
+		}
+		w.Optional("proposed by", v.ProposedBy)
+		w.Optional("approved by", v.ApprovedBy)
+		if v.Restores != nil {
+			w.Fieldf("returns to", "version %d", *v.Restores)
+		}
+	}
+	return describeRetention(r) + w.String()
 }
 
 func describeDueDeletion(u *api.SubjectDue, until time.Time) string {
