@@ -77,6 +77,13 @@ type Decision struct {
 	Diligence string
 }
 
+// voteEvent returns the audit event of a vote, with the time since the case last entered the queue.
+func (s *Service) voteEvent(c access.Caller, row *command.Case) *command.Event {
+	e := caseEvent(c, audit.ReviewDecide, row)
+	e.Facts["duration_ms"] = records.FormatMilliseconds(s.store.Now().Sub(time.Unix(0, row.OpenedNs)))
+	return e
+}
+
 // Decide decides a case that the caller has claimed. Under four-eyes review, the first vote leaves the case
 // open.
 func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Decision, idem *proposal.Idempotency) (*Case, error) {
@@ -111,7 +118,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 				return nil, err
 			}
 		}
-		e := caseEvent(c, audit.ReviewDecide, row)
+		e := s.voteEvent(c, row)
 		values := []audit.Opening{{Field: "outcome", Value: d.Outcome}, {Field: "reason", Value: d.Reason}}
 		if d.Outcome == state.Approved {
 			if err := s.addClearance(ctx, row, d, p); err != nil {

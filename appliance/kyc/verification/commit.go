@@ -140,7 +140,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 		}
 		cmd.Template.Document = v.document
 	}
-	events, err := p.auditEvents(c, u, row, r, by, came, cmd.Reasons)
+	events, err := p.auditEvents(v, u, came, cmd.Reasons)
 	if err != nil {
 		return err
 	}

@@ -4,10 +4,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
@@ -21,8 +20,8 @@ import (
 
 // auditEvents returns a verification's audit events: each processing step with its scores, and the decision
 // with its rules. Personal values appear as commitments, whose openings are encrypted with the subject's key.
-func (p *Pipeline) auditEvents(c access.Caller, u *keys.Subject, row *command.Session, r *measurement.Result, by *policy.Policy,
-	came string, reasons []string) ([]*command.Event, error) {
+func (p *Pipeline) auditEvents(v *verification, u *keys.Subject, came string, reasons []string) ([]*command.Event, error) {
+	c, row, r, by := v.caller, v.session, v.result, v.policy
 	models := make([]string, len(r.Models))
 	for i, m := range r.Models {
 		models[i] = m.Name + "@" + m.SHA256[:16]
@@ -67,7 +66,7 @@ func (p *Pipeline) auditEvents(c access.Caller, u *keys.Subject, row *command.Se
 		return nil, err
 	}
 	made.PolicyVersion, made.Models = r.Rules, models
-	made.Facts["outcome"] = came
+	made.Facts["outcome"], made.Facts["duration_ms"] = came, records.FormatMilliseconds(time.Since(v.started))
 	if rules := records.Outcome(r.Decision); rules != came { // a reviewer requested the pictures, and decides
 		made.Facts["rules"] = rules
 	}

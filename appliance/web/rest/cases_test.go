@@ -151,7 +151,7 @@ func TestPersonDecides(t *testing.T) {
 	}
 	for _, l := range home.Leaves(t) {
 		if l.Action == "review.decide" && (l.Result != "ok" || l.Reason != "other_on_file" || l.Data["outcome"] != "approved" ||
-			l.PII["note"] == "" || l.Data["session"] != id) {
+			l.PII["note"] == "" || l.Data["session"] != id || l.Data["duration_ms"] == nil) {
 			t.Errorf("%+v", l)
 		}
 	}

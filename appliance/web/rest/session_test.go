@@ -6,7 +6,9 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -91,7 +93,14 @@ func TestLifeOfASession(t *testing.T) {
 		t.Errorf("submitted again: %s", again.Body)
 	}
 	op.Put(t, id, "selfie", p.Stranger).Refused(t, "session-closed")
-	counts := appliancetest.Counts(home.Leaves(t))
+	leaves := home.Leaves(t)
+	for _, l := range leaves {
+		took, err := strconv.ParseFloat(fmt.Sprint(l.Data["duration_ms"]), 64)
+		if l.Action == "decision.make" && (err != nil || took < math.Floor(s.Decision.Timings["total"])) {
+			t.Errorf("the decision's duration does not cover its stages %v: %+v", s.Decision.Timings, l)
+		}
+	}
+	counts := appliancetest.Counts(leaves)
 	for action, n := range map[string]int{"session.create": 1, "consent.record": 1, "session.evidence.add": 2, "session.submit": 1,
 		"document.process": 1, "face.process": 1, "liveness.process": 1, "duplicate.search": 1, "decision.make": 1, "template.enrol": 1} {
 		if counts[action] != n {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
@@ -198,6 +199,11 @@ func FormatSearch(g *measurement.ListResult) string {
 
 // FormatNumber formats a score or rate for the audit log.
 func FormatNumber(v float64) string { return strconv.FormatFloat(v, 'g', 6, 64) }
+
+// FormatMilliseconds formats a duration for the audit log. A negative one, which two nodes' clocks can produce, is 0.
+func FormatMilliseconds(d time.Duration) string {
+	return strconv.FormatInt(max(0, d.Milliseconds()), 10)
+}
 
 // IsScreeningFinding reports whether a reason tells of a screening alert or a true match.
 func (r Reason) IsScreeningFinding() bool {
