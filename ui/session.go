@@ -79,6 +79,13 @@ type Decision struct {
 	Settings string
 	// NotScreened says why the customer counted as not screened, if so.
 	NotScreened string
+	Stages      []StageTime
+}
+
+// StageTime is how long a stage of a verification took.
+type StageTime struct {
+	Name         string
+	Milliseconds float64
 }
 
 // Reason is a reason for a decision, with the rule that produced it.

@@ -3,6 +3,7 @@ package console
 import (
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -90,15 +91,15 @@ func (v *requestContext) showSession() error {
 	return v.render("Session", p)
 }
 
-// trimForTeller leaves out what is of no use at the counter: hashes, nodes, and measurements with their error rates. It also
-// leaves out the link to the face on file, which leads to the name behind a mistyped reference.
+// trimForTeller leaves out what is of no use at the counter: hashes, nodes, stage times, and measurements with their error
+// rates. It also leaves out the link to the face on file, which leads to the name behind a mistyped reference.
 func trimForTeller(p *ui.Session) {
 	p.FaceSession = ""
 	for i := range p.Steps {
 		p.Steps[i].Location = ""
 	}
 	if d := p.Decision; d != nil {
-		d.Rules, d.Settings, d.Location = "", "", ""
+		d.Rules, d.Settings, d.Location, d.Stages = "", "", "", nil
 		for _, rows := range [][]ui.SignalRow{d.Worth, d.Passed} {
 			for i, row := range rows {
 				rows[i] = ui.SignalRow{Name: row.Name, Result: row.Result}
@@ -170,7 +171,7 @@ func decisionView(d *records.Decision) *ui.Decision {
 		return nil
 	}
 	out := &ui.Decision{Outcome: stateText(d.Outcome), Assurance: d.Assurance.String(), Rules: d.Rules, NotScreened: d.NotScreened(),
-		Location: d.Location.String()}
+		Location: d.Location.String(), Stages: stageViews(d.TimingsMS)}
 	if d.Score != nil {
 		out.Score = wording.Score(*d.Score)
 	}
@@ -195,6 +196,19 @@ func decisionView(d *records.Decision) *ui.Decision {
 		}
 	}
 	return out
+}
+
+// stageViews returns the durations of a verification's stages under the names that the API and the metrics use, with
+// the total last.
+func stageViews(ms map[string]float64) (all []ui.StageTime) {
+	const total = "total"
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(ms)), func(name string) bool { return name == total })
+	for _, name := range append(names, total) {
+		if took, ok := ms[name]; ok {
+			all = append(all, ui.StageTime{Name: strings.ReplaceAll(name, "_", " "), Milliseconds: took})
+		}
+	}
+	return all
 }
 
 // signalView formats a signal for display.

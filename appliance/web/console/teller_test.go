@@ -42,10 +42,11 @@ func TestTellerSeesWhomTheyVerified(t *testing.T) {
 		t.Error("the name was shown without an audit event")
 	}
 	page := p.get(t, details).want(t, 200).has(t, reference, name, "<dt>Branch</dt><dd><bdi>Harbour").page
-	if found := regexp.MustCompile(`[0-9a-f]{64}|nod_\w{20}|<dt>Rules|Decided on|FMR |FPIR |false match`).FindString(page); found != "" {
+	if found := regexp.MustCompile(`[0-9a-f]{64}|nod_\w{20}|<dt>Rules|Decided on|Stage times|FMR |FPIR |false match`).FindString(page); found != "" {
 		t.Errorf("the teller sees %q", found)
 	}
-	employ(t, n, home, "Rita", access.Reviewer).get(t, details).want(t, 200).has(t, name, "<dt>Rules", "Decided on", "FMR ")
+	employ(t, n, home, "Rita", access.Reviewer).get(t, details).want(t, 200).has(t, name, "<dt>Rules", "Decided on", "FMR ",
+		"Stage times", ">liveness</dt>", ">total</dt>")
 	admin.get(t, "/console/overview?branch=Harbour").want(t, 200).has(t, `Verifications</dt><dd class="stat-value"><bdi>1<`)
 
 	again, againDetails := verify("?kind=reauthentication", uploadForm(t, map[string]string{"key": "again", "reference": "=K-1 <b>", "consent": "given",
