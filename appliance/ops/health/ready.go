@@ -19,7 +19,8 @@ type ReadinessCheck struct {
 const readTimeout = 2 * time.Second
 
 // Ready reports whether the node can do its work: it can make a consistent read of the state, has disk space,
-// is unsealed, and has loaded its models, galleries, lists and the current key-ring.
+// is unsealed, has loaded its models, galleries, lists and the current key-ring, and is not alone with a wrong clock or
+// failed GPUs.
 func Ready(ctx context.Context, s Sources) (bool, []ReadinessCheck) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
@@ -37,6 +38,7 @@ func Ready(ctx context.Context, s Sources) (bool, []ReadinessCheck) {
 	case <-ctx.Done():
 		err = fmt.Errorf("no answer within %v", readTimeout)
 	}
+	voters := s.electorate()
 	checks := []ReadinessCheck{
 		{"read", err == nil, errorText(err)},
 		{"disk", !s.Disk.Full(), ""},
@@ -45,6 +47,8 @@ func Ready(ctx context.Context, s Sources) (bool, []ReadinessCheck) {
 		{"gallery", true, ""},
 		{"keyring", s.HasCurrentRing(), ""},
 		{"lists", true, ""},
+		voters.checkClock(s.Alarms()),
+		voters.checkDevices(s.Devices()),
 	}
 	checks[6].OK, checks[6].Detail = s.Lists.Ready()
 	checks[3].OK, checks[3].Detail = s.Models.Ready()
