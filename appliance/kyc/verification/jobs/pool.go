@@ -87,6 +87,7 @@ type Pool struct {
 	paused   bool
 	blocked  bool
 	stopped  bool
+	long     bool          // the queue has exceeded longQueue, and has not drained to half of it since
 	service  time.Duration // mean duration of recent jobs
 	done     uint64
 	cost     cpuMeter

@@ -1,6 +1,9 @@
 package jobs
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 const (
 	// maxWait is half of the 3 s target for deciding a verification.
@@ -38,4 +41,20 @@ func (p *Pool) ShouldShed(tenant string, batch bool) (after time.Duration, slow 
 // as long, because the short queue of slow workers empties again and again, and would admit a new burst each time.
 func (q *queue) isOverloaded(now time.Time) bool {
 	return q.waiting > 0 && (now.Sub(q.since) >= burst || now.Sub(q.shedAt) < burst)
+}
+
+// longQueue is the number of waiting jobs above which a node raises an alarm. It is a product requirement.
+const longQueue = 1000
+
+// DescribeBacklog says how many jobs wait if they are too many, and otherwise returns "". A backlog ends only at half
+// the limit, so that a queue near the limit does not fill the audit log with alarms.
+func (p *Pool) DescribeBacklog() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	batch := p.waiting[queueIndex(true)].waiting
+	all := p.waiting[queueIndex(false)].waiting + batch
+	if p.long = all > longQueue || p.long && all > longQueue/2; !p.long {
+		return ""
+	}
+	return fmt.Sprintf("%d verifications wait, %d of them in batches", all, batch)
 }
