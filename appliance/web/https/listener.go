@@ -1,100 +1,133 @@
 package https
 
 import (
+	"cmp"
 	"net"
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 )
 
 const (
 	// maxConnections limits concurrent connections. Each costs about 50 KB with TLS.
 	maxConnections = 2048
-	// maxConnectionsPerIP keeps a client that holds connections open from locking out the others.
+	// maxConnectionsPerIP keeps a client that holds connections open from using the node's memory alone.
 	maxConnectionsPerIP = maxConnections / 4
 )
 
-// limitListener limits the number of open connections. Connections above the total limit wait to be accepted,
-// and those above the limit per address are closed.
+// limitListener limits the number of open connections, in total and per address, and closes those above a limit. If
+// all places are taken, the address that holds the most gives one up to an address that holds fewer, so that a few
+// addresses cannot lock the others out.
 type limitListener struct {
 	net.Listener
+	total      int            // connection limit
 	perAddress int            // connection limit for one address
-	exempt     []netip.Prefix // from perAddress
-	slots      chan struct{}
-	closed     chan struct{}
-	once       sync.Once
+	exempt     []netip.Prefix // from perAddress, and from giving places up
 
-	mu     sync.Mutex
-	counts map[string]int
+	mu    sync.Mutex
+	open  int
+	conns map[netip.Addr][]*limitConn
 }
 
-func newLimitListener(l net.Listener, places, share int) *limitListener {
-	return &limitListener{Listener: l, perAddress: share, slots: make(chan struct{}, places), closed: make(chan struct{}), counts: map[string]int{}}
+func newLimitListener(l net.Listener, total, perAddress int) *limitListener {
+	return &limitListener{Listener: l, total: total, perAddress: perAddress, conns: map[netip.Addr][]*limitConn{}}
 }
 
 func (b *limitListener) Accept() (net.Conn, error) {
 	for {
-		select {
-		case b.slots <- struct{}{}:
-		case <-b.closed:
-			return nil, net.ErrClosed
-		}
-		c, err := b.Listener.Accept()
+		raw, err := b.Listener.Accept()
 		if err != nil {
-			<-b.slots
 			return nil, err
 		}
-		if address := remoteHost(c); b.acquire(address) {
-			return &limitConn{Conn: c, release: sync.OnceFunc(func() { b.release(address) })}, nil
+		remote, _ := netip.ParseAddrPort(raw.RemoteAddr().String()) // connections without an IP address share one limit
+		c := &limitConn{Conn: raw, listener: b, address: remote.Addr()}
+		c.touch()
+		loser := b.admit(c)
+		if loser != nil {
+			loser.Close()
 		}
-		c.Close()
-		<-b.slots
+		if loser != c {
+			return c, nil
+		}
 	}
 }
 
-func (b *limitListener) acquire(address string) bool {
+// admit finds a place for c. It returns the connection that must be closed: none, the one whose place c has taken,
+// or c itself.
+func (b *limitListener) admit(c *limitConn) (loser *limitConn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.counts[address] >= b.perAddress && !b.isExempt(address) {
-		return false
+	held := b.share(c.address)
+	if held >= b.perAddress {
+		return c
 	}
-	b.counts[address]++
-	return true
-}
-
-func (b *limitListener) isExempt(address string) bool {
-	ip, err := netip.ParseAddr(address)
-	return err == nil && slices.ContainsFunc(b.exempt, func(p netip.Prefix) bool { return p.Contains(ip) })
-}
-
-func (b *limitListener) release(address string) {
-	b.mu.Lock()
-	if b.counts[address]--; b.counts[address] == 0 {
-		delete(b.counts, address)
+	if b.open >= b.total {
+		var most netip.Addr
+		largest := 0
+		for address := range b.conns {
+			if n := b.share(address); n > largest {
+				most, largest = address, n
+			}
+		}
+		if largest <= held+1 { // the two would only take turns
+			return c
+		}
+		loser = slices.MinFunc(b.conns[most], func(x, y *limitConn) int { return cmp.Compare(x.used.Load(), y.used.Load()) })
+		b.remove(loser)
 	}
-	b.mu.Unlock()
-	<-b.slots
+	b.open++
+	b.conns[c.address] = append(b.conns[c.address], c)
+	return loser
 }
 
-// Close closes the listener and unblocks an Accept that is waiting for a slot.
-func (b *limitListener) Close() error {
-	b.once.Do(func() { close(b.closed) })
-	return b.Listener.Close()
-}
-
-func remoteHost(c net.Conn) string {
-	if address, _, err := net.SplitHostPort(c.RemoteAddr().String()); err == nil {
-		return address
+// share returns how many connections count against an address.
+func (b *limitListener) share(address netip.Addr) int {
+	if slices.ContainsFunc(b.exempt, func(p netip.Prefix) bool { return p.Contains(address) }) {
+		return 0
 	}
-	return c.RemoteAddr().String()
+	return len(b.conns[address])
 }
 
+// remove frees the place of c, if it has one.
+func (b *limitListener) remove(c *limitConn) {
+	i := slices.Index(b.conns[c.address], c)
+	if i < 0 {
+		return
+	}
+	b.open--
+	if b.conns[c.address] = slices.Delete(b.conns[c.address], i, i+1); len(b.conns[c.address]) == 0 {
+		delete(b.conns, c.address)
+	}
+}
+
+// limitConn is a connection of a limitListener. It notes its last use, so that an idle one is given up before a busy one.
 type limitConn struct {
 	net.Conn
-	release func()
+	listener *limitListener
+	address  netip.Addr
+	used     atomic.Int64 // in nanoseconds since 1970
 }
 
-func (h *limitConn) Close() error {
-	defer h.release()
-	return h.Conn.Close()
+func (c *limitConn) touch() { c.used.Store(time.Now().UnixNano()) }
+
+func (c *limitConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if n > 0 {
+		c.touch()
+	}
+	return n, err
+}
+
+func (c *limitConn) Write(p []byte) (int, error) {
+	c.touch()
+	return c.Conn.Write(p)
+}
+
+func (c *limitConn) Close() error {
+	c.listener.mu.Lock()
+	c.listener.remove(c)
+	c.listener.mu.Unlock()
+	return c.Conn.Close()
 }

@@ -2,34 +2,32 @@ package https
 
 import (
 	"errors"
-	"io"
 	"net"
 	"net/netip"
-	"sync"
 	"testing"
 	"time"
 )
 
-// listening returns a bounded listener, the connections that it accepts, and Accept's final error.
-func listening(t *testing.T, places, share int) (b *limitListener, accepted chan net.Conn, ended chan error) {
+// listening returns a bounded listener and the connections that it accepts.
+func listening(t *testing.T, places, share int, exempt ...netip.Prefix) (b *limitListener, accepted chan net.Conn) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, accepted, ended = newLimitListener(l, places, share), make(chan net.Conn, 16), make(chan error, 1)
+	b, accepted = newLimitListener(l, places, share), make(chan net.Conn, 16)
+	b.exempt = exempt
 	t.Cleanup(func() { b.Close() })
 	go func() {
 		for {
 			c, err := b.Accept()
 			if err != nil {
-				ended <- err
 				return
 			}
 			accepted <- c
 		}
 	}()
-	return b, accepted, ended
+	return b, accepted
 }
 
 // from dials as another address of this machine.
@@ -69,7 +67,7 @@ func shut(t *testing.T, c net.Conn, within time.Duration) bool {
 
 // One address is limited to its share, and cannot lock others out.
 func TestShareOfOneAddress(t *testing.T) {
-	b, accepted, _ := listening(t, 4, 2)
+	b, accepted := listening(t, 4, 2)
 	from(t, b, "127.0.0.1")
 	first := arrives(t, accepted)
 	from(t, b, "127.0.0.1")
@@ -93,62 +91,52 @@ func TestShareOfOneAddress(t *testing.T) {
 	}
 }
 
-// Connections above the limit wait, a released slot is reused, and no slot leaks.
-func TestPlacesAreGivenBack(t *testing.T) {
-	b, accepted, _ := listening(t, 2, 2)
-	from(t, b, "127.0.0.1")
-	held := arrives(t, accepted)
-	from(t, b, "127.0.0.1")
-	second := arrives(t, accepted)
-	from(t, b, "127.0.0.2")
-	select {
-	case <-accepted:
-		t.Fatal("a third connection was let in")
-	case <-time.After(100 * time.Millisecond):
+// If all places are taken, a new address gets the idlest connection of the address that holds the most.
+func TestNobodyIsLockedOut(t *testing.T) {
+	b, accepted := listening(t, 4, 3)
+	var clients, served []net.Conn
+	for _, address := range []string{"127.0.0.2", "127.0.0.1", "127.0.0.1", "127.0.0.1"} {
+		clients = append(clients, from(t, b, address))
+		served = append(served, arrives(t, accepted))
 	}
-	held.Close()
-	third := arrives(t, accepted)
-	var wait sync.WaitGroup
-	for _, c := range []io.Closer{second, third} {
-		wait.Go(func() { c.Close() })
+	_, err := served[1].Write([]byte("busy"))
+	check(t, err)
+	for _, step := range []struct {
+		address string
+		loser   net.Conn
+	}{{"127.0.0.3", clients[2]}, {"127.0.0.4", clients[3]}} {
+		from(t, b, step.address)
+		served = append(served, arrives(t, accepted))
+		if !shut(t, step.loser, 5*time.Minute) {
+			t.Errorf("the idlest connection was not closed for %s", step.address)
+		}
 	}
-	wait.Wait()
+	if !shut(t, from(t, b, "127.0.0.5"), 5*time.Minute) {
+		t.Error("an address lost its last connection")
+	}
+	for _, c := range served {
+		c.Close()
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.counts) != 0 || len(b.slots) > 1 { // the pending Accept holds one
-		t.Errorf("left: %v, %d places", b.counts, len(b.slots))
+	if b.open != 0 || len(b.conns) != 0 {
+		t.Errorf("%d places are still taken: %v", b.open, b.conns)
 	}
 }
 
-// Closing the listener unblocks an Accept that waits for a slot.
-func TestCloseEndsAcceptThatWaits(t *testing.T) {
-	b, accepted, ended := listening(t, 1, 1)
-	from(t, b, "127.0.0.1")
-	arrives(t, accepted)
-	select {
-	case err := <-ended:
-		t.Fatal(err)
-	case <-time.After(50 * time.Millisecond):
-	}
-	for range 2 { // idempotent
-		b.Close()
-	}
-	select {
-	case err := <-ended:
-		if !errors.Is(err, net.ErrClosed) {
-			t.Error(err)
-		}
-	case <-time.After(5 * time.Minute):
-		t.Fatal("Accept waits for ever")
-	}
-}
-
+// A proxy connects for many clients, so it has no share and gives no place up.
 func TestProxyHasNoShare(t *testing.T) {
-	b := newLimitListener(nil, 8, 1)
-	b.exempt = []netip.Prefix{netip.MustParsePrefix("127.0.0.2/32")}
-	for address, want := range map[string]bool{"127.0.0.2": true, "127.0.0.3": false} {
-		if b.acquire(address); b.acquire(address) != want {
-			t.Errorf("a second connection from %s: want %v", address, want)
-		}
+	b, accepted := listening(t, 5, 2, netip.MustParsePrefix("127.0.0.2/32"))
+	first := from(t, b, "127.0.0.1")
+	arrives(t, accepted)
+	for _, address := range []string{"127.0.0.1", "127.0.0.2", "127.0.0.2", "127.0.0.2", "127.0.0.2"} {
+		from(t, b, address)
+		arrives(t, accepted)
+	}
+	if !shut(t, first, 5*time.Minute) {
+		t.Error("the total limit was exceeded")
+	}
+	if !shut(t, from(t, b, "127.0.0.3"), 5*time.Minute) {
+		t.Error("the proxy gave a place up")
 	}
 }
