@@ -16,6 +16,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/klauspost/compress/zstd"
 )
 
 // canary is something that must never be found in the clear.
@@ -88,8 +90,8 @@ func withoutZeros(b []byte) []byte {
 	return out
 }
 
-// findIn searches the names and contents of all files below a directory.
-func (c cage) findIn(t *testing.T, dir string) (found []string) {
+// findIn searches the names and contents of all files below a directory, which must have at least the given number.
+func (c cage) findIn(t *testing.T, dir string, least int) (found []string) {
 	t.Helper()
 	files := 0
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -103,12 +105,32 @@ func (c cage) findIn(t *testing.T, dir string) (found []string) {
 		}
 		found = append(found, c.find("the name "+path, []byte(path))...)
 		found = append(found, c.find(path, b)...)
+		found = append(found, c.find(path+", decompressed,", decompressed(t, b))...)
 		return nil
 	})
-	if err != nil || files < 10 {
-		t.Fatalf("%d files: %v", files, err)
+	if err != nil || files < least {
+		t.Fatalf("%d files in %s: %v", files, dir, err)
 	}
 	return found
+}
+
+// decompressed returns the content of all Zstandard frames in b, because compression would hide a canary too.
+func decompressed(t *testing.T, b []byte) []byte {
+	t.Helper()
+	var out bytes.Buffer
+	for {
+		i := bytes.Index(b, []byte{0x28, 0xb5, 0x2f, 0xfd}) // RFC 8878, 3.1.1
+		if i < 0 {
+			return out.Bytes()
+		}
+		r, err := zstd.NewReader(bytes.NewReader(b[i:]), zstd.WithDecoderConcurrency(1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, _ = r.WriteTo(&out) // it ends with an error at the first bytes that are no frame
+		r.Close()
+		b = b[i+1:]
+	}
 }
 
 // personal adds a document's identifying values.
@@ -176,6 +198,10 @@ func TestNothingIsInTheClear(t *testing.T) {
 		key := s.key(t, profile)
 		c.add("key of "+profile, key, strings.TrimPrefix(key, "gh_"))
 	}
+	backup, backupKeys := t.TempDir(), t.TempDir()
+	recovery := one[struct{ Secret string }](t, succeed(t, "backup", "secret", "--json")).Secret
+	c.add("recovery secret", recovery, strings.ReplaceAll(recovery, "-", ""))
+	s.as(t, "admin", "backup", "enable", "--to", backup, "--keys-to", backupKeys, "--secret-file", s.secretFile(t, "recovery", recovery)).code0(t)
 	var said strings.Builder // error messages that callers received
 	wrong := func(profile string, args ...string) {
 		o := s.as(t, profile, append(args, "--json")...)
@@ -205,6 +231,7 @@ func TestNothingIsInTheClear(t *testing.T) {
 	if o := s.as(t, "office", "case", "show", taken.ID, "--purpose", "review"); taken.Session != kept.ID || !strings.Contains(o.stdout, remark) {
 		t.Errorf("the case of %s: %+v, %+v", kept.ID, taken, o)
 	}
+	s.as(t, "admin", "backup", "now").code0(t) // before the erasure, so that the backup holds both people
 	s.misbehave(t, &said, kept)
 	wrong("branch", "session", "evidence", kept.ID, "selfie", "--purpose", "review", "--out", filepath.Join(s.dir, "not"))
 	wrong("branch", "session", "put", kept.ID, "selfie", biden)
@@ -241,7 +268,11 @@ func TestNothingIsInTheClear(t *testing.T) {
 	}
 
 	bundles["stopped"] = s.bundle(t, "--data", s.Data, "--log", s.secretFile(t, "log", s.log.String()))
-	found := c.findIn(t, s.Data)
+	// A backup leaves the servers, so it must also hide what the data directory may show.
+	outside := slices.Clone(c)
+	outside.add("audit log", "decision.make")
+	outside.add("id of a session", kept.ID)
+	found := slices.Concat(c.findIn(t, s.Data, 10), outside.findIn(t, backup, 6), outside.findIn(t, backupKeys, 1))
 	for state, text := range bundles {
 		found = append(found, c.find("the support bundle of a node that is "+state, []byte(text))...)
 	}
@@ -296,6 +327,10 @@ func (c cage) getOut(t *testing.T, data string) {
 			t.Errorf("the %s within JSON is not found: %v", one.name, err)
 		}
 	}
+	packed := zstd.EncodeTo(nil, bytes.Repeat([]byte(reference), 9))
+	if len(c.find("a frame", decompressed(t, slices.Concat(noise, packed, noise)))) == 0 {
+		t.Error("a compressed canary is not found")
+	}
 	dir := filepath.Join(t.TempDir(), "copy")
 	if err := os.CopyFS(dir, os.DirFS(data)); err != nil {
 		t.Fatal(err)
@@ -305,7 +340,7 @@ func (c cage) getOut(t *testing.T, data string) {
 	if err := os.WriteFile(filepath.Join(dir, "state.db"), state, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if found := c.findIn(t, dir); len(found) != 1 || !strings.Contains(found[0], "state.db holds the subject_ref (raw)") {
+	if found := c.findIn(t, dir, 10); len(found) != 1 || !strings.Contains(found[0], "state.db holds the subject_ref (raw)") {
 		t.Errorf("one canary in a copy: found %q", found)
 	}
 }

@@ -370,7 +370,7 @@ func TestGalleryOfANode(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(s.Data, "gallery")); err != nil {
 		t.Error(err)
 	}
-	found := c.findIn(t, s.Data)
+	found := c.findIn(t, s.Data, 10)
 	for where, text := range map[string]string{"the log": s.log.String(), "the audit log": log.stdout, "the metrics": metrics,
 		"a problem": wrong.stdout + wrong.stderr} {
 		found = append(found, c.find(where, []byte(text))...)

@@ -1,0 +1,194 @@
+package main_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/client"
+	"gatehouse/store/testtier"
+)
+
+// submit sends a whole verification once, and does not wait for its decision.
+func (c *three) submit(ctx context.Context, n *client.Client, reference string) (_ *api.Session, err error) {
+	v := client.Verification{Session: request(reference)}
+	for to, b := range map[**client.Picture][]byte{&v.DocumentFront: c.document, &v.Selfie: c.selfie} {
+		if *to, err = client.NewPicture(bytes.NewReader(b), int64(len(b))); err != nil {
+			return nil, err
+		}
+	}
+	return n.Verify(ctx, reference, 0, v)
+}
+
+// settles waits until the workers are done with submitted sessions, and notes them as acknowledged. It returns the states
+// of those that got no decision.
+func (c *three) settles(ids []string) (undecided []api.SessionState) {
+	c.Helper()
+	ctx, cancel := context.WithTimeout(c.Context(), patience)
+	defer cancel()
+	for _, id := range ids {
+		a := &api.Session{State: api.SessionStateSubmitted}
+		for a.State == api.SessionStateSubmitted || a.State == api.SessionStateProcessing {
+			var err error
+			if a, err = insist(ctx, func() (*api.Session, error) { return c.any.Session(ctx, id, longest) }); err != nil {
+				c.Fatalf("session %s still waits for a worker: %v", id, err)
+			}
+		}
+		if c.note(a); a.Decision == nil {
+			undecided = append(undecided, a.State)
+		}
+	}
+	return undecided
+}
+
+// term returns the line of a node's metrics that has its Raft term.
+func (s *served) term(t *testing.T) string {
+	t.Helper()
+	code, metrics := s.get(t, "/metrics", s.key(t, "admin"))
+	line := regexp.MustCompile(`(?m)^gatehouse_raft_term .*`).FindString(metrics)
+	if line == "" {
+		t.Fatalf("the metrics have no term: %d %.200s", code, metrics)
+	}
+	return line
+}
+
+// The kernel refuses the leader any more memory while it verifies. Unlike a kill, that runs the code behind each failed
+// allocation. Nothing that was acknowledged is lost, no verification is left waiting, and the node comes back. A verification
+// may end without a decision, because a decoder that dies for lack of memory looks like one that a damaged picture has crashed.
+func TestOutOfMemory(t *testing.T) {
+	testtier.Chaos(t)
+	c := formThree(t, binary)
+	victim := c.nodes[0]
+	c.led(victim)
+	c.serves("with enough memory", victim)
+	stop := c.traffic()
+	c.moves(3)
+	first, err := insist(t.Context(), func() (*api.Session, error) { return c.submit(t.Context(), c.branch[victim], "first") })
+	if err != nil {
+		t.Fatal(err)
+	}
+	accepted := []string{first.Id}
+	if err := unix.Prlimit(victim.PID(), unix.RLIMIT_DATA, &unix.Rlimit{Cur: 1, Max: 1}, nil); err != nil { // 0 would mean no limit
+		t.Fatal(err)
+	}
+	for i := 0; i < 50 && victim.Runs(); i++ {
+		if a, err := c.submit(t.Context(), c.branch[victim], fmt.Sprint("starved ", i)); err == nil {
+			accepted = append(accepted, a.Id)
+		}
+	}
+	ended := victim.Wait(patience)
+	why := regexp.MustCompile(`out of memory|cannot allocate memory|bad_alloc|pthread_create failed`).FindString(victim.log.String())
+	if victim.Runs() || why == "" {
+		t.Fatalf("the node has not run out of memory: %v", ended)
+	}
+	c.moves(3) // the other two continue
+	victim.start(t)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	if err := victim.Ready(ctx); err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("%q with %d accepted verifications; ready %v after the restart", why, len(accepted), time.Since(victim.Began).Round(time.Millisecond))
+	stop()
+	t.Logf("without a decision: %v", c.settles(accepted))
+	c.serves("after the restart", victim)
+	c.steady()
+	c.keeps()
+	victim.stop(t)
+}
+
+// For five seconds, the leader gets ten times the requests that a client may make, and ten times the verifications that two
+// cores can decide, while four addresses hold all of its connections. It refuses the excess, and stays in office.
+func TestFloodLeavesRaftAlive(t *testing.T) {
+	testtier.Chaos(t)
+	const (
+		ticks, tick     = 100, 50 * time.Millisecond
+		requestsPerTick = 100 // 2,000 per second, and one verification beside them
+		addresses, held = 4, 512
+	)
+	c := formThree(t, binary)
+	leader := c.nodes[0]
+	flooder := func(name string) *client.Client {
+		leader.enrol(t, name, "operator")
+		n, err := client.New(client.Config{Server: leader.Address, CA: readFile(t, leader.CA), Key: leader.key(t, name), Once: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return n
+	}
+	creator, verifier := flooder("creator"), flooder("verifier")
+	c.led(leader)
+	term := leader.term(t)
+	for i := range addresses * held {
+		from := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(2+i%addresses))}}
+		conn, err := from.DialContext(t.Context(), "tcp", strings.TrimPrefix(leader.Address, "https://"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { conn.Close() })
+	}
+
+	var (
+		flood    sync.WaitGroup
+		mu       sync.Mutex
+		statuses = map[int]int{}
+		verified []string
+	)
+	count := func(a *api.Session, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch p := (*client.Problem)(nil); {
+		case err == nil && a.State == api.SessionStateCreated:
+			statuses[http.StatusCreated]++
+			c.note(a)
+		case err == nil:
+			statuses[http.StatusAccepted]++
+			verified = append(verified, a.Id)
+		case errors.As(err, &p) && (p.Status == http.StatusTooManyRequests || p.Status == http.StatusServiceUnavailable):
+			statuses[p.Status]++
+		default:
+			t.Errorf("neither accepted nor refused: %v", err)
+		}
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	stop := c.traffic() // of a branch that behaves; it fails the test if a write is not answered
+	pace := time.NewTicker(tick)
+	defer pace.Stop()
+	for i := range ticks {
+		<-pace.C
+		flood.Go(func() { count(c.submit(ctx, verifier, fmt.Sprint("verified ", i))) })
+		for j := range requestsPerTick {
+			reference := fmt.Sprint("created ", i, " ", j)
+			flood.Go(func() { count(creator.CreateSession(ctx, reference, request(reference))) })
+		}
+	}
+	flood.Wait()
+	c.moves(1)
+	stop()
+	t.Logf("answers by status: %v", statuses)
+	if statuses[http.StatusCreated] == 0 || statuses[http.StatusAccepted] == 0 || statuses[http.StatusTooManyRequests] == 0 {
+		t.Error("the leader must accept some of the flood, and refuse the rest")
+	}
+	if undecided := c.settles(verified); len(undecided) > 0 {
+		t.Errorf("accepted verifications ended without a decision: %v", undecided)
+	}
+	for _, s := range c.nodes {
+		if now := s.term(t); now != term {
+			t.Errorf("there was an election: %s, before the flood %s", now, term)
+		}
+	}
+	c.steady()
+	c.keepsAt(c.nodes[1])
+}
