@@ -2,6 +2,7 @@ package appliance_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -51,4 +52,24 @@ func TestClockThatIsSetBack(t *testing.T) {
 	if !wentBack {
 		t.Error("ts does not show the step of the clock")
 	}
+}
+
+// A leader whose clock jumps ahead drags the cluster's time along, so the others' clocks seem to be behind. They must
+// stay in the load balancer all the same.
+func TestOnlyTheWrongClockIsNotReady(t *testing.T) {
+	t.Parallel()
+	c := appliancetest.StartCluster(t)
+	wrong, others := c.Leader(t), c.Followers(t)
+	wrong.Clock.Advance(10 * time.Minute)
+	testwait.For(t, "the node to fail the check of its clock", func() bool {
+		a := wrong.Home.Admin.Do(t, "GET", "/readyz", nil)
+		return a.Status == 503 && strings.Contains(string(a.Body), "ahead of most voters")
+	})
+	wrong.Home.Key(t, access.Operator).Create(t)
+	awaitClockAlarm(t, others[0], "clock_behind")
+	for _, n := range others {
+		n.Serving(t)
+	}
+	wrong.Clock.Advance(-10 * time.Minute)
+	wrong.Serving(t)
 }

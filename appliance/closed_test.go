@@ -140,7 +140,7 @@ func audited() (all []access.Route) {
 		case "controlRescreening": // needs data of an earlier release
 			continue
 		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings", "approveRetention",
-			"approveTrust", "addListEntry", "changeListEntry", "removeListEntry":
+			"undoRetention", "approveTrust", "addListEntry", "changeListEntry", "removeListEntry":
 			continue // each depends on an earlier action; see TestEveryActIsInTheLog
 		}
 		if r.Audit != "" && !appliancetest.ChangesModels(r) {

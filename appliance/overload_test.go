@@ -1,6 +1,7 @@
 package appliance_test
 
 import (
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -11,7 +12,9 @@ import (
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/store/testtier"
+	"gatehouse/store/testwait"
 )
 
 func retryAfter(t *testing.T, a *appliancetest.Response) {
@@ -188,4 +191,29 @@ func TestSingleCapabilities(t *testing.T) {
 	if status[200] == 0 || status[429] == 0 || status[200]+status[429] != 40 {
 		t.Errorf("%v", status)
 	}
+}
+
+// A long queue raises an alarm that monitoring sees, and that ends when the queue has drained.
+func TestLongQueueRaisesAnAlarm(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.Start(t)
+	n.Serving(t)
+	pool := n.Appliance().Jobs()
+	pool.Pause()
+	add := func(i int) { pool.Add(jobs.Job{Tenant: n.Home.ID, Session: fmt.Sprint("ses_", i), Batch: i%2 == 0}) }
+	for i := range 1000 {
+		add(i)
+	}
+	if backlog := pool.DescribeBacklog(); backlog != "" {
+		t.Errorf("at the limit: %s", backlog)
+	}
+	add(1000)
+	await := func(value string) {
+		testwait.For(t, "the alarm to be "+value, func() bool {
+			return strings.Contains(string(n.Home.Admin.Do(t, "GET", "/metrics", nil).Want(t, 200).Body), `gatehouse_alarm{alarm="queue_long"} `+value)
+		})
+	}
+	await("1")
+	pool.Resume()
+	await("0")
 }

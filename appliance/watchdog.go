@@ -123,6 +123,7 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			n.setAlarm(watch.TenantLocked, locked)
 			n.setAlarm(watch.TenantKeyUnchecked, unchecked)
 			n.setAlarm(watch.DeviceFailed, n.gpuProblem())
+			n.setAlarm(watch.QueueLong, n.jobs.DescribeBacklog())
 			age, which := n.screening.OldestList()
 			n.watchdog.SetAlarm(watch.ListStale, age > screening.StaleAfter, which)
 			outdated := n.screening.OutdatedLists()

@@ -148,7 +148,8 @@ func checkFolderNames(folders []string) error {
 	for _, dir := range folders {
 		// ProtectHome and PrivateTmp hide these: see systemd.exec(5).
 		if slices.ContainsFunc([]string{"/home", "/root", "/run/user", "/tmp", "/var/tmp"}, func(hidden string) bool { return isUnderDir(dir, hidden) }) {
-			return fmt.Errorf("the service cannot see %s, because it is in a home or temporary directory: move or mount the backup elsewhere, such as /mnt", dir)
+			return fmt.Errorf("the service cannot see %s, because it is in a home or temporary directory: move or mount the backup elsewhere, such as /mnt",
+				dir)
 		}
 	}
 	return checkWords(folders)

@@ -3940,6 +3940,9 @@ type Retention struct {
 	// Periods Months from the end of the relationship. Nothing is kept longer than the results, with which everything else about the person goes
 	Periods  *RetentionPeriods  `json:"periods,omitempty"`
 	Proposal *RetentionProposal `json:"proposal,omitempty"`
+
+	// Versions The latest 100, newest first: the first is active. Absent in the status
+	Versions *[]RetentionVersion `json:"versions,omitempty"`
 }
 
 // RetentionPeriods Months from the end of the relationship. Nothing is kept longer than the results, with which everything else about the person goes
@@ -3972,6 +3975,25 @@ type RetentionProposal struct {
 	Periods    RetentionPeriods `json:"periods"`
 	ProposedAt time.Time        `json:"proposed_at"`
 	ProposedBy string           `json:"proposed_by"`
+}
+
+// RetentionUndo defines model for RetentionUndo.
+type RetentionUndo struct {
+	Version *int64 `json:"version,omitempty"`
+}
+
+// RetentionVersion `since` and `proposed_by` are absent if the periods were set before versions were kept, or result from a restore
+type RetentionVersion struct {
+	ApprovedBy *string `json:"approved_by,omitempty"`
+
+	// Periods Months from the end of the relationship. Nothing is kept longer than the results, with which everything else about the person goes
+	Periods    RetentionPeriods `json:"periods"`
+	ProposedBy *string          `json:"proposed_by,omitempty"`
+
+	// Restores The version whose periods an undo has brought back
+	Restores *int64     `json:"restores,omitempty"`
+	Since    *time.Time `json:"since,omitempty"`
+	Version  int64      `json:"version"`
 }
 
 // Review What people decided. Absent until they have
@@ -6163,6 +6185,11 @@ type PreviewRetentionParams struct {
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
+// UndoRetentionParams defines parameters for UndoRetention.
+type UndoRetentionParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // WithdrawRetentionParams defines parameters for WithdrawRetention.
 type WithdrawRetentionParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
@@ -6668,6 +6695,9 @@ type SetRetentionJSONRequestBody = RetentionPeriods
 
 // ApproveRetentionJSONRequestBody defines body for ApproveRetention for application/json ContentType.
 type ApproveRetentionJSONRequestBody = RetentionPeriods
+
+// UndoRetentionJSONRequestBody defines body for UndoRetention for application/json ContentType.
+type UndoRetentionJSONRequestBody = RetentionUndo
 
 // ChangeRulesJSONRequestBody defines body for ChangeRules for application/json ContentType.
 type ChangeRulesJSONRequestBody = PolicyRequest

@@ -115,8 +115,10 @@ paths:
       summary: Readiness check
       description: |
         Checks that the state can be read, that there is free disk space, that the node is
-        unsealed, and that the models and face galleries are loaded. A load balancer can ask
-        without a credential: the status code is the same, and `checks` is empty.
+        unsealed, and that the models and face galleries are loaded. `clock` fails if the node is
+        more than a minute ahead of most voters, or behind them. `device` fails if all its GPUs
+        have failed while most voters have working ones. Neither fails on all nodes at once. A load
+        balancer can ask without a credential: the status code is the same, and `checks` is empty.
       security: [{}, {key: []}]
       responses:
         "200": {description: Ready, content: {application/json: {schema: {$ref: "#/components/schemas/Readiness"}}}}
@@ -4063,6 +4065,39 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/retention/undo:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: undoRetention
+      x-roles: [tenant_admin, compliance]
+      x-four-eyes: whenever a period is shortened
+      x-audit: config.propose
+      x-client: UndoRetention
+      tags: [retention]
+      summary: Return to the periods of an earlier version
+      description: |
+        Without `version`, to the one before the active version. Repeat it to go back further.
+        The periods become a new version, at once or as a proposal, as with `PUT /v1/retention`.
+        Deleted data does not come back.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/RetentionUndo"}
+            example: {}
+      responses:
+        "200": {description: The periods, content: {application/json: {schema: {$ref: "#/components/schemas/Retention"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/retention/preview:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -7462,6 +7497,23 @@ components:
       properties:
         periods: {$ref: "#/components/schemas/RetentionPeriods"}
         proposal: {$ref: "#/components/schemas/RetentionProposal"}
+        versions: {type: array, items: {$ref: "#/components/schemas/RetentionVersion"}, description: "The latest 100, newest first: the first is active. Absent in the status"}
+    RetentionVersion:
+      type: object
+      description: "`since` and `proposed_by` are absent if the periods were set before versions were kept, or result from a restore"
+      required: [version, periods]
+      properties:
+        version: {type: integer, format: int64}
+        periods: {$ref: "#/components/schemas/RetentionPeriods"}
+        since: {type: string, format: date-time}
+        proposed_by: {type: string}
+        approved_by: {type: string}
+        restores: {type: integer, format: int64, description: The version whose periods an undo has brought back}
+    RetentionUndo:
+      type: object
+      additionalProperties: false
+      properties:
+        version: {type: integer, format: int64, minimum: 1}
     RetentionProposal:
       type: object
       required: [periods, proposed_by, proposed_at]

@@ -628,6 +628,11 @@ func (c *Client) WithdrawRetention(ctx context.Context, key string) (*api.Retent
 	return doJSON[api.Retention](ctx, c, request{method: http.MethodPost, path: []string{"v1", "retention", "withdraw"}}.withKey(key))
 }
 
+// UndoRetention calls POST /v1/retention/undo: Return to the periods of an earlier version.
+func (c *Client) UndoRetention(ctx context.Context, key string, body api.RetentionUndo) (*api.Retention, error) {
+	return doJSON[api.Retention](ctx, c, request{method: http.MethodPost, path: []string{"v1", "retention", "undo"}}.withKey(key).withJSON(body))
+}
+
 // Holds calls GET /v1/holds: Legal holds.
 func (c *Client) Holds(ctx context.Context, cursor string) (*api.Holds, error) {
 	return doJSON[api.Holds](ctx, c, request{method: http.MethodGet, path: []string{"v1", "holds"}}.withQuery("cursor", queryValue(cursor)))

@@ -30,6 +30,7 @@ const (
 	BackupLate          Kind = "backup_late"
 	BackupNotDrilled    Kind = "backup_not_drilled"
 	DeviceFailed        Kind = "device_failed"
+	QueueLong           Kind = "queue_long"
 	ListStale           Kind = "list_stale"
 	ListOutdated        Kind = "list_outdated"
 	TrustStale          Kind = "trust_stale"
@@ -77,7 +78,7 @@ func Kinds() []Kind {
 		ZoneMajority, SlowLink, HSMFailing,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		StandbyLate, FenceInvalid,
-		TierFailing,
+		TierFailing, QueueLong,
 		TenantLocked, TenantKeyUnchecked, EmergencyAccess,
 		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
 		TrustUnreadable}
@@ -139,6 +140,8 @@ func (k Kind) Description() string {
 			"these would be lost too."
 	case DeviceFailed:
 		return "A GPU of this node failed or became too hot. Its work goes to the other devices and to the CPU, which take longer; no verification was lost."
+	case QueueLong:
+		return "More than 1,000 verifications wait for a worker on this node. None is lost, but their results are late."
 	case BackupNotDrilled:
 		return "No drill has shown within the last eight days that the backup can be restored."
 	case ListStale:
@@ -256,6 +259,8 @@ func (k Kind) Advice() string {
 	case DeviceFailed:
 		return "'gatehouse status' names the GPU and its last error. Check it with 'nvidia-smi'. The node tries it again every minute, and the " +
 			"alarm ends once it works."
+	case QueueLong:
+		return "Bring back any node that is away, and postpone batches. 'gatehouse capacity' names the limit. The alarm ends at 500."
 	case BackupNotDrilled:
 		return "A node tries it every week: 'gatehouse backup status' says why that has failed. If it needs more disk space than there is, run " +
 			"'gatehouse backup drill' on another server."

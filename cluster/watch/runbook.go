@@ -46,6 +46,8 @@ func (k Kind) Runbook() string {
 		return "docs/runbook.md#a-node-cannot-load-a-model-pack"
 	case TenantLocked, TenantKeyUnchecked:
 		return "docs/runbook.md#a-tenant-is-locked"
+	case QueueLong:
+		return "docs/runbook.md#verifications-are-slow-or-refused"
 	case ManyRejections:
 		return "docs/runbook.md#many-verifications-are-rejected"
 	case LoadHigh:

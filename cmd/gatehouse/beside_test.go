@@ -180,6 +180,7 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.done(state.NoSession, v.tenant, commands.Type_DETACH_SESSION, &commands.DetachSession{})
 	v.done(state.NoSession, v.tenant, commands.Type_ATTACH, &commands.Attach{})
 	v.done(state.NoUser, v.tenant, commands.Type_DELETE_USER, &commands.DeleteUser{})
+	v.done(state.NoPolicy, v.tenant, commands.Type_UNDO_RETENTION, &commands.UndoRetention{Version: 1000})
 	v.done("", v.tenant, commands.Type_ANNOUNCE_DUE, &commands.AnnounceDue{})
 	v.done(state.Malformed, "", commands.Type_BEGIN_IMPORT, &commands.BeginImport{})
 	v.done(state.NoImport, "", commands.Type_IMPORT_ROWS, &commands.ImportRows{})

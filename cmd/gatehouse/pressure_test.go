@@ -101,7 +101,9 @@ func TestOutOfMemory(t *testing.T) {
 	}
 	t.Logf("%q with %d accepted verifications; ready %v after the restart", why, len(accepted), time.Since(victim.Began).Round(time.Millisecond))
 	stop()
-	t.Logf("without a decision: %v", c.settles(accepted))
+	if undecided := c.settles(accepted); len(undecided) > 0 {
+		t.Errorf("without a decision: %v", undecided)
+	}
 	c.serves("after the restart", victim)
 	c.steady()
 	c.keeps()

@@ -19,6 +19,9 @@ func decodeSandboxed(ctx context.Context, open sandbox.Libraries, c sandbox.Code
 	return sandboxError(sandbox.Decode(ctx, open, c, job, tiles, p.Pix, cores))
 }
 
+// ErrStarved means that the server, and not the picture, is at fault.
+var ErrStarved = sandbox.ErrStarved
+
 // sandboxError maps the sandbox's input errors to this package's.
 func sandboxError(err error) error {
 	switch {

@@ -96,6 +96,7 @@ const (
 	Type_ROTATE_KEYS             Type = 65  // all that there are now are to be replaced
 	Type_RESEAL                  Type = 66  // rows are sealed under other keys
 	Type_SET_RETENTION           Type = 70  // how long a tenant's data is kept
+	Type_UNDO_RETENTION          Type = 253 // earlier retention periods return, or are proposed
 	Type_SET_HOLD                Type = 71  // nothing of a person or session is deleted
 	Type_CLEAR_HOLD              Type = 72
 	Type_SET_RELATIONSHIP        Type = 73 // whether a person is the bank's customer
@@ -225,6 +226,7 @@ var (
 		65:  "ROTATE_KEYS",
 		66:  "RESEAL",
 		70:  "SET_RETENTION",
+		253: "UNDO_RETENTION",
 		71:  "SET_HOLD",
 		72:  "CLEAR_HOLD",
 		73:  "SET_RELATIONSHIP",
@@ -351,6 +353,7 @@ var (
 		"ROTATE_KEYS":             65,
 		"RESEAL":                  66,
 		"SET_RETENTION":           70,
+		"UNDO_RETENTION":          253,
 		"SET_HOLD":                71,
 		"CLEAR_HOLD":              72,
 		"SET_RELATIONSHIP":        73,
@@ -1552,6 +1555,7 @@ type TenantOrigin struct {
 	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"` // this and what follows is set by the state
 	AtNs          int64                  `protobuf:"varint,3,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
 	SerialOffset  uint64                 `protobuf:"varint,4,opt,name=serial_offset,json=serialOffset,proto3" json:"serial_offset,omitempty"` // added to an entry's index wherever a row of the tenant names the entry
+	Emptied       bool                   `protobuf:"varint,5,opt,name=emptied,proto3" json:"emptied,omitempty"`                               // a restore to a time before the import has left it without data, rules and lists
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1612,6 +1616,13 @@ func (x *TenantOrigin) GetSerialOffset() uint64 {
 		return x.SerialOffset
 	}
 	return 0
+}
+
+func (x *TenantOrigin) GetEmptied() bool {
+	if x != nil {
+		return x.Emptied
+	}
+	return false
 }
 
 // ImportedLog is an audit log that another cluster wrote.
@@ -12660,7 +12671,8 @@ type Blocked struct {
 	Session       string                 `protobuf:"bytes,4,opt,name=session,proto3" json:"session,omitempty"` // that the face is from; empty: a picture
 	CreatedBy     string                 `protobuf:"bytes,5,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	CreatedNs     int64                  `protobuf:"varint,6,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
-	Sealed        []byte                 `protobuf:"bytes,7,opt,name=sealed,proto3" json:"sealed,omitempty"` // why, sealed under its subject
+	Sealed        []byte                 `protobuf:"bytes,7,opt,name=sealed,proto3" json:"sealed,omitempty"`     // why, sealed under its subject
+	Picture       *Evidence              `protobuf:"bytes,250,opt,name=picture,proto3" json:"picture,omitempty"` // that the face is from, for the next model migration
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -12740,6 +12752,13 @@ func (x *Blocked) GetCreatedNs() int64 {
 func (x *Blocked) GetSealed() []byte {
 	if x != nil {
 		return x.Sealed
+	}
+	return nil
+}
+
+func (x *Blocked) GetPicture() *Evidence {
+	if x != nil {
+		return x.Picture
 	}
 	return nil
 }
@@ -16426,6 +16445,51 @@ func (x *SetRetention) GetWithdraw() bool {
 	return false
 }
 
+// UndoRetention asks for the periods of an earlier version, under the rules of SetRetention.
+type UndoRetention struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Version       uint64                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"` // 0: the one before the active version
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UndoRetention) Reset() {
+	*x = UndoRetention{}
+	mi := &file_command_proto_msgTypes[214]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UndoRetention) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UndoRetention) ProtoMessage() {}
+
+func (x *UndoRetention) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[214]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
+func (*UndoRetention) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{214}
+}
+
+func (x *UndoRetention) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
 // Retention of a tenant.
 type Retention struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -16436,13 +16500,15 @@ type Retention struct {
 	ApprovedBy    *Actor                 `protobuf:"bytes,5,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
 	FromNs        int64                  `protobuf:"varint,6,opt,name=from_ns,json=fromNs,proto3" json:"from_ns,omitempty"` // when they come into force; 0: nobody has approved them yet
 	Looked        string                 `protobuf:"bytes,7,opt,name=looked,proto3" json:"looked,omitempty"`                // subjects up to this one have their deadlines
+	Versions      []*RetentionVersion    `protobuf:"bytes,8,rep,name=versions,proto3" json:"versions,omitempty"`            // the latest, oldest first; from command version 6
+	Undo          *UndoRetention         `protobuf:"bytes,9,opt,name=undo,proto3" json:"undo,omitempty"`                    // if the proposal is one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16454,7 +16520,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16467,7 +16533,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -16519,6 +16585,113 @@ func (x *Retention) GetLooked() string {
 	return ""
 }
 
+func (x *Retention) GetVersions() []*RetentionVersion {
+	if x != nil {
+		return x.Versions
+	}
+	return nil
+}
+
+func (x *Retention) GetUndo() *UndoRetention {
+	if x != nil {
+		return x.Undo
+	}
+	return nil
+}
+
+// RetentionVersion records periods that came into force.
+type RetentionVersion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // from 1
+	Periods       *Periods               `protobuf:"bytes,2,opt,name=periods,proto3" json:"periods,omitempty"`
+	By            *Actor                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"` // none, and no time, if they precede command version 6 or result from a restore
+	ApprovedBy    *Actor                 `protobuf:"bytes,4,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
+	SinceNs       int64                  `protobuf:"varint,5,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"`
+	Restores      uint64                 `protobuf:"varint,6,opt,name=restores,proto3" json:"restores,omitempty"` // the version whose periods an undo has brought back
+	Before        uint64                 `protobuf:"varint,7,opt,name=before,proto3" json:"before,omitempty"`     // the version to which an undo returns; 0: none
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetentionVersion) Reset() {
+	*x = RetentionVersion{}
+	mi := &file_command_proto_msgTypes[216]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetentionVersion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetentionVersion) ProtoMessage() {}
+
+func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[216]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
+func (*RetentionVersion) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{216}
+}
+
+func (x *RetentionVersion) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *RetentionVersion) GetPeriods() *Periods {
+	if x != nil {
+		return x.Periods
+	}
+	return nil
+}
+
+func (x *RetentionVersion) GetBy() *Actor {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
+func (x *RetentionVersion) GetApprovedBy() *Actor {
+	if x != nil {
+		return x.ApprovedBy
+	}
+	return nil
+}
+
+func (x *RetentionVersion) GetSinceNs() int64 {
+	if x != nil {
+		return x.SinceNs
+	}
+	return 0
+}
+
+func (x *RetentionVersion) GetRestores() uint64 {
+	if x != nil {
+		return x.Restores
+	}
+	return 0
+}
+
+func (x *RetentionVersion) GetBefore() uint64 {
+	if x != nil {
+		return x.Before
+	}
+	return 0
+}
+
 type SetHold struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hold          *Hold                  `protobuf:"bytes,1,opt,name=hold,proto3" json:"hold,omitempty"`
@@ -16528,7 +16701,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16540,7 +16713,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16553,7 +16726,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -16572,7 +16745,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16584,7 +16757,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16597,7 +16770,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -16623,7 +16796,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16635,7 +16808,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16648,7 +16821,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Hold) GetTenant() string {
@@ -16711,7 +16884,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16723,7 +16896,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16736,7 +16909,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -16778,6 +16951,7 @@ type Policy struct {
 	RefuseSameCreator  bool         `protobuf:"varint,12,opt,name=refuse_same_creator,json=refuseSameCreator,proto3" json:"refuse_same_creator,omitempty"`       // two new credentials with one creator do not count as two people
 	Connectors         []*Connector `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                                                 // changing them needs four eyes
 	SecondForExactHits bool         `protobuf:"varint,240,opt,name=second_for_exact_hits,json=secondForExactHits,proto3" json:"second_for_exact_hits,omitempty"` // turning it off needs four eyes
+	StatisticsDays     uint32       `protobuf:"varint,250,opt,name=statistics_days,json=statisticsDays,proto3" json:"statistics_days,omitempty"`                 // after which the tenant's statistics are deleted; 0: never
 	RiskSum            []byte       `protobuf:"bytes,241,opt,name=risk_sum,json=riskSum,proto3" json:"risk_sum,omitempty"`                                       // of rules: SHA-256 of their section on risk; empty: they have none
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -16785,7 +16959,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16797,7 +16971,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16810,7 +16984,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Policy) GetTenant() string {
@@ -16911,6 +17085,13 @@ func (x *Policy) GetSecondForExactHits() bool {
 	return false
 }
 
+func (x *Policy) GetStatisticsDays() uint32 {
+	if x != nil {
+		return x.StatisticsDays
+	}
+	return 0
+}
+
 func (x *Policy) GetRiskSum() []byte {
 	if x != nil {
 		return x.RiskSum
@@ -16931,7 +17112,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16943,7 +17124,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16956,7 +17137,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *Connector) GetName() string {
@@ -16998,7 +17179,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17010,7 +17191,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17023,7 +17204,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -17052,7 +17233,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17064,7 +17245,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17077,7 +17258,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -17120,7 +17301,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17132,7 +17313,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17145,7 +17326,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -17230,7 +17411,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17242,7 +17423,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17255,7 +17436,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -17295,7 +17476,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17307,7 +17488,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17320,7 +17501,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -17386,7 +17567,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17398,7 +17579,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17411,7 +17592,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -17463,7 +17644,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17475,7 +17656,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17488,7 +17669,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *Quota) GetTenant() string {
@@ -17539,7 +17720,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17551,7 +17732,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17564,7 +17745,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -17615,7 +17796,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17627,7 +17808,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17640,7 +17821,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *List) GetTenant() string {
@@ -17731,7 +17912,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17743,7 +17924,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17756,7 +17937,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -17784,7 +17965,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17796,7 +17977,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17809,7 +17990,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -17843,7 +18024,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17855,7 +18036,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17868,7 +18049,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -17945,7 +18126,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17957,7 +18138,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17970,7 +18151,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *Raised) GetSession() string {
@@ -18046,7 +18227,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18058,7 +18239,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18071,7 +18252,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -18113,7 +18294,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18125,7 +18306,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18138,7 +18319,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *ListVersion) GetId() string {
@@ -18314,7 +18495,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18326,7 +18507,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18339,7 +18520,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *ListFile) GetName() string {
@@ -18390,7 +18571,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18402,7 +18583,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18415,7 +18596,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -18647,12 +18828,13 @@ const file_command_proto_rawDesc = "" +
 	"\x06serial\x18\f \x01(\x04R\x06serial\x12\x14\n" +
 	"\x05table\x18\r \x01(\tR\x05table\x12\x12\n" +
 	"\x04from\x18\x0e \x01(\fR\x04from\x120\n" +
-	"\x04pack\x18\x0f \x01(\v2\x1c.gatehouse.command.ModelPackR\x04pack\"\x96\x01\n" +
+	"\x04pack\x18\x0f \x01(\v2\x1c.gatehouse.command.ModelPackR\x04pack\"\xb0\x01\n" +
 	"\fTenantOrigin\x122\n" +
 	"\x04logs\x18\x01 \x03(\v2\x1e.gatehouse.command.ImportedLogR\x04logs\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x13\n" +
 	"\x05at_ns\x18\x03 \x01(\x03R\x04atNs\x12#\n" +
-	"\rserial_offset\x18\x04 \x01(\x04R\fserialOffset\"Y\n" +
+	"\rserial_offset\x18\x04 \x01(\x04R\fserialOffset\x12\x18\n" +
+	"\aemptied\x18\x05 \x01(\bR\aemptied\"Y\n" +
 	"\vImportedLog\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\x1e\n" +
 	"\n" +
@@ -19589,7 +19771,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05model\x18\x04 \x01(\tR\x05model\x12\x1d\n" +
 	"\n" +
 	"removed_ns\x18\x05 \x01(\x03R\tremovedNs\x12\x16\n" +
-	"\x06second\x18\x06 \x01(\tR\x06second\"\xbb\x01\n" +
+	"\x06second\x18\x06 \x01(\tR\x06second\"\xf3\x01\n" +
 	"\aBlocked\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -19599,7 +19781,8 @@ const file_command_proto_rawDesc = "" +
 	"created_by\x18\x05 \x01(\tR\tcreatedBy\x12\x1d\n" +
 	"\n" +
 	"created_ns\x18\x06 \x01(\x03R\tcreatedNs\x12\x16\n" +
-	"\x06sealed\x18\a \x01(\fR\x06sealed\"\xa2\x01\n" +
+	"\x06sealed\x18\a \x01(\fR\x06sealed\x126\n" +
+	"\apicture\x18\xfa\x01 \x01(\v2\x1b.gatehouse.command.EvidenceR\apicture\"\xa2\x01\n" +
 	"\x06Replay\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\fR\arequest\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
@@ -19934,7 +20117,9 @@ const file_command_proto_rawDesc = "" +
 	"\fSetRetention\x124\n" +
 	"\aperiods\x18\x01 \x01(\v2\x1a.gatehouse.command.PeriodsR\aperiods\x12\x18\n" +
 	"\aapprove\x18\x02 \x01(\bR\aapprove\x12\x1a\n" +
-	"\bwithdraw\x18\x03 \x01(\bR\bwithdraw\"\xb9\x02\n" +
+	"\bwithdraw\x18\x03 \x01(\bR\bwithdraw\")\n" +
+	"\rUndoRetention\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\x04R\aversion\"\xb0\x03\n" +
 	"\tRetention\x124\n" +
 	"\aperiods\x18\x01 \x01(\v2\x1a.gatehouse.command.PeriodsR\aperiods\x12.\n" +
 	"\x04next\x18\x02 \x01(\v2\x1a.gatehouse.command.PeriodsR\x04next\x129\n" +
@@ -19945,7 +20130,18 @@ const file_command_proto_rawDesc = "" +
 	"\vapproved_by\x18\x05 \x01(\v2\x18.gatehouse.command.ActorR\n" +
 	"approvedBy\x12\x17\n" +
 	"\afrom_ns\x18\x06 \x01(\x03R\x06fromNs\x12\x16\n" +
-	"\x06looked\x18\a \x01(\tR\x06looked\"6\n" +
+	"\x06looked\x18\a \x01(\tR\x06looked\x12?\n" +
+	"\bversions\x18\b \x03(\v2#.gatehouse.command.RetentionVersionR\bversions\x124\n" +
+	"\x04undo\x18\t \x01(\v2 .gatehouse.command.UndoRetentionR\x04undo\"\x94\x02\n" +
+	"\x10RetentionVersion\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\x124\n" +
+	"\aperiods\x18\x02 \x01(\v2\x1a.gatehouse.command.PeriodsR\aperiods\x12(\n" +
+	"\x02by\x18\x03 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x129\n" +
+	"\vapproved_by\x18\x04 \x01(\v2\x18.gatehouse.command.ActorR\n" +
+	"approvedBy\x12\x19\n" +
+	"\bsince_ns\x18\x05 \x01(\x03R\asinceNs\x12\x1a\n" +
+	"\brestores\x18\x06 \x01(\x04R\brestores\x12\x16\n" +
+	"\x06before\x18\a \x01(\x04R\x06before\"6\n" +
 	"\aSetHold\x12+\n" +
 	"\x04hold\x18\x01 \x01(\v2\x17.gatehouse.command.HoldR\x04hold\"#\n" +
 	"\tClearHold\x12\x16\n" +
@@ -19962,7 +20158,7 @@ const file_command_proto_rawDesc = "" +
 	"\x0fSetRelationship\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\"\n" +
 	"\frelationship\x18\x02 \x01(\tR\frelationship\x12\x19\n" +
-	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\x8a\x04\n" +
+	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xb4\x04\n" +
 	"\x06Policy\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -19980,7 +20176,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"connectors\x18A \x03(\v2\x1c.gatehouse.command.ConnectorR\n" +
 	"connectors\x122\n" +
-	"\x15second_for_exact_hits\x18\xf0\x01 \x01(\bR\x12secondForExactHits\x12\x1a\n" +
+	"\x15second_for_exact_hits\x18\xf0\x01 \x01(\bR\x12secondForExactHits\x12(\n" +
+	"\x0fstatistics_days\x18\xfa\x01 \x01(\rR\x0estatisticsDays\x12\x1a\n" +
 	"\brisk_sum\x18\xf1\x01 \x01(\fR\ariskSum\"d\n" +
 	"\tConnector\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
@@ -20123,7 +20320,7 @@ const file_command_proto_rawDesc = "" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
 	"\x03pep\x18\x05 \x01(\bR\x03pep\x12\x17\n" +
-	"\x06second\x18\xf0\x01 \x01(\bR\x06second*\x906\n" +
+	"\x06second\x18\xf0\x01 \x01(\bR\x06second*\xcd6\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -20218,7 +20415,8 @@ const file_command_proto_rawDesc = "" +
 	"rotateKeys\x12,\n" +
 	"\x06RESEAL\x10B\x1a \x88\xb5\x18\x04\x92\xb5\x18\x06Reseal\x98\xb5\x18\x01\xa2\xb5\x18\n" +
 	"resealRows\x127\n" +
-	"\rSET_RETENTION\x10F\x1a$\x88\xb5\x18\x04\x92\xb5\x18\fSetRetention\xa2\xb5\x18\fsetRetention\x12(\n" +
+	"\rSET_RETENTION\x10F\x1a$\x88\xb5\x18\x04\x92\xb5\x18\fSetRetention\xa2\xb5\x18\fsetRetention\x12;\n" +
+	"\x0eUNDO_RETENTION\x10\xfd\x01\x1a&\x88\xb5\x18\x06\x92\xb5\x18\rUndoRetention\xa2\xb5\x18\rundoRetention\x12(\n" +
 	"\bSET_HOLD\x10G\x1a\x1a\x88\xb5\x18\x04\x92\xb5\x18\aSetHold\xa2\xb5\x18\asetHold\x12.\n" +
 	"\n" +
 	"CLEAR_HOLD\x10H\x1a\x1e\x88\xb5\x18\x04\x92\xb5\x18\tClearHold\xa2\xb5\x18\tclearHold\x12@\n" +
@@ -20315,7 +20513,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 243)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 245)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -20532,44 +20730,46 @@ var file_command_proto_goTypes = []any{
 	(*RetiredBackups)(nil),                // 212: gatehouse.command.RetiredBackups
 	(*Periods)(nil),                       // 213: gatehouse.command.Periods
 	(*SetRetention)(nil),                  // 214: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 215: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 216: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 217: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 218: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 219: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 220: gatehouse.command.Policy
-	(*Connector)(nil),                     // 221: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 222: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 223: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 224: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 225: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 226: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 227: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 228: gatehouse.command.Quota
-	(*Usage)(nil),                         // 229: gatehouse.command.Usage
-	(*List)(nil),                          // 230: gatehouse.command.List
-	(*ListContent)(nil),                   // 231: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 232: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 233: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 234: gatehouse.command.Raised
-	(*Identity)(nil),                      // 235: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 236: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 237: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 238: gatehouse.command.Judgement
-	nil,                                   // 239: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 240: gatehouse.command.Event.FactsEntry
-	nil,                                   // 241: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 242: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 243: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 244: google.protobuf.EnumValueOptions
+	(*UndoRetention)(nil),                 // 215: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 216: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 217: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 218: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 219: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 220: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 221: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 222: gatehouse.command.Policy
+	(*Connector)(nil),                     // 223: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 224: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 225: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 226: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 227: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 228: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 229: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 230: gatehouse.command.Quota
+	(*Usage)(nil),                         // 231: gatehouse.command.Usage
+	(*List)(nil),                          // 232: gatehouse.command.List
+	(*ListContent)(nil),                   // 233: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 234: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 235: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 236: gatehouse.command.Raised
+	(*Identity)(nil),                      // 237: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 238: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 239: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 240: gatehouse.command.Judgement
+	nil,                                   // 241: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 242: gatehouse.command.Event.FactsEntry
+	nil,                                   // 243: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 244: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 245: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 246: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	239, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	240, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	241, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	242, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	159, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	173, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
 	135, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
@@ -20591,9 +20791,9 @@ var file_command_proto_depIdxs = []int32{
 	119, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
 	108, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
 	150, // 26: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	227, // 27: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	229, // 27: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
 	138, // 28: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	241, // 29: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	243, // 29: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	151, // 30: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	152, // 31: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
 	183, // 32: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
@@ -20601,14 +20801,14 @@ var file_command_proto_depIdxs = []int32{
 	37,  // 34: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	108, // 35: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	110, // 36: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	242, // 37: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	244, // 37: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	39,  // 38: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	177, // 39: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	110, // 40: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	39,  // 41: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
 	183, // 42: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	108, // 43: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	243, // 44: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	245, // 44: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	52,  // 45: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	169, // 46: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
 	138, // 47: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
@@ -20627,8 +20827,8 @@ var file_command_proto_depIdxs = []int32{
 	188, // 60: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	82,  // 61: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
 	189, // 62: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	220, // 63: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	228, // 64: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	222, // 63: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	230, // 64: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	90,  // 65: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
 	138, // 66: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 67: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
@@ -20643,26 +20843,26 @@ var file_command_proto_depIdxs = []int32{
 	100, // 76: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
 	2,   // 77: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	2,   // 78: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	236, // 79: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	238, // 79: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	138, // 80: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	232, // 81: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	234, // 81: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	2,   // 82: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	108, // 83: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	238, // 84: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	234, // 85: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	234, // 86: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	240, // 84: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	236, // 85: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	236, // 86: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
 	183, // 87: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	114, // 88: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	115, // 89: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	114, // 90: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	234, // 91: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	236, // 91: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	39,  // 92: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
 	183, // 93: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	119, // 94: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	39,  // 95: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
 	183, // 96: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	138, // 97: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	234, // 98: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	236, // 98: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
 	140, // 99: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	123, // 100: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
 	129, // 101: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
@@ -20670,7 +20870,7 @@ var file_command_proto_depIdxs = []int32{
 	170, // 103: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
 	14,  // 104: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
 	91,  // 105: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	222, // 106: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	224, // 106: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
 	103, // 107: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
 	98,  // 108: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
 	101, // 109: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
@@ -20708,71 +20908,77 @@ var file_command_proto_depIdxs = []int32{
 	166, // 141: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
 	166, // 142: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
 	166, // 143: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 144: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	177, // 145: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	180, // 146: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	178, // 147: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	183, // 148: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 149: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	185, // 150: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	150, // 151: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	185, // 152: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 153: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	177, // 154: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	137, // 155: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	193, // 156: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	192, // 157: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	136, // 158: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	193, // 159: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	197, // 160: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	197, // 161: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	196, // 162: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	202, // 163: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	210, // 164: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	209, // 165: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	2,   // 166: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	2,   // 167: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	211, // 168: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	213, // 169: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	213, // 170: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	213, // 171: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 172: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 173: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	218, // 174: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 175: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 176: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	179, // 177: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	221, // 178: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	180, // 179: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 180: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 181: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	227, // 182: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	226, // 183: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	225, // 184: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	2,   // 185: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	236, // 186: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	236, // 187: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	236, // 188: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	233, // 189: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	232, // 190: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	227, // 191: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	231, // 192: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	183, // 193: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	237, // 194: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 195: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 196: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	232, // 197: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 198: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	227, // 199: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	244, // 200: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	244, // 201: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	244, // 202: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	244, // 203: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	204, // [204:204] is the sub-list for method output_type
-	204, // [204:204] is the sub-list for method input_type
-	204, // [204:204] is the sub-list for extension type_name
-	200, // [200:204] is the sub-list for extension extendee
-	0,   // [0:200] is the sub-list for field type_name
+	150, // 144: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	0,   // 145: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	177, // 146: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	180, // 147: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	178, // 148: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	183, // 149: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 150: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	185, // 151: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	150, // 152: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	185, // 153: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 154: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	177, // 155: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	137, // 156: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	193, // 157: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	192, // 158: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	136, // 159: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	193, // 160: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	197, // 161: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	197, // 162: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	196, // 163: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	202, // 164: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	210, // 165: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	209, // 166: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	2,   // 167: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 168: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	211, // 169: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	213, // 170: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	213, // 171: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	213, // 172: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 173: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 174: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	217, // 175: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	215, // 176: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	213, // 177: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	2,   // 178: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	2,   // 179: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	220, // 180: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 181: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 182: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	179, // 183: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	223, // 184: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	180, // 185: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 186: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 187: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	229, // 188: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	228, // 189: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	227, // 190: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	2,   // 191: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	238, // 192: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	238, // 193: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	238, // 194: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	235, // 195: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	234, // 196: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	229, // 197: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	233, // 198: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	183, // 199: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	239, // 200: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 201: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 202: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	234, // 203: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 204: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	229, // 205: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	246, // 206: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	246, // 207: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	246, // 208: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	246, // 209: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	210, // [210:210] is the sub-list for method output_type
+	210, // [210:210] is the sub-list for method input_type
+	210, // [210:210] is the sub-list for extension type_name
+	206, // [206:210] is the sub-list for extension extendee
+	0,   // [0:206] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -20788,7 +20994,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   243,
+			NumMessages:   245,
 			NumExtensions: 4,
 			NumServices:   0,
 		},

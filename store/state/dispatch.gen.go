@@ -259,6 +259,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.setAPIAuthority(payload.(*command.SetAPIAuthority))
 	case command.Type_SET_SEAL_POLICY:
 		return a.setSealPolicy(payload.(*command.SealPolicy))
+	case command.Type_UNDO_RETENTION:
+		return a.undoRetention(payload.(*command.UndoRetention))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -411,7 +411,11 @@ func (g *generator) retentionMove() {
 		return
 	}
 	p := oneOf(g, periods(1, 2, 60), periods(2, 1, 60), periods(60, 60, 120))
-	g.step(g.keep("cli_r0", &command.SetRetention{Periods: p}))
+	if g.oneIn(3) {
+		g.step(g.undoRetention("cli_r0", oneOf[uint64](g, 0, 0, 1, 2)))
+	} else {
+		g.step(g.keep("cli_r0", &command.SetRetention{Periods: p}))
+	}
 	g.step(g.keep("cli_r1", oneOf(g, &command.SetRetention{Periods: p, Approve: true}, &command.SetRetention{Periods: p, Approve: true},
 		&command.SetRetention{Withdraw: true})))
 }

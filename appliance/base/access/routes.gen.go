@@ -167,6 +167,7 @@ func Routes() []Route {
 		{"setRetention", "PUT", "/v1/retention", []Role{TenantAdmin, Compliance}, "config.propose", 0},
 		{"approveRetention", "POST", "/v1/retention/approve", []Role{TenantAdmin, Compliance}, "config.approve", 0},
 		{"withdrawRetention", "POST", "/v1/retention/withdraw", []Role{TenantAdmin, Compliance}, "config.reject", 0},
+		{"undoRetention", "POST", "/v1/retention/undo", []Role{TenantAdmin, Compliance}, "config.propose", 0},
 		{"previewRetention", "GET", "/v1/retention/preview", []Role{TenantAdmin, Compliance}, "", 0},
 		{"listHolds", "GET", "/v1/holds", []Role{TenantAdmin, Compliance}, "", 0},
 		{"getHold", "GET", "/v1/holds/{held}", []Role{Compliance}, "access.subject", 0},

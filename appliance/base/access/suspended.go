@@ -17,7 +17,7 @@ func OperationsWhileSuspended() []string {
 		"listBlocked", "getBlocked", "removeBlocked", "openBlocklist", "openUnblocking",
 		// Holds and retention.
 		"listHolds", "getHold", "setHold", "clearHold", "liftHold", "setRelationship", "openRelationship", "endMonitoring",
-		"getRetention", "setRetention", "approveRetention", "withdrawRetention", "previewRetention", "openRetention",
+		"getRetention", "setRetention", "approveRetention", "withdrawRetention", "undoRetention", "previewRetention", "openRetention",
 		// The audit log.
 		"getCheckpoint", "getAuditKey", "listAuditEvents", "getAuditProof", "getConsistencyProof", "searchAudit", "exportAudit", "cosignAudit",
 		"getAuditPolicy", "openAudit", "downloadTrustPolicy", "downloadCheckpoint", "openProof", "exportLog",

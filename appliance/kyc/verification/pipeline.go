@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/models/packs"
@@ -24,6 +25,7 @@ import (
 	"gatehouse/cluster/replica"
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
+	"gatehouse/engine/picture"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -203,6 +205,11 @@ func (p *Pipeline) runAttempt(ctx context.Context, j jobs.Job) error {
 	switch {
 	case (errors.Is(err, replica.ErrUnreached) || errors.Is(err, replica.ErrTier)) && v.evidence == nil && test != state.SpecimenTenant:
 		return p.handleUnreachable(ctx, row, err)
+	case errors.Is(err, picture.ErrStarved): // it counts as a crash, because the picture may be what takes the memory
+		p.store.Log.Error("this server is out of memory", "session", row.Id, "error", err)
+		if err = task.Sleep(ctx, jobs.DeferDelay); err == nil {
+			err = ignoreStale(p.retry(ctx, row, "worker_died", p.nodes.AssignOther()))
+		}
 	case errors.As(err, &unusable):
 		err = p.returnUnusable(ctx, v.caller, row, unusable)
 	case hasLostFace(err):

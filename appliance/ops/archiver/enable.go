@@ -139,7 +139,7 @@ func (a *Archiver) checkExistingArchive(ctx context.Context, existing *backup.Ar
 	switch {
 	case err != nil || newest == 0:
 		return err
-	case newest < o.branch && IsCopy(a.State):
+	case newest < o.branch && a.State.IsCopy():
 		return errors.New("this cluster is a copy, and must not take over the backup of the cluster that it was copied from")
 	case newest < o.branch:
 		if err := o.CheckNoOtherWriter(ctx, o.branch, a.Now()); !errors.Is(err, backup.ErrActiveWriter) {

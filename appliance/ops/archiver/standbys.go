@@ -161,7 +161,7 @@ func (a *Archiver) newestReport(id string) (newest seenReport) {
 // reports, and the standbys of a trial copy are production's.
 func (a *Archiver) StandbyProblem() string {
 	for _, s := range a.Standbys() {
-		if s.Problem != "" && !a.Keys.Sealed() && !IsCopy(a.State) {
+		if s.Problem != "" && !a.Keys.Sealed() && !a.State.IsCopy() {
 			return cmp.Or(s.Name, s.ID) + ": " + s.Problem
 		}
 	}

@@ -165,6 +165,3 @@ func (w *writer) correctLag() {
 
 // CopyReason is the reason recorded when the audit logs of a trial restore start their epoch.
 const CopyReason = state.CopyReason
-
-// IsCopy reports whether the cluster came from a trial restore.
-func IsCopy(s *state.State) bool { return s.IsCopy() }

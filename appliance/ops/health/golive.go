@@ -137,9 +137,11 @@ func (g *GoLive) checkNodes(l *checklist, o *membership.Overview) {
 		onNodes(o, true, "have no shares or passphrase", "gatehouse seal add shamir --cluster --threshold 2 --shares 3",
 			func(r *membership.Report) bool { return !r.Setup.Has(keys.Shamir) && !r.Setup.Has(keys.Passphrase) }),
 		onNodes(o, true, "have a key file, which undoes the HSM", hsm, func(r *membership.Report) bool { return hasHSM && r.Setup.Has(keys.File) }),
-		onNodes(o, true, "keep their key file on the data's file system", "move it, and run gatehouse install --seal-file PATH --restart there; with an HSM, "+hsm,
+		onNodes(o, true, "keep their key file on the data's file system",
+			"move it, and run gatehouse install --seal-file PATH --restart there; with an HSM, "+hsm,
 			func(r *membership.Report) bool { return r.Setup.KeyBesideData }),
-		onNodes(o, true, "cannot use their HSM", "gatehouse seal status", func(r *membership.Report) bool { return slices.Contains(r.Alarms, watch.HSMFailing) }))
+		onNodes(o, true, "cannot use their HSM", "gatehouse seal status", func(r *membership.Report) bool { return slices.Contains(r.Alarms,
+			watch.HSMFailing) }))
 	both := g.Backup.Status()
 	b := both.Worst()
 	l.add("backup", "The backup is current, and a restore was tried",

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"time"
 
-	"gatehouse/appliance/ops/archiver"
 	"gatehouse/cluster/replica"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
@@ -70,7 +69,7 @@ func (s *Service) Fetch(ctx context.Context, name string) ([]byte, error) {
 // isForgotten reports whether an administrator has declared a target gone for good. A trial copy's targets are
 // detached too, but they still exist.
 func (s *Service) isForgotten(row *command.TierTarget) bool {
-	return row.Detached && !archiver.IsCopy(s.State)
+	return row.Detached && !s.State.IsCopy()
 }
 
 // isBadCopy reports whether a target has answered a read, but without an intact copy.

@@ -158,7 +158,7 @@ func (s *Service) prepare(ctx context.Context, t *command.Tier, l backup.Locatio
 	switch {
 	case err != nil:
 		return "", nil, err
-	case !isNew && found != own && (archiver.IsCopy(s.State) || known >= 0 && t.Targets[known].Detached):
+	case !isNew && found != own && (s.State.IsCopy() || known >= 0 && t.Targets[known].Detached):
 		return "", nil, errors.New("this cluster is a copy, and must not take over the storage tier of the cluster that it was copied from")
 	case isNew && s.holdsPicturesAt(t, l.Address):
 		return "", nil, errors.New("it is empty although it should hold pictures, so mount it")

@@ -30,7 +30,7 @@ func (v *requestContext) backupsPage() (*ui.Backups, error) {
 	if !platform {
 		return p, nil
 	}
-	p.Copy = archiver.IsCopy(v.State)
+	p.Copy = v.State.IsCopy()
 	for i, s := range both {
 		if s.Target != "" {
 			p.Backups = append(p.Backups, backupView(s, i == 1, v.Now()))

@@ -7,7 +7,6 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
-	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -115,7 +114,7 @@ func (v *requestContext) addCertificate(p *ui.Customer) error {
 		return err
 	}
 	p.Certificate = &ui.ErasureStatus{Complete: c.Complete(), Keys: c.Keys, Backup: c.Backup, Nodes: len(c.Nodes),
-		FormerStorage: len(c.Removed) + len(c.FormerBackups), TierPending: c.TierPending, FormerTiers: len(c.FormerTiers), Copy: archiver.IsCopy(v.State)}
+		FormerStorage: len(c.Removed) + len(c.FormerBackups), TierPending: c.TierPending, FormerTiers: len(c.FormerTiers), Copy: v.State.IsCopy()}
 	for _, n := range c.Nodes {
 		if !n.At.IsZero() {
 			p.Certificate.Wiped++

@@ -168,6 +168,7 @@ func routeTable() []route {
 		post("setRetention", "/console/retention", rolesOf("setRetention"), audit.ConfigPropose, 0, requireStepUp(rc.setRetention)),
 		post("approveRetention", "/console/retention/approve", rolesOf("approveRetention"), audit.ConfigApprove, 0, requireStepUp(rc.approveRetention)),
 		post("withdrawRetention", "/console/retention/withdraw", rolesOf("withdrawRetention"), audit.ConfigReject, 0, withForm(rc.withdrawRetention)),
+		post("undoRetention", "/console/retention/undo", rolesOf("undoRetention"), audit.ConfigPropose, 0, requireStepUp(rc.undoRetention)),
 		post("setHold", "/console/retention/hold", rolesOf("setHold"), audit.RetentionHoldSet, 0, requireStepUp(rc.setHold)),
 		post("liftHold", "/console/retention/lift", rolesOf("clearHold"), audit.RetentionHoldClear, 0, requireStepUp(rc.liftHold)),
 

@@ -257,6 +257,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			continue
 		case "unlinkSubject", "deleteUser": // they need a link or a leaver: TestLinkIsUndone, TestLeaver
 			continue
+		case "undoRetention": // it needs periods that have waited for a day: TestRetentionHasVersions
+			continue
 		case "judgeHit": // it needs a hit: TestListedPerson
 			continue
 		case "controlRescreening": // it needs data of an earlier release: TestRescreeningAfterUpgrade

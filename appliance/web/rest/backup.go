@@ -25,7 +25,7 @@ func (s *Server) backupResponse(platform bool) *api.Backup {
 		return &api.Backup{Enabled: both.Worst().Target != ""}
 	}
 	out := backupStatus(both[0])
-	out.Copy = opt.Of(archiver.IsCopy(s.Backup.State))
+	out.Copy = opt.Of(s.Backup.State.IsCopy())
 	out.Standbys = s.standbysResponse()
 	if p, err := s.Backup.Proposal(); err == nil && p != nil { // a node whose state cannot be read is about to stop
 		out.Proposal = &api.BackupProposal{Id: p.Id, Text: archiver.DescribeProposal(p), Target: opt.Of(p.Target), KeysTarget: opt.Of(p.Keys),

@@ -178,6 +178,7 @@ func TestExamples(t *testing.T) {
 		send(staff, id, review).Want(t, 200)
 	}
 	somebody := staff.Do(t, "GET", "/v1/sessions/"+staff.Create(t), nil).Want(t, 200).Text(t, "subject")
+	send(second, "undoRetention", nil).Refused(t, "not-found") // no periods were set
 	send(second, "setRetention", nil).Want(t, 200)
 	send(staff, "approveRetention", nil).Want(t, 200)
 	user := send(admin, "inviteUser", nil).Want(t, 201).Text(t, "id")

@@ -108,6 +108,7 @@ func (s *Server) getStatus(r *request) (*api.Status, error) {
 	if out.Retention, err = retentionResult(s.Retention.LocalRetention(r.who)); err != nil {
 		return nil, err
 	}
+	out.Retention.Versions = nil                                       // the status is polled, and has more readers
 	if why, err := s.Screening.NotScreened(r.who.Tenant); err == nil { // a node that cannot read the settings must still answer
 		out.NotScreened = opt.Of(why)
 	}

@@ -1539,6 +1539,20 @@ func (o operations) WithdrawRetention(w http.ResponseWriter, req *http.Request, 
 	})
 }
 
+func (o operations) UndoRetention(w http.ResponseWriter, req *http.Request, params api.UndoRetentionParams) {
+	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
+		var in api.RetentionUndo
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		if err := r.checkKey(); err != nil {
+			return err
+		}
+		out, err := o.s.undoRetention(r, in)
+		return respond[api.Retention](r, out, err)
+	})
+}
+
 func (o operations) PreviewRetention(w http.ResponseWriter, req *http.Request, params api.PreviewRetentionParams) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.previewRetention(r, params)

@@ -356,6 +356,9 @@ type ServerInterface interface {
 	// PreviewRetention What would be deleted
 	// (GET /v1/retention/preview)
 	PreviewRetention(w http.ResponseWriter, r *http.Request, params PreviewRetentionParams)
+	// UndoRetention Return to the periods of an earlier version
+	// (POST /v1/retention/undo)
+	UndoRetention(w http.ResponseWriter, r *http.Request, params UndoRetentionParams)
 	// WithdrawRetention Withdraw proposed periods, also if they were approved
 	// (POST /v1/retention/withdraw)
 	WithdrawRetention(w http.ResponseWriter, r *http.Request, params WithdrawRetentionParams)
@@ -4924,6 +4927,47 @@ func (siw *ServerInterfaceWrapper) PreviewRetention(w http.ResponseWriter, r *ht
 	handler.ServeHTTP(w, r)
 }
 
+// UndoRetention operation middleware
+func (siw *ServerInterfaceWrapper) UndoRetention(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params UndoRetentionParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.UndoRetention(w, r, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // WithdrawRetention operation middleware
 func (siw *ServerInterfaceWrapper) WithdrawRetention(w http.ResponseWriter, r *http.Request) {
 
@@ -9115,6 +9159,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/retention", wrapper.SetRetention)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/retention/approve", wrapper.ApproveRetention)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/retention/preview", wrapper.PreviewRetention)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/retention/undo", wrapper.UndoRetention)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/retention/withdraw", wrapper.WithdrawRetention)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/rules", wrapper.GetRules)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/rules", wrapper.ChangeRules)

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -30,6 +31,13 @@
 
 static void *library;
 
+// starved reports whether the system refuses memory for which the decoder's own limit has room.
+static int starved(void) {
+	const size_t size = 64 << 20;
+	void *room = mmap(NULL, size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	return room != MAP_FAILED && mprotect(room, size, PROT_READ | PROT_WRITE) != 0;
+}
+
 void gh_fail(int code, const char *format, ...) {
 	char text[200];
 	va_list args;
@@ -38,7 +46,7 @@ void gh_fail(int code, const char *format, ...) {
 	va_end(args);
 	if (n > 0 && write(2, text, n < (int)sizeof text ? n : (int)sizeof text - 1) < 0)
 		code = GH_SYSTEM;
-	_exit(code);
+	_exit(starved() ? GH_STARVED : code);
 }
 
 void *gh_symbol(const char *name) {
@@ -152,6 +160,8 @@ __attribute__((constructor)) static void child(int argc, char **argv) {
 	int jpeg = strcmp(argv[1], "jpeg") == 0;
 	load(jpeg);
 	confine();
+	if (write(2, "\n", 1) < 0) // from here on, a crash may be the picture's fault
+		_exit(GH_SYSTEM);
 	struct gh_job job;
 	receive(&job, sizeof job);
 	for (size_t i = 0; i < sizeof all / sizeof *all; i++)

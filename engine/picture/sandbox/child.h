@@ -3,7 +3,7 @@
 #include <stdint.h>
 
 // These are the exit codes that exitError in sandbox.go reads. Any other exit is a crash.
-enum { GH_DAMAGED = 10, GH_UNSUPPORTED, GH_TOO_LARGE, GH_SYSTEM, GH_TRUNCATED };
+enum { GH_DAMAGED = 10, GH_UNSUPPORTED, GH_TOO_LARGE, GH_SYSTEM, GH_TRUNCATED, GH_STARVED };
 
 // struct gh_job is what the parent asks for (Job in sandbox.go).
 struct gh_job {

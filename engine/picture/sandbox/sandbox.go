@@ -24,6 +24,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -142,7 +143,9 @@ func ownProgram() string {
 }
 
 func start(cmd *exec.Cmd) error {
-	if err := cmd.Start(); err != nil {
+	if err := cmd.Start(); errors.Is(err, syscall.ENOMEM) {
+		return fmt.Errorf("%w (%w)", ErrStarved, err)
+	} else if err != nil {
 		return fmt.Errorf("the decoder cannot be started: %w; mount /proc", err)
 	}
 	return nil
@@ -189,13 +192,19 @@ func encodeInput(job Job, tiles [][][]byte) io.Reader {
 	return io.MultiReader(parts...)
 }
 
+// ErrStarved means that the server had no memory for a decoder. Another attempt or another server may read the picture.
+var ErrStarved = errors.New("the decoder was refused memory, or was killed for it")
+
+// cpuLimit is the time after which the kernel kills a decoder for its own fault (SECONDS in child.c).
+const cpuLimit = time.Minute
+
 // exitError converts the decoder's exit status to an error. The codes are defined in child.h.
 func exitError(err error, said string) error {
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) {
 		return err
 	}
-	said = strings.ToValidUTF8(said, "?")
+	said, began := strings.CutPrefix(strings.ToValidUTF8(said, "?"), "\n")
 	switch exit.ExitCode() {
 	case 10:
 		return &inputError{ErrDamaged, said}
@@ -208,8 +217,12 @@ func exitError(err error, said string) error {
 	case 14:
 		return &inputError{ErrTruncated, said}
 	}
-	if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signal() == syscall.SIGTERM { // systemd sends it to all processes of a service
+	status, _ := exit.Sys().(syscall.WaitStatus)
+	switch {
+	case status.Signal() == syscall.SIGTERM: // systemd sends it to all processes of a service
 		return errors.New("the decoder was stopped")
+	case exit.ExitCode() == 15, !began, status.Signal() == syscall.SIGKILL && exit.UserTime()+exit.SystemTime() < cpuLimit/2:
+		return fmt.Errorf("%w (%s)", ErrStarved, exit)
 	}
 	return &inputError{ErrDamaged, "the decoder crashed: " + exit.String()}
 }

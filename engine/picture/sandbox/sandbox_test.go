@@ -106,6 +106,15 @@ func TestDecoderFails(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+	// A server without memory must not call the picture damaged. The library's constructor runs before the sandbox closes.
+	starve := `#include <sys/resource.h>
+		__attribute__((constructor)) static void starve(void) { setrlimit(RLIMIT_DATA, &(struct rlimit){1, 1}); }`
+	for name, source := range map[string]string{"refused": start + "}\n" + starve,
+		"killed": start + "}\n#include <signal.h>\n__attribute__((constructor)) static void end(void) { raise(SIGKILL); }"} {
+		if err := decode(t.Context(), build(t, source)); !errors.Is(err, sandbox.ErrStarved) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	if err := decode(ctx, build(t, start+"for (;;);}")); !errors.Is(err, context.DeadlineExceeded) {

@@ -115,7 +115,8 @@ func (o *tenantImportOptions) runImport(ctx context.Context, c *cli.Call, args [
 			return nil, cli.Refusef(args[0], "the file changed after it was verified, and was imported; do not resume the tenant")
 		}
 		if key := tenant.HsmKey; err == nil && key != nil {
-			c.Warn(fmt.Sprintf("the tenant had its own key in the source's HSM (%q), and has none here: give it one with 'gatehouse tenant protect'", key.Label))
+			c.Warn(fmt.Sprintf("the tenant had its own key in the source's HSM (%q), and has none here: give it one with 'gatehouse tenant protect'",
+				key.Label))
 		}
 		return done, err
 	}, describeImported)
