@@ -20,6 +20,7 @@ func TestGoldenClusterSlot(t *testing.T) {
 		c, err := h.PrepareClusterSlot(slot)
 		h.adopt(t, c, err)
 		_, wrapped := h.tenant(t, "ten_a")
+		must(t, h.NextEpoch("ten_a", wrapped, "sub_a", false))
 		must(t, h.NextEpoch("ten_a", wrapped, "sub_a", true))
 		_, _, err = h.AddShamir(2, 2)
 		must(t, err)

@@ -140,8 +140,10 @@ func (g *GoLive) checkNodes(l *checklist, o *membership.Overview) {
 		onNodes(o, true, "keep their key file on the data's file system",
 			"move it, and run gatehouse install --seal-file PATH --restart there; with an HSM, "+hsm,
 			func(r *membership.Report) bool { return r.Setup.KeyBesideData }),
-		onNodes(o, true, "cannot use their HSM", "gatehouse seal status", func(r *membership.Report) bool { return slices.Contains(r.Alarms,
-			watch.HSMFailing) }))
+		onNodes(o, true, "cannot use their HSM", "gatehouse seal status", func(r *membership.Report) bool {
+			return slices.Contains(r.Alarms,
+				watch.HSMFailing)
+		}))
 	both := g.Backup.Status()
 	b := both.Worst()
 	l.add("backup", "The backup is current, and a restore was tried",
@@ -178,7 +180,9 @@ func (g *GoLive) checkTenant(l *checklist, tenant string, platform bool) error {
 			failIf(!settings.Changes.Second, "one person can change the rules, the settings and the backup", editSettings+"changes.second_person"))
 		l.add("screening", "Customers are screened", failIf(unscreened != "", unscreened, "gatehouse lists import FILE; gatehouse lists activate LIST"))
 		l.add("retention", "Data is deleted in time",
-			failIf(retention.GetPeriods() == nil, "no retention periods are approved", "gatehouse retention set --pictures 5y --templates 5y --results 5y"))
+			failIf(retention.GetPeriods() == nil && retention.GetNext() == nil, "there are no retention periods",
+				"gatehouse retention set --pictures 5y --templates 5y --results 5y"),
+			failIf(retention.GetPeriods() == nil && retention.GetFromNs() == 0, "a second person must approve the periods", "gatehouse retention approve"))
 		l.add("consent", "Customers consent to the bank's own text",
 			failIf(len(settings.Capture.Consent) == 0, "the built-in text is shown", editSettings+"capture.consent"))
 		limited := settings.API.MinimumVersion >= withholdingVersion

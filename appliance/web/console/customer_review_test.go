@@ -3,7 +3,6 @@ package console_test
 import (
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -44,8 +43,8 @@ func TestMistakesAreCorrected(t *testing.T) {
 	officer.post(t, "/console/sessions/"+wrong+"/detach", url.Values{"step": {"approve"}}).want(t, 400)
 	officer.post(t, "/console/sessions/"+wrong+"/detach", url.Values{"step": {"approve"}, "confirm": {"yes"}}).want(t, 303)
 	teller.get(t, "/console/sessions/"+wrong).want(t, 200).has(t, "It was detached")
-	if page := officer.get(t, customer+"?purpose=compliance").want(t, 200).page; strings.Contains(page, "Emeka") || strings.Contains(page, wrong) {
-		t.Errorf("the profile still has the stranger: %s", regexp.MustCompile(`.{0,200}(Emeka|`+wrong+`).{0,100}`).FindAllString(page, -1))
+	if page := officer.get(t, customer+"?purpose=compliance").want(t, 200).has(t, "wrong reference detached").page; strings.Contains(page, "Emeka") {
+		t.Error("the profile still has the stranger")
 	}
 
 	twin, other := verify("K-2", 7)

@@ -108,8 +108,9 @@ func TestDecoderFails(t *testing.T) {
 	}
 	// A server without memory must not call the picture damaged. The library's constructor runs before the sandbox closes.
 	starve := `#include <sys/resource.h>
+		void *opj_create_decompress(void) { return 0; }
 		__attribute__((constructor)) static void starve(void) { setrlimit(RLIMIT_DATA, &(struct rlimit){1, 1}); }`
-	for name, source := range map[string]string{"refused": start + "}\n" + starve,
+	for name, source := range map[string]string{"refused": strings.Replace(start, "*opj_create_decompress, ", "", 1) + "}\n" + starve,
 		"killed": start + "}\n#include <signal.h>\n__attribute__((constructor)) static void end(void) { raise(SIGKILL); }"} {
 		if err := decode(t.Context(), build(t, source)); !errors.Is(err, sandbox.ErrStarved) {
 			t.Errorf("%s: %v", name, err)
