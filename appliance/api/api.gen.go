@@ -4354,6 +4354,9 @@ type SecurityReport struct {
 
 // Session defines model for Session.
 type Session struct {
+	// AlertsOf Of a monitoring record: the detached session whose alerts it keeps
+	AlertsOf *string `json:"alerts_of,omitempty"`
+
 	// Attempt How often processing was started
 	Attempt *int `json:"attempt,omitempty"`
 

@@ -1,6 +1,7 @@
 package keys_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -31,6 +32,7 @@ func TestGoldenClusterSlot(t *testing.T) {
 	}
 	h := &home{dir: t.TempDir(), Store: create(t).Store}
 	must(t, os.CopyFS(h.dir, os.DirFS(slotsDir)))
+	must(t, errors.Join(os.Chmod(h.file("seal.json"), 0o600), os.Chmod(h.file("keyring"), 0o600)))
 	text, err := os.ReadFile(h.file("shares.txt"))
 	must(t, err)
 	shares := strings.Fields(string(text))

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 
 	"gatehouse/store/command"
@@ -53,11 +54,14 @@ func (m *restoreMerger) keepSuccessor(a *applier, now *command.Session) error {
 	if now.State == InReview || now.State == Rejected {
 		alerts, err = loadRaisedHits(m.newestRows, now.Tenant, now.Id)
 	}
+	c, caseErr := loadOptional[command.Case](m.newestRows, cases, row)
 	for _, h := range alerts {
-		h.Triage = &command.Triage{Priority: 2, Desk: QueueCompliance}
+		if h.Triage = (&command.Triage{Priority: cmp.Or(c.GetTriage().GetPriority(), 2), Desk: QueueCompliance}); c.GetState() == CaseOpen {
+			h.Triage.WithinNs, h.Triage.Second = max(1, c.DueNs-a.monotonicTime()), c.Triage.GetSecond()
+		}
 	}
 	u.Person = "" // the person whom it was linked to since may be gone
 	s := &command.Session{Id: now.Id, Tenant: now.Tenant, Subject: u.Id, Kind: KindMonitoring, State: Monitored, AlertsOf: now.AlertsOf,
 		CreatedBy: now.CreatedBy, CreatedNs: now.CreatedNs, ExpiresNs: now.ExpiresNs}
-	return errors.Join(err, a.store(subjects, key(u.Tenant, u.Id), u), a.saveSession(s), a.raiseOnce(s.Id, alerts))
+	return errors.Join(err, caseErr, a.store(subjects, key(u.Tenant, u.Id), u), a.saveSession(s), a.raiseOnce(s.Id, alerts))
 }

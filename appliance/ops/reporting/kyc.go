@@ -82,6 +82,7 @@ type Session struct {
 	Expected      measurement.ExpectedIdentity `json:"expected,omitzero"`
 	// Monitored is what the bank's file says. Only a monitoring record has it.
 	Monitored         *records.Customer `json:"monitored_customer,omitempty"`
+	AlertsOf          string            `json:"alerts_of,omitempty"` // the detached session whose alerts the record keeps
 	MonitoringEndedAt time.Time         `json:"monitoring_ended_at,omitzero"`
 
 	Pictures []Picture `json:"pictures,omitempty"`

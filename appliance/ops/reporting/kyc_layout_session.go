@@ -46,7 +46,9 @@ func (x *Session) outcome() document.Notice {
 	case x.Decision != nil:
 		n.Text = "Decided automatically by the rules" + prefixed(" on ", formatTime(x.FinishedAt)) + "."
 	}
-	if x.Monitored != nil {
+	if x.AlertsOf != "" {
+		n.Text = join("\n", "These alerts are from the verification "+x.AlertsOf+", which was detached from a wrong reference.", n.Text)
+	} else if x.Monitored != nil {
 		n.Text = join("\n", "The customer is from a file of the bank. No identity was verified here.", n.Text)
 	}
 	if caveat := wording.KindCaveat(x.Kind); caveat != "" {
@@ -376,7 +378,9 @@ func (x *Session) screeningBlocks() (blocks []document.Block) {
 	t := table("No list entry was found.", "List entry found", "Score", "Status")
 	for _, h := range r.Hits {
 		status := hitStatus(&h)
-		status.Note = prefixed("Found by ongoing monitoring on ", formatDay(h.MonitoredAt))
+		if x.AlertsOf == "" {
+			status.Note = prefixed("Found by ongoing monitoring on ", formatDay(h.MonitoredAt))
+		}
 		t.Rows = append(t.Rows, []document.Text{document.Plain(entryText(h.Name, h.Category, h.List, h.Entry, h.Version)),
 			document.Plain(fmt.Sprintf("%.2f", h.Score)), status})
 	}

@@ -27,7 +27,7 @@ func (s *Service) session(ctx context.Context, c access.Caller, of string) (*Ses
 		return nil, err
 	}
 	x := &Session{ID: row.Id, Kind: row.Kind, State: row.State, Cancelled: state.ShownState(row) == state.Cancelled, FaceSession: row.FaceSession,
-		Failure: row.Failure, CreatedBy: s.actor(c, row.CreatedBy), CreatedAt: timeFromNs(row.CreatedNs),
+		AlertsOf: row.AlertsOf, Failure: row.Failure, CreatedBy: s.actor(c, row.CreatedBy), CreatedAt: timeFromNs(row.CreatedNs),
 		SubmittedAt: timeFromNs(row.SubmittedNs), FinishedAt: timeFromNs(row.FinishedNs), MonitoringEndedAt: timeFromNs(row.MonitoringEndedNs)}
 	if row.State == state.Erased {
 		return x, nil

@@ -43,6 +43,7 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 		Attempt:    opt.Of(int(x.Attempt)), Failure: opt.Of(x.Failure), Test: opt.Of(said.test),
 	}
 	out.Attended, out.CheckReference, out.DetachedAt = opt.Of(x.Attended), opt.Of(x.CheckReference), opt.Time(x.DetachedNs)
+	out.AlertsOf = opt.Of(x.AlertsOf)
 	if x.Batch {
 		out.Priority = api.SessionPriorityBatch
 	}

@@ -21,7 +21,8 @@ func describeSession(s *api.Session) string {
 	describe := describeReview
 	if s.Kind == "monitoring" {
 		describe = describeMonitoringReview
-		w.Field(notVerified, "a monitoring record from a file")
+		w.FieldIf(s.AlertsOf == nil, notVerified, "a monitoring record from a file")
+		w.Optional("alerts of", s.AlertsOf)
 	}
 	w.FieldIf(s.Kind == string(api.SessionKindDocument), notVerified, "only the document is checked")
 	if s.FaceSession != nil {
