@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"os"
+	"slices"
+	"strings"
 
 	"gatehouse/appliance/web/https"
 )
@@ -18,10 +21,18 @@ func (n *Node) advertisedAPI() (address string, chain [][]byte) {
 	at := n.api.Addr()
 	hosts := []string{at.IP.String()}
 	if n.api.ListensOnAll() {
-		hosts = append([]string{hostOf(n.Peer)}, n.Names...)
+		hosts = []string{hostOf(n.Peer)}
 	}
-	for _, host := range hosts {
-		if host != "" && served.Leaf.VerifyHostname(host) == nil {
+	// The bank's certificate may have other names. The server's own comes first, because the others may be the load balancer's.
+	self, _ := os.Hostname()
+	self, _, _ = strings.Cut(self, ".")
+	for _, name := range served.Leaf.DNSNames {
+		if label, _, _ := strings.Cut(name, "."); strings.EqualFold(label, self) {
+			hosts = append(hosts, name)
+		}
+	}
+	for _, host := range slices.Concat(hosts, n.Names, served.Leaf.DNSNames) {
+		if host != "" && !strings.HasPrefix(host, "*") && served.Leaf.VerifyHostname(host) == nil {
 			return "https://" + net.JoinHostPort(host, fmt.Sprint(at.Port)), served.Certificate
 		}
 	}

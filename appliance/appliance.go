@@ -112,6 +112,7 @@ type Node struct {
 	console     *https.Server // nil if the console shares the API's listener
 	capture     captureFront
 	joined      bool
+	firstKey    string      // the path at which the key file was made
 	open        atomic.Bool // set once the services are open
 	peersReady  atomic.Bool // set once the peer components exist; Raft may apply entries earlier
 	loaded      chan error  // result of loading the models

@@ -13,8 +13,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gatehouse/appliance/account/admin"
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/membership"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
 )
@@ -40,7 +42,7 @@ func (n *Node) openKeys() error {
 			return err
 		}
 	}
-	n.proposer.Node, n.cluster, n.joined = f.Node, f.Cluster, f.Joined
+	n.proposer.Node, n.cluster, n.joined, n.firstKey = f.Node, f.Cluster, f.Joined, f.SealFile
 	if err := n.updateNodeFile(f); err != nil {
 		return err
 	}
@@ -192,5 +194,11 @@ func (n *Node) issueEmergency(ctx context.Context, in admin.Emergency) (*offline
 		return nil, err
 	}
 	address, _ := n.advertisedAPI()
-	return &offline.EmergencyKey{Enrolled: made, Server: cmp.Or(address, "https://"+n.Address())}, nil
+	out := &offline.EmergencyKey{Enrolled: made, Server: cmp.Or(address, "https://"+n.Address())}
+	for _, node := range n.directory.Others(n.proposer.Node) {
+		if r, _ := n.members.LastReport(node); r.API != "" {
+			out.Nodes = append(out.Nodes, api.ProfileNode{Server: r.API, Certificate: string(membership.EncodeCertificates(r.APICertificate, r.APIIssuer))})
+		}
+	}
+	return out, nil
 }

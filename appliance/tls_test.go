@@ -2,6 +2,7 @@ package appliance_test
 
 import (
 	"context"
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -28,10 +29,13 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/web/https"
 	"gatehouse/cluster"
+	"gatehouse/cluster/pki"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/disk"
 	"gatehouse/store/testwait"
 )
 
@@ -50,6 +54,31 @@ func certificate(t *testing.T, name string, until time.Time) (tls.Certificate, s
 		t.Fatal(err)
 	}
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+}
+
+// A node announces a name that its certificate covers, even if its settings have none.
+func TestNodeIsKnownByItsCertificatesName(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	files := membership.APIFiles{Data: n.Data}
+	own, err := tls.LoadX509KeyPair(files.Own(), files.Key())
+	if err != nil {
+		t.Fatal(err)
+	}
+	chain, err := pki.IssueServer(nil, own.PrivateKey.(crypto.Signer), []string{"*.bank.test", "idv-1.bank.test"}, time.Now(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	trust := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "idv-1.bank.test"}
+	trust.RootCAs.AppendCertsFromPEM(membership.EncodeCertificates(chain...))
+	admin := n.At(n.Home.Admin)
+	admin.HTTP = &http.Client{Transport: &http.Transport{TLSClientConfig: trust, DisableKeepAlives: true}}
+	if err := disk.WriteFile(files.Bank(), membership.EncodeCertificates(chain...), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if nodes := admin.Do(t, "GET", "/v1/cluster/ca", nil).Want(t, 200).Body; !strings.Contains(string(nodes), "https://idv-1.bank.test:") {
+		t.Errorf("%s", nodes)
+	}
 }
 
 func TestOnlyTLS13(t *testing.T) {

@@ -192,6 +192,9 @@ func TestEmergencyAccess(t *testing.T) {
 		t.Errorf("the tenant's log has %d emergencies", got)
 	}
 	awaitTenantAlarm(t, n.Home.Admin, `gatehouse_alarm{alarm="emergency_access"} 1`)
+	if status := bank.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).Body; !strings.Contains(string(status), "emergency_access") {
+		t.Errorf("the tenant is not told: %s", status)
+	}
 
 	// Whoever has just made the shares gains no second pair of eyes, and neither does whoever uses them twice.
 	propose := func(c *appliancetest.Client, age string) *appliancetest.Body {
@@ -229,7 +232,7 @@ func TestGoLive(t *testing.T) {
 			return strings.Join(open, " ") == want && !list.Ready
 		}, func() string { return strings.Join(open, " ") })
 	}
-	const tenants = "second_administrator four_eyes screening retention consent api_version"
+	const tenants = "second_administrator screening retention consent api_version four_eyes"
 	await(root, "nodes key_custody backup monitoring "+tenants)
 	await(n.Tenant(t).Admin, tenants)
 

@@ -69,7 +69,8 @@ func (c *Client) explainTransportError(ctx context.Context, err error) error {
 	)
 	switch {
 	case errors.As(err, &untrusted), errors.As(err, &unknown):
-		return fmt.Errorf("%w: %s: %w; check the address, and that the CA file comes from this node", ErrUntrusted, c.Host(), err)
+		return fmt.Errorf("%w: %s: %w; check the address, and that the CA file comes from this node; 'gatehouse profile update --ca FILE' stores another",
+			ErrUntrusted, c.Host(), err)
 	case errors.As(err, &plain), errors.As(err, &alert):
 		return fmt.Errorf("%w: %s: %w; check that the address belongs to a gatehouse node, which requires TLS 1.3", ErrUnreachable, c.Host(), err)
 	}

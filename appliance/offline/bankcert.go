@@ -83,7 +83,7 @@ func InstallCertificate(dir string, files [][]byte, now time.Time) (*InstalledCe
 	}
 	leaf := chain[0]
 	out := &InstalledCertificate{File: f.Bank(), Names: slices.Clone(leaf.DNSNames), Issuer: leaf.Issuer.String(), Expires: leaf.NotAfter,
-		Lacks: pki.MissingNames(leaf, names)}
+		Lacks: pki.MissingNames(leaf, append(names, "localhost", "127.0.0.1"))}
 	for _, ip := range leaf.IPAddresses {
 		out.Names = append(out.Names, ip.String())
 	}

@@ -33,10 +33,11 @@ const (
 // ErrNodeStopped is returned if no node answers in a directory.
 var ErrNodeStopped = errors.New("no node is running")
 
-// EmergencyKey is a new credential, and the address at which it can be used.
+// EmergencyKey is a new credential, and the addresses at which it can be used.
 type EmergencyKey struct {
 	*api.Enrolled
-	Server string `json:"server"`
+	Server string            `json:"server"`
+	Nodes  []api.ProfileNode `json:"nodes"`
 }
 
 type emergencyAnswer struct {
@@ -151,7 +152,7 @@ func FindEmergencyNode(dir string) (*EmergencyNode, error) {
 func (n *EmergencyNode) Issue(ctx context.Context, in admin.Emergency) (*EmergencyKey, error) {
 	conn, err := net.DialUnix("unix", nil, n.address)
 	if err != nil {
-		return nil, fmt.Errorf("%w in that directory, or it is waiting for a majority: start the nodes first", ErrNodeStopped)
+		return nil, fmt.Errorf("%w in that directory, or it waits for a majority, or runs an earlier release: start or upgrade the nodes", ErrNodeStopped)
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()

@@ -78,12 +78,13 @@ func (v *View) CoolingOff(tenant string) (time.Duration, error) {
 	return coolingOffPeriod(p), err
 }
 
-// DescribeEmergencies lists the tenants that got an emergency credential in the last week, or returns "".
-func (v *View) DescribeEmergencies() (string, error) {
+// DescribeEmergencies lists the tenants that got an emergency credential in the last week, or returns "". Unless only is
+// empty, it leaves out the other tenants.
+func (v *View) DescribeEmergencies(only string) (string, error) {
 	all, err := v.Tenants()
 	var found []string
 	for _, t := range all {
-		if t.EmergencyNs != 0 && v.Time()-t.EmergencyNs < int64(emergencyAlarmPeriod) {
+		if (only == "" || only == t.Id) && t.EmergencyNs != 0 && v.Time()-t.EmergencyNs < int64(emergencyAlarmPeriod) {
 			found = append(found, fmt.Sprintf("tenant %s at %s", t.Id, time.Unix(0, t.EmergencyNs).UTC().Format(time.RFC3339)))
 		}
 	}

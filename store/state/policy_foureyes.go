@@ -88,7 +88,7 @@ func (a *applier) checkFourEyes(self Refusal, proposals []*command.Proposal) (cr
 			return "", refuse(self)
 		case createdNs > p.AtNs:
 			return "", refuse(ApproverTooNew)
-		case slices.Contains(ours, theirs[0]) || slices.Contains(theirs, ours[0]) || unproven || alsoUnproven:
+		case slices.Contains(ours, theirs[0]) || slices.Contains(theirs, ours[0]) || unproven != alsoUnproven:
 			return "", refuse(ApproverRelated)
 		}
 		if i := slices.IndexFunc(ours, func(id string) bool { return slices.Contains(theirs, id) }); i >= 0 {

@@ -40,23 +40,23 @@ func (a *applier) hasTenantAdmin() (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	n, err := countHolders(a, t, TenantAdmin, 1)
+	n, err := countHolders(a, t, TenantAdmin, 1, true)
 	return n > 0, err
 }
 
-// HasTwoHolders reports whether two credentials or users of a tenant have a role.
+// HasTwoHolders reports whether two credentials or users of a tenant have a role, apart from emergency credentials.
 func (v *View) HasTwoHolders(tenant, role string) (bool, error) {
 	t, err := v.Tenant(tenant)
 	if err != nil {
 		return false, err
 	}
-	n, err := countHolders(v, t, role, 2)
+	n, err := countHolders(v, t, role, 2, false)
 	return n == 2, err
 }
 
 // countHolders counts those who can act with a role in the whole tenant, up to most. A user who is only invited does
 // not count, because the link expires.
-func countHolders(r scanner, t *command.Tenant, role string, most int) (n int, err error) {
+func countHolders(r scanner, t *command.Tenant, role string, most int, emergencies bool) (n int, err error) {
 	provider, err := loadOptional[command.Provider](r, providers, key(t.Id))
 	if err != nil {
 		return 0, err
@@ -67,7 +67,7 @@ func countHolders(r scanner, t *command.Tenant, role string, most int) (n int, e
 	r.scan(clients, tenantPrefix(t.Id), nil, func(k, _ []byte) bool {
 		var c *command.Client
 		if c, err = load[command.Client](r, clients, k); err == nil && c.RevokedNs == 0 && !c.OwnBranch && slices.Contains(c.Roles, role) &&
-			(c.TokenSubject == "" || grants(t.TokenIssuer.GetRoles())) {
+			(emergencies || c.EmergencySecretNs == 0) && (c.TokenSubject == "" || grants(t.TokenIssuer.GetRoles())) {
 			n++
 		}
 		return err == nil && n < most

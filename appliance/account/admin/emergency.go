@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -98,6 +99,9 @@ func (s *Service) findEmergencyTenant(named string) (tenant string, roles []acce
 // checkShares returns when the shares were made.
 func (s *Service) checkShares(shares []string) (ns int64, err error) {
 	slot, err := s.Keys.VerifyShares(shares)
+	if errors.Is(err, keys.ErrUnknownSlot) {
+		return 0, problem.New(problem.WrongSecret, "the shares were removed, or are another node's").WithAdvice("run the command on that node's server")
+	}
 	if p := s.sealProblem(err); p != nil {
 		return 0, p
 	}

@@ -183,6 +183,11 @@ func (s *Service) RemoveSlot(ctx context.Context, c access.Caller, slot string) 
 			return err
 		}
 	}
+	if gone.Cluster && !others.HasClusterSlot() {
+		if err := s.refuseIfHSMRequired("the cluster's only shares cannot be removed before others are added"); err != nil {
+			return err
+		}
+	}
 	facts := map[string]string{"step": "begun"}
 	if err := s.recordSystemEvent(ctx, c, audit.SealSlotRemove, "slot", slot, audit.OK, facts); err != nil {
 		return err

@@ -171,7 +171,7 @@ func Refusal(r state.Refusal) error {
 	case state.ApproverRelated:
 		return problem.New(problem.SecondPerson,
 			"you cannot be the second person: your credential recently created or reset the first person's, or the other way round, directly or "+
-				"through others").
+				"through others, or one stems from an emergency access with new shares").
 			WithAdvice("ask another colleague, or wait until the cooling-off period has passed (24 hours, or four_eyes.cooling_off_hours in the settings)")
 	case state.SameCreator:
 		return problem.New(problem.SecondPerson,

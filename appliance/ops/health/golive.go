@@ -35,9 +35,10 @@ const (
 // GoLive checks what must be arranged before the first real customer. It is safe for concurrent use.
 type GoLive struct {
 	Sources
-	Policies *policy.Manager
-	Data     string // the data directory
-	Now      func() time.Time
+	Policies     *policy.Manager
+	Data         string // the data directory
+	FirstKeyFile string // where the node's key file was made, and a copy may have been left
+	Now          func() time.Time
 
 	keyBesideData atomic.Bool
 	scraped       atomic.Pointer[time.Time]
@@ -49,9 +50,12 @@ func (g *GoLive) NoteScrape() { g.scraped.Store(new(g.Now())) }
 // LocateKeyFiles finds out whether a key file is on the data's file system. It runs apart from the node's reports,
 // because the key file's medium may hang.
 func (g *GoLive) LocateKeyFiles(context.Context) {
-	var data, key unix.Stat_t
-	g.keyBesideData.Store(unix.Stat(g.Data, &data) == nil && slices.ContainsFunc(g.Keys.Status().Slots, func(s keys.Slot) bool {
-		return s.Kind == keys.File && unix.Stat(s.Path, &key) == nil && key.Dev == data.Dev
+	beside := func(path string) bool {
+		var data, key unix.Stat_t
+		return unix.Stat(g.Data, &data) == nil && unix.Stat(path, &key) == nil && key.Dev == data.Dev
+	}
+	g.keyBesideData.Store(slices.ContainsFunc(g.Keys.Status().Slots, func(s keys.Slot) bool {
+		return s.Kind == keys.File && (beside(s.Path) || beside(g.FirstKeyFile))
 	}))
 }
 
@@ -125,10 +129,15 @@ func (g *GoLive) checkNodes(l *checklist, o *membership.Overview) {
 	}
 	l.add("nodes", "Three nodes vote",
 		failIf(unknown, "a node is down or sealed, or runs an earlier release", "gatehouse cluster status"),
+		failIf(voters < 3 && len(o.Members) >= 3, "a node has no vote yet", "gatehouse cluster status --watch 2s --until-steady"),
 		failIf(voters < 3, fmt.Sprintf("%d of 3 nodes vote", voters), "gatehouse cluster invite"),
 		failIf(uint64(o.Newest) > o.Active, "the upgrade is not finalised", "gatehouse cluster finalise"))
+	certify := "gatehouse cluster ca create"
+	if ca, _ := state.Read(g.State, (*state.View).APIAuthority); ca.GetNextKey() != nil { // the state reports its own errors
+		certify = "make all clients trust the output of gatehouse cluster ca; gatehouse cluster ca switch --yes"
+	}
 	l.add("certificate", "Clients can trust every node through a CA",
-		onNodes(o, true, "have a self-signed certificate", "gatehouse cluster ca create", func(r *membership.Report) bool { return r.Setup.SelfSigned }),
+		onNodes(o, true, "have a self-signed certificate", certify, func(r *membership.Report) bool { return r.Setup.SelfSigned }),
 		onNodes(o, true, "have a certificate that expires within 30 days", "gatehouse certificate request",
 			func(r *membership.Report) bool { return slices.Contains(r.Alarms, watch.Expiring) }))
 	const hsm = "gatehouse seal policy --require-hsm"
@@ -137,7 +146,7 @@ func (g *GoLive) checkNodes(l *checklist, o *membership.Overview) {
 		onNodes(o, true, "have no shares or passphrase", "gatehouse seal add shamir --cluster --threshold 2 --shares 3",
 			func(r *membership.Report) bool { return !r.Setup.Has(keys.Shamir) && !r.Setup.Has(keys.Passphrase) }),
 		onNodes(o, true, "have a key file, which undoes the HSM", hsm, func(r *membership.Report) bool { return hasHSM && r.Setup.Has(keys.File) }),
-		onNodes(o, true, "keep their key file on the data's file system",
+		onNodes(o, true, "keep their key file, or a copy at its first path, on the data's file system",
 			"move it, and run gatehouse install --seal-file PATH --restart there; with an HSM, "+hsm,
 			func(r *membership.Report) bool { return r.Setup.KeyBesideData }),
 		onNodes(o, true, "cannot use their HSM", "gatehouse seal status", func(r *membership.Report) bool {
@@ -175,10 +184,10 @@ func (g *GoLive) checkTenant(l *checklist, tenant string, platform bool) error {
 			invite += " --role platform_admin"
 		}
 		l.add("second_administrator", "There is a second administrator",
-			failIf(!admins || platform && !operators, "there is only one; an invited user counts after the first sign-in", invite))
-		l.add("four_eyes", "Changes need four eyes",
-			failIf(!settings.Changes.Second, "one person can change the rules, the settings and the backup", editSettings+"changes.second_person"))
-		l.add("screening", "Customers are screened", failIf(unscreened != "", unscreened, "gatehouse lists import FILE; gatehouse lists activate LIST"))
+			failIf(!admins || platform && !operators, "there is only one; an invited user counts after the first sign-in, and an emergency credential never",
+				invite))
+		l.add("screening", "Customers are screened", failIf(unscreened != "", unscreened,
+			"with the role compliance: gatehouse lists import FILE; gatehouse lists activate LIST"))
 		l.add("retention", "Data is deleted in time",
 			failIf(retention.GetPeriods() == nil && retention.GetNext() == nil, "there are no retention periods",
 				"gatehouse retention set --pictures 5y --templates 5y --results 5y"),
@@ -194,6 +203,9 @@ func (g *GoLive) checkTenant(l *checklist, tenant string, platform bool) error {
 		}
 		l.add("api_version", "Branch systems cannot use API version 1",
 			failIf(!limited, "version 1 shows operators the scores that later versions withhold", editSettings+"api.minimum_version to 2 or 3"))
+		l.add("four_eyes", "Changes need four eyes",
+			failIf(!settings.Changes.Second, "one person can change the rules, the settings and the backup",
+				editSettings+"changes.second_person")) // last, because it guards the others
 		return cmp.Or(err1, err2, err3, err4)
 	})
 }

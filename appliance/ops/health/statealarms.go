@@ -30,7 +30,7 @@ func UpdateStateAlarms(s *state.State, watchdog *watch.Watchdog) {
 		if related, err = v.DescribeSameCreatorApprovals(v.Time()); err != nil {
 			return err
 		}
-		if emergency, err = v.DescribeEmergencies(); err != nil {
+		if emergency, err = v.DescribeEmergencies(""); err != nil {
 			return err
 		}
 		f, err := v.LastFault()

@@ -182,6 +182,8 @@ func (s *Server) alarmsResponse(c access.Caller, platform bool) *[]api.StatusAla
 	var active []watch.Alarm
 	if platform {
 		active = s.Sources.Alarms()
+	} else if issued, _ := state.Read(s.Sources.State, func(v *state.View) (string, error) { return v.DescribeEmergencies(c.Tenant) }); issued != "" {
+		active = []watch.Alarm{{Kind: watch.EmergencyAccess, Detail: issued}}
 	}
 	for _, a := range s.Sources.Anomalies.Active(c, platform) {
 		active = append(active, a.Alarm)

@@ -21,8 +21,8 @@ func CertificateCommands() []cli.Command {
 		Name: "certificate request", Plain: true, Summary: "print a signing request for the bank's CA",
 		Manual: `
 Prints a certificate signing request (PEM) for the API key of this server's node. That key
-never leaves the server. Without --name, the request has the names of the node's own
-certificate; include the load balancer's. To renew, send the same request again.
+never leaves the server. Without --name, the request has the node's names other than
+localhost; include the load balancer's. To renew, send the same request again.
 
 Example:
   gatehouse certificate request --name idv-1.bank.example --name idv.bank.example >idv-1.csr`,
@@ -100,8 +100,8 @@ func (o *certificateOptions) runInstall(_ context.Context, c *cli.Call, args []s
 		w.Field("names", strings.Join(done.Names, ", "))
 		w.Field("issuer", done.Issuer)
 		w.Field("expires", cli.FormatTime(done.Expires))
-		w.NonEmpty("no longer", strings.Join(append(done.Lacks, "localhost"), ", "))
-		w.Printf("\nUpdate each profile: gatehouse profile update --server https://%s:8443 --ca ROOT-CA-FILE\n", cli.OneLine(done.Names[0]))
+		w.NonEmpty("no longer", strings.Join(done.Lacks, ", "))
+		w.Printf("\nUpdate each profile: gatehouse profile update --server https://%s:PORT --ca ROOT-CA-FILE\n", cli.OneLine(done.Names[0]))
 		return w.String()
 	})
 }

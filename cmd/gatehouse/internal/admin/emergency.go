@@ -85,7 +85,7 @@ func (o *emergencyOptions) run(ctx context.Context, c *cli.Call, _ []string) err
 	} else if err != nil {
 		return c.FailWithCode(err, cli.ExitUnavailable)
 	}
-	if err := file.CommitProfile(cli.Profile{Server: made.Server, CA: string(ca), Key: cli.ValueOr(made.Key, "")}); err != nil {
+	if err := file.CommitProfile(cli.Profile{Server: made.Server, CA: string(ca), Key: cli.ValueOr(made.Key, ""), Nodes: made.Nodes}); err != nil {
 		return fmt.Errorf("client %s was issued, but %w; repeat the command, and revoke that client", made.Client.Id, err)
 	}
 	cli.Show(c, &enrolResult{Tenant: made.Tenant, Client: made.Client, Profile: o.out}, func(e *enrolResult) string {

@@ -76,7 +76,8 @@ Example:
 		Name: "seal remove", Args: "SLOT", Online: true, Summary: "remove a way to unseal the node",
 		Manual: `
 Removes a slot, so that its key file, passphrase or shares no longer unseal the node.
-'seal status' prints the slots' ids. The last slot cannot be removed.
+The cluster's shares are removed from all nodes. 'seal status' prints the slots' ids. A
+node's last slot of its own cannot be removed.
 
 Example:
   gatehouse seal remove 2f6c0d1e9a3b4c57`,
@@ -166,10 +167,9 @@ func runSealRemove(ctx context.Context, c *cli.Call, args []string) error {
 		if servers, _, err = findSlotServers(ctx, servers, args[0]); err != nil {
 			return err
 		}
-		servers = servers[:1] // any node removes the cluster's shares
 	}
-	return callSealOnServers(ctx, c, servers,
-		func(n *client.Client, ctx context.Context) (*api.Seal, error) { return n.RemoveSlot(ctx, args[0]) })
+	left, err := servers[0].RemoveSlot(ctx, args[0])
+	return cli.Finish(c, left, err, describeSeal)
 }
 
 func (o *sealOptions) runPolicy(ctx context.Context, c *cli.Call, _ []string) error {
@@ -322,11 +322,10 @@ func (s *sealAddOptions) run(ctx context.Context, c *cli.Call, args []string) er
 	case api.SealSlotKindShamir:
 		r.Threshold, r.Shares = &s.threshold, &s.shares
 	}
-	servers, err := c.Node.NamedServers()
+	n, err := s.slotServer(c)
 	if err != nil {
 		return err
 	}
-	n := servers[0] // never another, which would get the slot unnoticed
 	added, err := n.AddSlot(ctx, r)
 	advice := ""
 	if err == nil && kind == api.SealSlotKindHsm {
@@ -335,6 +334,19 @@ func (s *sealAddOptions) run(ctx context.Context, c *cli.Call, args []string) er
 		}
 	}
 	return cli.Finish(c, added, err, func(a *api.SlotAdded) string { return describeAddedSlot(a, n.Host()) + advice })
+}
+
+// slotServer returns a client for the server that gets the slot. It fails over only for the cluster's shares, because
+// another node would get a slot of its own unnoticed.
+func (s *sealAddOptions) slotServer(c *cli.Call) (*client.Client, error) {
+	if s.cluster {
+		return c.Node.Client()
+	}
+	servers, err := c.Node.NamedServers()
+	if err != nil {
+		return nil, err
+	}
+	return servers[0].Client, nil
 }
 
 // adviseOnHSMSlot says what is left to do on a node with an HSM slot.

@@ -43,7 +43,7 @@ func (c *Call) UpdateProfile(ca *api.ClusterCA) (path string, updated Profile, e
 	}
 	path, err = c.changeProfile(func(p *Profile) {
 		if p.Server = given.Server; c.Node.CA != "" {
-			p.CA, p.Nodes = given.CA, nil
+			p.CA = given.CA
 		}
 		if len(ca.Nodes) > 0 {
 			p.Nodes = nil

@@ -89,8 +89,8 @@ type switchOptions struct{ yes bool }
 
 func (o *switchOptions) run(ctx context.Context, c *cli.Call, _ []string) error {
 	if !o.yes {
-		return cli.Usagef("requires --yes: first replace every copy of a node's cert.pem and every pin of a certificate " +
-			"with the output of 'gatehouse cluster ca', or those clients can no longer connect")
+		return cli.Usagef("requires --yes: first add the output of 'gatehouse cluster ca' to what every client trusts, " +
+			"because copies of a node's cert.pem and pins of its certificate stop working")
 	}
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.ClusterCA, error) {
 		ca, err := n.ClusterCA(ctx)
