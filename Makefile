@@ -27,7 +27,7 @@ CHAOS_TESTS  := $(addprefix chaos-,generator backup sweeps journeys races releas
 MEASUREMENTS := eval $(addprefix eval-,zones screening clients) gpu-check bench $(addprefix bench-,console gallery audit cluster scale spike soak)
 
 .PHONY: gatehouse run install cluster deps assets manual generate references lint quick test test-full test-times fuzz $(MEASUREMENTS) \
-	chaos $(CHAOS_TESTS) chaos-faults chaos-standby release reproduce cuda-pack field field-install field-release field-packages clean
+	chaos $(CHAOS_TESTS) chaos-faults chaos-standby release reproduce cuda-pack field field-install field-peers field-release field-packages clean
 
 # Go knows what the program is made of, and links it only if any of that has changed.
 gatehouse: assets manual
@@ -111,12 +111,17 @@ cuda-pack: assets
 	go run ./cmd/release cuda build/cuda build/release/gatehouse-cuda.pack
 
 # Tries the packages as a bank uses them. It needs root, because each server boots its own Debian on an isolated network.
-field: field-install field-release
+field: field-install field-peers field-release
 
 # Installs this release on three fresh servers, then upgrades and rolls back while verifications run.
 field-install: field-packages
 	go run ./cmd/release field next
 	go run ./cmd/chaos field --binary build/field/now/gatehouse
+
+# Takes three bare servers to production among HAProxy, Prometheus, rsyslog, Keycloak and SoftHSM. It needs no release.
+field-peers: gatehouse
+	@sh cmd/deps.sh field
+	go run ./cmd/chaos peers
 
 # Upgrades a cluster of the previous release, uses the new features, and loses its site.
 field-release: field-packages

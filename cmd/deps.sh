@@ -23,6 +23,7 @@ command -v ip >/dev/null || [ -x /usr/sbin/ip ] || need iproute2 # the tests' ow
 if [ "${1:-}" = field ]; then
 	command -v debootstrap >/dev/null || [ -x /usr/sbin/debootstrap ] || need debootstrap
 	command -v systemd-nspawn >/dev/null || need systemd-container
+	command -v mvn >/dev/null || need maven # fetches Keycloak
 fi
 [ -n "$missing" ] || exit 0
 

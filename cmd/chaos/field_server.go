@@ -2,14 +2,12 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
-	"syscall"
-	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/cmd/chaos/testbed"
@@ -17,63 +15,66 @@ import (
 )
 
 const (
-	// serverDisk is the size of a server's sparse disk: the system, three releases, and what a run writes.
-	serverDisk = 8 << 30
+	// The sizes of a server's sparse disk: for the system, what a run writes, and one program or three whole releases.
+	programDisk  = 3 << 30
+	releasesDisk = 8 << 30
 	// rootProfile is the path of root's client profile, in its home directory.
 	rootProfile = ".config/gatehouse/client.json"
 )
 
-// server boots an operating system of its own, and reaches only the test bed. Its host name is idv-N.
+// server boots an operating system of its own, and reaches only the test bed.
 type server struct {
 	*testbed.System
 	name    string
+	shares  []testbed.Share  // the folders that it mounts
+	names   []string         // all that resolve to its address
 	machine *testbed.Machine // its disk is the server's "/"
 }
 
-// makeDebian creates a bare server's root file system in dir, unless it exists. It fetches packages as apt does.
-// Beyond the base system, the server has only systemd and SoftHSM.
-func makeDebian(ctx context.Context, dir string) error {
-	if _, err := os.Stat(dir); err == nil {
-		return nil
-	}
-	program, err := exec.LookPath("debootstrap")
-	if err != nil {
-		return errors.New("it needs: debootstrap (Debian: debootstrap)")
-	}
-	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-		return err
-	}
-	temp, err := os.MkdirTemp(filepath.Dir(dir), ".debian-")
-	if err != nil {
-		return err
-	}
-	// Its mounts disappear with its namespace, however it exits.
-	c := exec.CommandContext(ctx, program, "--variant=minbase", "--include=systemd-sysv,dbus,softhsm2", "bookworm", temp)
-	c.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS, Setpgid: true}
-	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
-	c.WaitDelay = time.Second
-	if out, err := c.CombinedOutput(); err != nil {
-		return errors.Join(fmt.Errorf("debootstrap: %w: %s", err, out[max(0, len(out)-500):]), os.RemoveAll(temp))
-	}
-	return errors.Join(os.Chmod(temp, 0o755), os.Rename(temp, dir))
+// domain is the bank's domain, in which each server has its name too.
+const domain = ".bank.example"
+
+// bootBare boots another bare server, which mounts the common folders and its own.
+func (t *trial) bootBare(own ...testbed.Share) *server {
+	t.bare++
+	return t.bootFrom(t.debian, &server{name: fmt.Sprintf("idv-%d", t.bare), shares: own})
 }
 
-// bootBare boots another bare server.
-func (t *trial) bootBare() *server {
-	m, err := t.bed.AddMachine(t.ctx, serverDisk)
+// bootFrom boots a server from a copy of a root file system. The test bed has no DNS, so every server gets the new
+// one's names in its hosts file.
+func (t *trial) bootFrom(root string, s *server) *server {
+	m, err := t.bed.AddMachine(t.ctx, t.disk)
 	must(err)
-	s := &server{name: fmt.Sprintf("idv-%d", len(t.booted)+1), machine: m}
-	must(process.Run(t.ctx, nil, "cp", "-a", t.debian+"/.", m.Data()))
+	s.machine, s.names, s.shares = m, append([]string{s.name, s.name + domain}, s.names...), slices.Concat(t.shares, s.shares)
+	must(process.Run(t.ctx, nil, "cp", "-a", root+"/.", m.Data()))
 	s.save("etc/hostname", s.name+"\n")
-	s.save("etc/hosts", fmt.Sprintf("127.0.0.1 localhost\n%s %s\n", m.Addr(), s.name))
-	t.powerOn(s)
 	t.booted = append(t.booted, s)
+	hosts := "127.0.0.1 localhost\n"
+	for _, s := range t.booted {
+		hosts += fmt.Sprintln(s.machine.Addr(), strings.Join(s.names, " "))
+	}
+	for _, s := range t.booted {
+		s.save("etc/hosts", hosts)
+	}
+	t.powerOn(s)
 	return s
+}
+
+// dial connects from outside to a server's name or address.
+func (t *trial) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.IndexFunc(t.booted, func(s *server) bool { return slices.Contains(s.names, host) }); i >= 0 {
+		host = t.booted[i].machine.Addr().String()
+	}
+	return t.bed.Dial(ctx, network, net.JoinHostPort(host, port))
 }
 
 // powerOn boots a server that is off.
 func (t *trial) powerOn(s *server) {
-	system, err := s.machine.Boot(t.ctx, t.shares...)
+	system, err := s.machine.Boot(t.ctx, s.shares...)
 	must(err)
 	s.System = system
 }

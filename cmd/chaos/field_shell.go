@@ -7,7 +7,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
+	"net/http/cookiejar"
+	"net/url"
 	"strings"
 	"time"
 
@@ -106,21 +109,58 @@ func (t *trial) client(key string, servers ...*server) *client.Client {
 
 // request sends a request to a node from outside, as a browser or an app does, and requires it to succeed.
 func (t *trial) request(s *server, method, path string, header http.Header, body io.Reader) string {
+	return t.browser(s.certificate()).send(method, s.url()+path, header, body).succeeded()
+}
+
+// browser keeps cookies and follows redirects. Each request has a new connection, which a load balancer may give to
+// another node.
+type browser struct {
+	ctx    context.Context
+	client http.Client
+}
+
+// browser returns a browser outside the servers, which trusts only the certificates in ca. It lasts for one step.
+func (t *trial) browser(ca []byte) *browser {
 	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(s.certificate())
-	ctx, cancel := context.WithTimeout(t.ctx, waitLimit)
-	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, method, s.url()+path, body)
+	roots.AppendCertsFromPEM(ca)
+	jar, err := cookiejar.New(nil)
 	must(err)
-	if header != nil {
-		r.Header = header
-	}
-	c := http.Client{Transport: &http.Transport{DialContext: t.bed.Dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots}}}
-	response, err := c.Do(r)
+	transport := &http.Transport{DialContext: t.dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots}}
+	return &browser{t.ctx, http.Client{Transport: transport, Jar: jar, Timeout: waitLimit}}
+}
+
+// response is what a browser has received, after any redirects.
+type response struct {
+	url    *url.URL
+	status int
+	body   string
+}
+
+func (b *browser) send(method, address string, header http.Header, body io.Reader) response {
+	r, err := http.NewRequestWithContext(b.ctx, method, address, body)
 	must(err)
-	defer response.Body.Close()
-	b, err := io.ReadAll(response.Body)
+	maps.Copy(r.Header, header)
+	got, err := b.client.Do(r)
 	must(err)
-	require(response.StatusCode/100 == 2, "%s %s on %s: %s: %.500s", method, path, s.name, response.Status, b)
-	return string(b)
+	defer got.Body.Close()
+	text, err := io.ReadAll(got.Body)
+	must(err)
+	return response{got.Request.URL, got.StatusCode, string(text)}
+}
+
+func (b *browser) get(address string) response { return b.send("GET", address, nil, nil) }
+
+func (b *browser) post(address string, form url.Values) response {
+	return b.send("POST", address, http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, strings.NewReader(form.Encode()))
+}
+
+// succeeded requires that the request has succeeded, and returns the body.
+func (r response) succeeded() string {
+	require(r.status/100 == 2, "%s: status %d: %.2000s", r.url, r.status, r.body)
+	return r.body
+}
+
+// want requires the status, and a text in the body.
+func (r response) want(status int, text string) {
+	require(r.status == status && strings.Contains(r.body, text), "%s: want status %d and %q, got %d: %.3000s", r.url, status, text, r.status, r.body)
 }

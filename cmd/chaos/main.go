@@ -52,7 +52,7 @@ func run(ctx context.Context) error {
 	flag.IntVar(&s.visits, "visits", 1, "standby: each customer has `N` of the sessions, and only the first keeps pictures, which are slow to copy")
 	flag.StringVar(&s.doc, "doc", "", "three, standby: write what was found into this `FILE`")
 	flag.StringVar(&s.releases, "releases", "build/field",
-		"field, release: the packages are in `DIR`/before, DIR/now and DIR/next; a bare server is made in DIR/bookworm")
+		"field, peers, release: the packages are in `DIR`/before, DIR/now and DIR/next; the servers' systems are made there too")
 	flag.Parse()
 	what := flag.Arg(0)
 	if what != "" { // flags may also follow the subcommand
@@ -61,9 +61,10 @@ func run(ctx context.Context) error {
 		}
 	}
 	measure := map[string]func(context.Context, *figures) error{"": s.scenarios, "cluster": s.cluster, "failover": s.failover, "three": s.three,
-		"standby": s.standby, "upgrade": s.upgrade, "field": s.onServers((*trial).tryInstall), "release": s.onServers((*trial).tryRelease)}[what]
+		"standby": s.standby, "upgrade": s.upgrade, "field": s.onServers((*trial).tryInstall), "peers": s.onServers((*trial).tryPeers),
+		"release": s.onServers((*trial).tryRelease)}[what]
 	if measure == nil || flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 || s.sessions < 1 || s.visits < 1 || s.sessions%s.visits != 0 {
-		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field|release [--releases DIR]|upgrade|three " +
+		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field|peers|release [--releases DIR]|upgrade|three " +
 			"[--rounds N] [--minutes N] [--nemesis NAMES] [--doc FILE]|standby [--sessions N] [--visits N] [--doc FILE]]")
 	}
 	for _, path := range []*string{&s.binary, &s.dir} {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"time"
 )
 
@@ -27,7 +26,7 @@ type release struct {
 }
 
 // tryRelease has a bank run the previous release with data of every kind, upgrade, use the new features on the same
-// customers, and lose its site. It stops at the first step that fails.
+// customers, and lose its site.
 func (t *trial) tryRelease(ctx context.Context) error {
 	t.first, t.second = &bank{name: "first"}, &bank{name: "second"}
 	defer func() {
@@ -35,10 +34,7 @@ func (t *trial) tryRelease(ctx context.Context) error {
 			t.receiver.close()
 		}
 	}()
-	for _, step := range []struct {
-		done string
-		run  func()
-	}{
+	err := t.runSteps(ctx, []step{
 		{"three servers run the previous release", t.formCluster},
 		{"two tenants have staff, rules, customers, lists, blocklists, holds and an erasure", t.populateBanks},
 		{"a test tenant has every outcome", t.populateSandbox},
@@ -67,11 +63,9 @@ func (t *trial) tryRelease(ctx context.Context) error {
 		{"another server has joined the new site", t.growNewSite},
 		{"the old site is fenced", t.restartOldSite},
 		{"the second site is lost too, and a bare server is restored from the backup", t.restoreFromBackup},
-	} {
-		if err := t.runStep(ctx, step.run); err != nil {
-			return fmt.Errorf("failed before %q: %w", step.done, err)
-		}
-		t.tell("%s", step.done)
+	})
+	if err != nil {
+		return err
 	}
 	t.figures.info("release_compared_after_upgrade", float64(t.comparedAfterUpgrade), "values")
 	t.figures.info("release_compared_after_promotion", float64(t.comparedAfterPromotion), "values")

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 
 	"gatehouse/appliance/api"
-	"gatehouse/cmd/chaos/testbed"
 )
 
 const (
@@ -34,11 +33,7 @@ func (t *trial) formCluster() {
 	before := t.built("before/*.deb")
 	t.current = t.built("now/*.deb")
 	t.startReceiver()
-	for _, path := range []string{backupFolder, keysFolder, tierFolder, tokenFolder} {
-		dir := filepath.Join(t.settings.dir, "lab", filepath.Base(path))
-		must(os.Mkdir(dir, 0o755))
-		t.shares = append(t.shares, testbed.Share{Dir: dir, Path: path})
-	}
+	t.share(backupFolder, keysFolder, tierFolder, tokenFolder)
 	for range 3 {
 		s := t.boot()
 		t.dropIn(s, "backup", "ReadWritePaths="+backupFolder+" "+keysFolder)
@@ -133,11 +128,8 @@ func (t *trial) rememberSession(b *bank, session string) {
 func (t *trial) clearOwnListHit(b *bank) {
 	t.run(b.compliance("lists import --name own own.csv"), b.compliance("lists activate own"))
 	c := t.claimAlert(b)
-	// Release 0.3.0 has no command for this.
-	_, err := t.client(t.key(b.profile("compliance")), t.office).JudgeHit(t.ctx, "", c.Id,
-		api.HitJudgement{List: "own", Entry: "p-1", Judgement: api.JudgementOther})
-	must(err)
-	t.run(b.compliance("case decide %s --outcome approved --reason not_listed", c.Id))
+	t.run(b.compliance("case judge %s --list own --entry p-1 --judgement false_positive --rationale-file why.txt", c.Id),
+		b.compliance("case decide %s --outcome approved --reason not_listed", c.Id))
 	t.awaitState(b, b.customer.Id, api.SessionStateApproved)
 	t.remember(b.compliance("case show %s --purpose review", c.Id), b.compliance("lists show own p-1"))
 }

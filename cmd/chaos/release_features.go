@@ -33,7 +33,7 @@ func (t *trial) allowTier(s *server) {
 	t.dropIn(s, "tier", "ReadWritePaths="+tierFolder)
 }
 
-// shareFolders gives a server's service the backup and the tier, as docs/operations/backup.md says.
+// shareFolders gives a server's service the backup and the tier by hand, as the previous release's manual says.
 func (t *trial) shareFolders(s *server) {
 	t.on(s, "groupadd --gid "+sharedGroup+" gatehouse-backup")
 	t.dropIn(s, "backup", "ReadWritePaths="+backupFolder+" "+keysFolder, "SupplementaryGroups=gatehouse-backup", "UMask=0007")
@@ -64,7 +64,7 @@ func (t *trial) awaitTier(accept func(api.TierTarget) bool) api.TierTarget {
 func (t *trial) writeReports() {
 	for _, b := range t.banks() {
 		totals := query[api.Statistics](t, b.compliance("report statistics")).Current.Totals
-		require(totals.Reauthentications == 1 && totals.ReviewApproved == 1 && totals.Rejected == 0, "the statistics since the upgrade are %+v", totals)
+		require(totals.Reauthentications == 1 && totals.ReviewApproved == 1 && totals.Rejected == 1, "the statistics of both releases are %+v", totals)
 		t.run(b.compliance("report iso27001 --force --out evidence.pdf"))
 		t.requireKYCReport(b)
 	}

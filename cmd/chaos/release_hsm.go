@@ -13,16 +13,35 @@ const (
 	pin        = "12345678"
 )
 
-// newNodeFlags are the flags of 'gatehouse install' on the second site, which give a new node an HSM slot.
-const newNodeFlags = nodeFlags + " --hsm-library " + hsmLibrary + " --hsm-token gatehouse --hsm-pin-file " + pinFile
+// hsmFlags are the flags of 'gatehouse install' that give a new node an HSM slot.
+const hsmFlags = " --hsm-library " + hsmLibrary + " --hsm-token gatehouse --hsm-pin-file " + pinFile
+
+// newNodeFlags are the flags of 'gatehouse install' on the second site.
+const newNodeFlags = nodeFlags + hsmFlags
+
+// prepareHSM prepares a bare server for the HSM, before the user gatehouse exists.
+func (t *trial) prepareHSM(s *server) {
+	t.on(s, "install -D -m 600 /dev/null "+pinFile, "echo "+pin+" >"+pinFile)
+	t.allowHSM(s)
+}
 
 // allowHSM adds the drop-in of docs/operations/keys.md#use-an-hsm.
 func (t *trial) allowHSM(s *server) {
 	t.dropIn(s, "hsm", "SupplementaryGroups=softhsm", "ReadWritePaths="+tokenFolder, "PrivateUsers=no")
 }
 
-// adoptHSM follows docs/operations/keys.md#use-an-hsm on each node, and gives the second tenant a key of its own.
+// adoptHSM moves the nodes to the HSM, and gives the second tenant a key of its own.
 func (t *trial) adoptHSM() {
+	for _, s := range t.primary {
+		t.run("gatehouse seal add shamir --threshold 2 --shares 3 --server " + s.url())
+	}
+	t.moveToHSM("/var/lib/gatehouse-key/key")
+	t.run("gatehouse tenant protect " + t.second.id + " --hsm-key second-bank --create")
+	t.awaitUnlocked(len(t.primary))
+}
+
+// moveToHSM follows docs/operations/keys.md#use-an-hsm on each node.
+func (t *trial) moveToHSM(keyFile string) {
 	t.run("chgrp softhsm "+tokenFolder, "chmod 2770 "+tokenFolder, "softhsm2-util --init-token --free --label gatehouse --so-pin 87654321 --pin "+pin)
 	for _, s := range t.primary {
 		t.on(s, "install -m 640 -g gatehouse /dev/null "+pinFile, "echo "+pin+" >"+pinFile,
@@ -35,17 +54,17 @@ func (t *trial) adoptHSM() {
 	for _, s := range t.primary {
 		t.requireCheck(s, "HSM")
 		t.restart(s)
-		t.on(s, "gatehouse seal add hsm", "gatehouse seal add shamir --threshold 2 --shares 3")
-		for _, slot := range decode[api.Seal](t.on(s, "gatehouse seal status --json")).Slots {
+		t.on(s, "test -e "+keyFile)
+		node := " --server " + s.url()
+		t.run("gatehouse seal add hsm" + node)
+		for _, slot := range query[api.Seal](t, "gatehouse seal status"+node).Slots {
 			if slot.Kind == "file" {
-				t.on(s, "gatehouse seal remove "+slot.Id)
+				t.run("gatehouse seal remove " + slot.Id + node)
 			}
 		}
-		t.on(s, "test ! -e /var/lib/gatehouse-key/key")
+		t.on(s, "test ! -e "+keyFile)
 		t.restart(s)
 	}
-	t.run("gatehouse tenant protect " + t.second.id + " --hsm-key second-bank --create")
-	t.awaitUnlocked(len(t.primary))
 }
 
 // requireCheck requires that 'gatehouse doctor' passes a check. Others, such as the disk's speed, depend on this host.
@@ -64,7 +83,7 @@ func (t *trial) restart(s *server) {
 // awaitServing waits until each server's own node is unsealed and answers for the cluster.
 func (t *trial) awaitServing(servers ...*server) {
 	for _, s := range servers {
-		t.await(s, "gatehouse tenant list --server "+s.url(), nil)
+		t.await(t.office, "gatehouse tenant list --server "+s.url(), nil)
 	}
 	t.awaitSteady()
 }

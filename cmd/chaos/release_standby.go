@@ -10,11 +10,10 @@ import (
 
 const standbyData = " --data /var/lib/gatehouse"
 
-// bootWithHSM boots a server of the second site, and prepares it for the HSM before the user gatehouse exists.
+// bootWithHSM boots a server of the second site.
 func (t *trial) bootWithHSM() *server {
 	s := t.boot()
-	t.on(s, "install -D -m 600 /dev/null "+pinFile, "echo "+pin+" >"+pinFile)
-	t.allowHSM(s)
+	t.prepareHSM(s)
 	return s
 }
 

@@ -10,13 +10,13 @@ import (
 func (t *trial) upgrade() {
 	load := &bank{name: "load"}
 	t.enrol(load, "")
-	t.run(load.admin("client create --name load --role operator --role auditor --out %s", load.profile("sender")))
+	sender := query[struct{ Client api.Client }](t, load.admin("client create --name load --role operator --role auditor --out %s", load.profile("sender"))).Client
 	t.remember("gatehouse tenant list")
 	t.record()
 	t.rollOut("release", t.key(load.profile("sender")), rollout{bundle: t.built("now/*.bundle"), commands: []string{"apply", "back", "apply"}})
 	t.compare()
 	t.remember(load.compliance("session list --state review --limit 200"))
-	t.refused(exitRefused, "finalise", t.first.branch("session create --capture"))
+	t.refused(exitRefused, "finalise", load.admin("client rotate %s --out rotated.json", sender.Id))
 }
 
 // finalise finalises the upgrade, and brings the package and the unit up to date.
@@ -26,9 +26,9 @@ func (t *trial) finalise() {
 		t.installPackage(s, t.current)
 	}
 	t.run("gatehouse cluster finalise")
-	for _, b := range t.banks() { // the new name matcher must respect the earlier judgement
-		r := awaitJSON(t, b.compliance("rescreening status"), func(r api.FullRescreening) bool { return r.Stage != "previewing" && r.Stage != "not_needed" })
-		require(r.Stage == "finished" && r.Alerts == 0, "the rescreening: %s", r.Summary)
+	for _, b := range t.banks() { // the name matcher is that of the previous release
+		r := query[api.FullRescreening](t, b.compliance("rescreening status"))
+		require(r.Stage == "not_needed", "the rescreening: %s", r.Summary)
 		t.requireFaces(b)
 	}
 	t.comparedAfterUpgrade = t.compare()
