@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"gatehouse/appliance/api"
@@ -39,7 +40,7 @@ func (t *trial) tryPeers(ctx context.Context) error {
 		{"the cluster trusts Keycloak", t.trustKeycloak},
 		{"staff sign in and out with Keycloak", t.useSingleSignOn},
 		{"systems call the API with Keycloak's tokens", t.useAccessTokens},
-		{"the nodes unseal with the HSM, which the cluster requires", t.requireHSM},
+		{"the nodes unseal with the HSM, which the cluster requires", func() { t.requireHSM(keyMedium + "/gatehouse-key/key") }},
 		{"the leader is lost, and the peers have noticed", t.loseLeader},
 		{"a bare server has replaced it, but only with the HSM", t.replaceLeader},
 		{"the first day's shares have unsealed the replacement", t.unsealReplacement},
@@ -103,7 +104,8 @@ func (t *trial) prepareOperations() {
 	t.requireScraped(t.primary...)
 }
 
-// prepareCompliance follows docs/operations/go-live.md#compliance.
+// prepareCompliance follows docs/operations/go-live.md#compliance. The spare administrator proposes the periods,
+// because the first one and the officer whom it has just created count as one person.
 func (t *trial) prepareCompliance() {
 	const periods, officer = " --pictures 5y --templates 2y --results 5y", " --profile compliance.json"
 	t.write("own.csv", "id,type,name\np-1,organisation,Utopia Trading\n")
@@ -116,7 +118,7 @@ capture: {consent: {en: {version: "1", text: I agree that First Bank verifies my
 	t.commands = append(t.commands, t.office.name+"# (write settings.yaml)")
 	t.operate(t.office, "gatehouse client create --name compliance --role compliance --out compliance.json",
 		"gatehouse lists import own.csv"+officer, "gatehouse lists activate own"+officer,
-		"gatehouse retention set"+periods, "gatehouse retention approve"+periods+officer, "gatehouse settings activate settings.yaml")
+		"gatehouse retention set --profile spare.json"+periods, "gatehouse retention approve"+periods+officer, "gatehouse settings activate settings.yaml")
 }
 
 // goLive waits for the readiness check, and counts what it took. The load balancer is no part of the count.
@@ -126,6 +128,11 @@ func (t *trial) goLive() {
 		t.tell("%4d  %.110s", i+1, command)
 	}
 	t.figures.goal("peers_commands", float64(len(t.commands)), "commands", "<=", 20)
+	// People keep the recovery secret, the set of shares, and every API key but the branch's and the monitor's.
+	people := slices.DeleteFunc(query[api.Clients](t, "gatehouse client list").Clients, func(c api.Client) bool {
+		return slices.Contains(c.Roles, api.RoleOperator) || slices.Contains(c.Roles, api.RoleMonitor)
+	})
+	t.figures.info("peers_secrets", float64(2+len(people)), "secrets")
 	t.on(t.services, "systemctl start gatehouse-prune.service")
 }
 
@@ -144,12 +151,6 @@ func (t *trial) verifyThroughBalancer() string {
 	require(s.Decision != nil && s.State != api.SessionStateApproved, "the specimen's session is %s", s.State)
 	t.sessions = append(t.sessions, s.Id)
 	return s.Id
-}
-
-// requireHSM moves the nodes to the HSM, and makes it the cluster's policy.
-func (t *trial) requireHSM() {
-	t.moveToHSM(keyMedium + "/gatehouse-key/key")
-	t.run("gatehouse seal policy --require-hsm")
 }
 
 // loseLeader cuts the power of the last server while it leads, and so forwards the audit events.

@@ -95,7 +95,8 @@ func (t *trial) configure(b *bank) {
 	const periods = "--pictures 5y --templates 2y --results 5y"
 	t.run(b.admin("client revoke %s", former.Client.Id),
 		b.admin("settings activate settings.yaml"), b.admin("rules activate rules.yaml"),
-		b.admin("retention set "+periods), b.compliance("retention approve "+periods))
+		b.admin("client create --name officer --role compliance --out %s", b.profile("officer")), // on its first day, compliance counts as its creator
+		b.command("officer", "retention set "+periods), b.compliance("retention approve "+periods))
 	b.webhookSecret = query[struct{ Secret string }](t, b.admin("webhook add %s", t.receiver.url)).Secret
 	t.remember(b.admin("user list"), b.admin("client list"), b.admin("settings show"), b.admin("rules show"), b.admin("retention show"))
 }

@@ -3,8 +3,6 @@ package main
 import (
 	"slices"
 	"strings"
-
-	"gatehouse/appliance/api"
 )
 
 const (
@@ -32,16 +30,14 @@ func (t *trial) allowHSM(s *server) {
 
 // adoptHSM moves the nodes to the HSM, and gives the second tenant a key of its own.
 func (t *trial) adoptHSM() {
-	for _, s := range t.primary {
-		t.run("gatehouse seal add shamir --threshold 2 --shares 3 --server " + s.url())
-	}
-	t.moveToHSM("/var/lib/gatehouse-key/key")
+	t.run("gatehouse seal add shamir --cluster --threshold 2 --shares 3")
+	t.requireHSM("/var/lib/gatehouse-key/key")
 	t.run("gatehouse tenant protect " + t.second.id + " --hsm-key second-bank --create")
 	t.awaitUnlocked(len(t.primary))
 }
 
-// moveToHSM follows docs/operations/keys.md#use-an-hsm on each node.
-func (t *trial) moveToHSM(keyFile string) {
+// requireHSM follows docs/operations/keys.md#use-an-hsm. Each node must then delete its key file, and start without it.
+func (t *trial) requireHSM(keyFile string) {
 	t.run("chgrp softhsm "+tokenFolder, "chmod 2770 "+tokenFolder, "softhsm2-util --init-token --free --label gatehouse --so-pin 87654321 --pin "+pin)
 	for _, s := range t.primary {
 		t.on(s, "install -m 640 -g gatehouse /dev/null "+pinFile, "echo "+pin+" >"+pinFile,
@@ -55,14 +51,10 @@ func (t *trial) moveToHSM(keyFile string) {
 		t.requireCheck(s, "HSM")
 		t.restart(s)
 		t.on(s, "test -e "+keyFile)
-		node := " --server " + s.url()
-		t.run("gatehouse seal add hsm" + node)
-		for _, slot := range query[api.Seal](t, "gatehouse seal status"+node).Slots {
-			if slot.Kind == "file" {
-				t.run("gatehouse seal remove " + slot.Id + node)
-			}
-		}
-		t.on(s, "test ! -e "+keyFile)
+	}
+	t.run("gatehouse seal policy --require-hsm")
+	for _, s := range t.primary {
+		t.await(s, "test ! -e "+keyFile, nil)
 		t.restart(s)
 	}
 }
