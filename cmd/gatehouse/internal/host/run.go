@@ -42,7 +42,7 @@ in progress. 'gatehouse install' sets the node up as a service.
 Settings come from the file --config and from flags, which override it. Each flag below,
 except --config, --json and --jsonl, is also a key of the file.
 
-The first start creates a self-signed certificate (DIR/tls/cert.pem) and a key file
+The first start creates a TLS certificate (DIR/tls/cert.pem) and a key file
 (DIR.seal). Anyone who has both the data and the key file can read everything. Each start
 prints a new setup code until you use one with 'gatehouse setup'.
 
@@ -124,6 +124,8 @@ func (r *runFlags) define(fs *flag.FlagSet) {
 		r.config.ProviderNetworks = append(r.config.ProviderNetworks, p)
 		return err
 	}}, "provider-allow", "connect to an identity provider in this `NETWORK`; may be repeated (default: private networks)")
+	fs.Var(&validatedFlag{many: true, check: r.config.ProviderProxies.Add},
+		"provider-proxy", "reach an identity provider's host through a proxy, as `HOST=URL`; may be repeated")
 	fs.StringVar(&r.config.FontsDir, "fonts-dir", "", "`DIR` with .ttf, .otf or .ttc fonts for further scripts in PDF reports")
 	cli.DefineAcceptSpecimens(fs)
 	fs.BoolVar(&r.config.Demo, "demo", false, "create or open a demo directory, with a link that signs in with every role; only on loopback")
@@ -330,7 +332,7 @@ func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
 			strings.Join(s.MissingNames, ", "))
 	}
 	if s.DemoLink != "" {
-		fmt.Fprintf(c.Out, "  demo         %s (the browser will warn about a self-signed certificate)\n", s.DemoLink)
+		fmt.Fprintf(c.Out, "  demo         %s (the browser will warn about the certificate)\n", s.DemoLink)
 	}
 	if s.Sealed {
 		fmt.Fprint(c.Out, "  sealed       waiting for 'gatehouse unseal' with --file, --hsm, --passphrase-file FILE or --share-file FILE\n")
