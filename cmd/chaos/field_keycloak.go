@@ -116,6 +116,7 @@ func (t *trial) administerKeycloak(path, body string) {
 // createSessionAs has a system create a session through the balancer, with a new access token.
 func (t *trial) createSessionAs(system string) response {
 	header := t.token(realmURL, url.Values{"grant_type": {"client_credentials"}, "client_id": {system}, "client_secret": {keycloakSecret}})
+	header.Set("Gatehouse-Version", "3")
 	return t.staffBrowser().send("POST", balancerURL+"/v1/sessions", header, strings.NewReader(encode(faulttest.Request(system))))
 }
 

@@ -228,6 +228,7 @@ func (t *trial) promoteStandby() {
 		t.run("gatehouse standby approve --old-site stopped --profile " + profile + standbyData)
 	}
 	t.run("gatehouse standby promote" + standbyData)
+	t.run("gatehouse profile update --server " + s.url())
 	t.awaitAlert("GatehouseNoMajority", "firing")
 	t.redirectServices(t.primary[0], s)
 	t.primary = []*server{s}
