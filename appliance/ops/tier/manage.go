@@ -158,17 +158,20 @@ func (s *Service) prepare(ctx context.Context, t *command.Tier, l backup.Locatio
 	switch {
 	case err != nil:
 		return "", nil, err
-	case !isNew && found != own && (archiver.IsCopy(s.State) || known >= 0 && t.Targets[known].Detached):
+	case !isNew && found != own && (s.State.IsCopy() || known >= 0 && t.Targets[known].Detached):
 		return "", nil, errors.New("this cluster is a copy, and must not take over the storage tier of the cluster that it was copied from")
 	case isNew && s.holdsPicturesAt(t, l.Address):
 		return "", nil, errors.New("it is empty although it should hold pictures, so mount it")
 	case known < 0 && len(t.Targets) == state.MaxTierTargets:
 		return "", nil, fmt.Errorf("%d earlier targets are still being emptied", len(t.Targets))
 	}
+	if err := in.CheckDeletable(ctx); err != nil { // first, or each node would leave a probe that cannot be deleted
+		return "", nil, archiver.WithWriteAccessHint(err)
+	}
 	if unasked, err = s.Backups.ProbeLocation(ctx, l); err != nil {
 		return "", nil, errors.New(strings.ReplaceAll(err.Error(), backup.ErrNoArchive.Error(), "the folder is not mounted"))
 	}
-	if err = in.CheckDeletable(ctx); err == nil && isNew {
+	if isNew {
 		err = in.CreateClaim(ctx, own)
 	}
 	return found.ID, unasked, err
