@@ -58,7 +58,8 @@ func (t *trial) startKeycloak(tenant string) {
 func (t *trial) trustKeycloak() {
 	t.await(t.services, "journalctl --unit=keycloak | grep 'Listening on'", nil)
 	const issuer = " --issuer " + realmURL + " --authority " + servicesCertificate
-	const provider = "gatehouse user provider set" + issuer + " --client gatehouse --secret-file client.txt --scope profile --scope email --group kyc-review=reviewer"
+	const provider = "gatehouse user provider set" + issuer + " --client gatehouse --secret-file client.txt" +
+		" --scope profile --scope email --group kyc-review=reviewer"
 	t.write("client.txt", "another secret")
 	t.refused(1, "secret", provider+" --check")
 	t.write("client.txt", keycloakSecret)

@@ -15,11 +15,12 @@ import (
 const prometheusAPI = "http://services:9090/api/v1/"
 
 // setUpMonitoring follows docs/operations/monitoring.md, and requires that Prometheus then trusts only the cluster's CA.
+// A reload ends the series of a removed node, which a restart would keep for five minutes.
 func (t *trial) setUpMonitoring() {
 	t.operate(t.office, "gatehouse monitoring setup monitoring")
 	require(bytes.Equal(bytes.TrimSpace(t.read("monitoring/gatehouse.pem")), bytes.TrimSpace(t.ca)), "Prometheus is to trust more than the cluster's CA")
 	must(process.Run(t.ctx, nil, "cp", "-r", t.office.path("root/monitoring"), t.services.path("root")))
-	t.operate(t.services, "install -o prometheus -m 600 monitoring/* /etc/prometheus", "systemctl restart prometheus")
+	t.operate(t.services, "install -o prometheus -m 600 monitoring/* /etc/prometheus", "systemctl reload prometheus")
 }
 
 // series is one result of a query.
@@ -30,7 +31,8 @@ type series struct {
 
 // promQL evaluates an expression. Prometheus refuses one that is wrong.
 func (t *trial) promQL(expression string) []series {
-	return decode[struct{ Data struct{ Result []series } }](t.browser(nil).post(prometheusAPI+"query", url.Values{"query": {expression}}).succeeded()).Data.Result
+	body := t.browser(nil).post(prometheusAPI+"query", url.Values{"query": {expression}}).succeeded()
+	return decode[struct{ Data struct{ Result []series } }](body).Data.Result
 }
 
 // requireScraped waits until Prometheus reads the metrics of these nodes, and of no other.

@@ -64,8 +64,8 @@ func run(ctx context.Context) error {
 		"standby": s.standby, "upgrade": s.upgrade, "field": s.onServers((*trial).tryInstall), "peers": s.onServers((*trial).tryPeers),
 		"release": s.onServers((*trial).tryRelease)}[what]
 	if measure == nil || flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 || s.sessions < 1 || s.visits < 1 || s.sessions%s.visits != 0 {
-		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field|peers|release [--releases DIR]|upgrade|three " +
-			"[--rounds N] [--minutes N] [--nemesis NAMES] [--doc FILE]|standby [--sessions N] [--visits N] [--doc FILE]]")
+		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field|peers|release [--releases DIR]|upgrade|" +
+			"three [--rounds N] [--minutes N] [--nemesis NAMES] [--doc FILE]|standby [--sessions N] [--visits N] [--doc FILE]]")
 	}
 	for _, path := range []*string{&s.binary, &s.dir} {
 		var err error

@@ -10,7 +10,8 @@ import (
 func (t *trial) upgrade() {
 	load := &bank{name: "load"}
 	t.enrol(load, "")
-	sender := query[struct{ Client api.Client }](t, load.admin("client create --name load --role operator --role auditor --out %s", load.profile("sender"))).Client
+	create := load.admin("client create --name load --role operator --role auditor --out %s", load.profile("sender"))
+	sender := query[struct{ Client api.Client }](t, create).Client
 	t.remember("gatehouse tenant list")
 	t.record()
 	t.rollOut("release", t.key(load.profile("sender")), rollout{bundle: t.built("now/*.bundle"), commands: []string{"apply", "back", "apply"}})
