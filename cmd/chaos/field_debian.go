@@ -38,7 +38,7 @@ chmod 755 usr/sbin/policy-rc.d
 mount -t proc proc proc
 export DEBIAN_FRONTEND=noninteractive
 chroot . apt-get update
-chroot . apt-get install -y --no-install-recommends haproxy prometheus rsyslog-gnutls openjdk-17-jre-headless openssl socat
+chroot . apt-get install -y --no-install-recommends haproxy prometheus procps rsyslog-gnutls openjdk-17-jre-headless openssl socat
 chroot . apt-get clean
 chroot . env -i PATH=/usr/bin JAVA_OPTS_APPEND="$5" /opt/keycloak/bin/kc.sh build --db=dev-file
 rm usr/sbin/policy-rc.d`
