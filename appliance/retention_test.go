@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -61,8 +62,9 @@ func TestDataGoesAtTheEndOfItsTime(t *testing.T) {
 	}
 	archive := one.Do(t, "GET", "/v1/subjects/"+witness+"/export", nil, "Purpose: subject_request").Want(t, 200)
 	z, err := zip.NewReader(bytes.NewReader(archive.Body), int64(len(archive.Body)))
-	if err != nil || len(z.File) != 3 || z.File[0].Name != "person.json" || !strings.HasPrefix(z.File[1].Name, kept+"/") ||
-		z.File[1].UncompressedSize64 != uint64(len(p.Document)) {
+	if err != nil || len(z.File) != 4 || z.File[0].Name != "person.json" || !slices.ContainsFunc(z.File, func(f *zip.File) bool {
+		return strings.HasPrefix(f.Name, kept+"/") && f.UncompressedSize64 == uint64(len(p.Document))
+	}) {
 		t.Errorf("%v, %v", z, err)
 	}
 	one.Do(t, "DELETE", "/v1/subjects/"+witness+"?reason=subject_request", nil).Refused(t, "on-hold")

@@ -1,6 +1,7 @@
 package appliance_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -90,12 +91,18 @@ func TestProtectedTenantFailsOverAndIsDeleted(t *testing.T) {
 	protectTenant(t, old.Home.Admin, bank.ID)
 	end := token.Inject(hsmtest.Forbidden)
 	awaitTenantKey(t, old.Home.Admin, "locked")
-	s.awaitAll(t, old)
+	all := old.in.Applied()
+	s.await(t, func(s *offline.StandbyStatus) bool {
+		return s.Index >= all && s.PicturesCounted && s.PicturesMissing == 0 && strings.Contains(s.Problem, "would be locked")
+	})
 	if err := old.End(); err != nil {
 		t.Fatal(err)
 	}
 	s.approve(t, backup.OldSiteIsolated, people[:]...)
-	n, _ := s.promote(t, offline.PromoteOptions{}, old)
+	n, promoted := s.promote(t, offline.PromoteOptions{}, old)
+	if !strings.Contains(promoted.HSMProblem, bank.ID) {
+		t.Errorf("the promotion does not name the tenant: %q", promoted.HSMProblem)
+	}
 	n.Serving(t)
 	people, office = [2]*appliancetest.Client{n.At(people[0]), n.At(people[1])}, n.At(office)
 	admin, at := people[0], "/v1/tenants/"+bank.ID

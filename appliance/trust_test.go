@@ -233,7 +233,7 @@ func TestGoLive(t *testing.T) {
 		}, func() string { return strings.Join(open, " ") })
 	}
 	const tenants = "second_administrator screening retention consent api_version four_eyes"
-	await(root, "nodes key_custody backup monitoring "+tenants)
+	await(root, "nodes unseal_secrets backup monitoring "+tenants)
 	await(n.Tenant(t).Admin, tenants)
 
 	enabled(t, n, t.TempDir(), t.TempDir())
@@ -246,7 +246,7 @@ func TestGoLive(t *testing.T) {
 	second.Do(t, "POST", "/v1/retention/approve", periods).Want(t, 200)
 	root.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": `{format: 1, changes: {second_person: true},
 		api: {minimum_version: 2}, capture: {consent: {en: {version: "1", text: "I agree."}}}}`})).Want(t, 200)
-	await(root, "nodes key_custody") // the key file lies beside the data
+	await(root, "nodes unseal_secrets") // the key file lies beside the data
 }
 
 // A node keeps the certificate that clients pin, and one that cannot renew its own stays reachable.

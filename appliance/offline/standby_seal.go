@@ -31,14 +31,14 @@ func (s *Standby) unseal(ctx context.Context) (err error) {
 // slow interval, and at once if the state asks for others. It runs beside the rounds, so that a hanging HSM does not
 // add to the standby's lag.
 func (s *Standby) runHSM(ctx context.Context) {
-	var checked custody
+	var checked hsmNeeds
 	for round := 1; task.Sleep(ctx, s.Every) == nil; round++ {
-		needed, err := readCustody(s.state)
+		needed, err := readHSMNeeds(s.state)
 		if round%slowRounds != 0 && s.hsmProblem() == nil && !s.keys.HasOldHSMKey(s.HSM.Token) && reflect.DeepEqual(needed, checked) {
 			continue
 		}
 		if err == nil {
-			checked, err = needed, s.sealer.checkCustody(ctx, needed, s.keys)
+			checked, err = needed, s.sealer.checkSealPolicy(ctx, needed, s.keys)
 		}
 		if failed := s.sealer.Refresh(ctx, s.keys); failed != nil {
 			err = fmt.Errorf("the standby could not restart or finish an erasure: %w", failed)
@@ -58,13 +58,13 @@ func (s *Standby) hsmProblem() error {
 	return s.hsmErr
 }
 
-// custody is what a cluster asks of a server's HSM.
-type custody struct {
+// hsmNeeds is what a cluster asks of a server's HSM.
+type hsmNeeds struct {
 	required bool
 	tenants  []membership.TenantKey
 }
 
-func readCustody(s *state.State) (c custody, err error) {
+func readHSMNeeds(s *state.State) (c hsmNeeds, err error) {
 	err = s.View(func(v *state.View) error {
 		tenants, err := v.Tenants()
 		for _, t := range tenants {
@@ -83,8 +83,8 @@ func readCustody(s *state.State) (c custody, err error) {
 var errHSMRequired = errors.New("the cluster requires an HSM, and a standby holds the same keys: " +
 	"create the standby in a new directory, with --hsm-library, --hsm-token and --hsm-pin-file")
 
-// checkCustody returns what keeps the directory of k from following the seal policy, or from serving a protected tenant.
-func (s *Sealer) checkCustody(ctx context.Context, c custody, k *keys.Store) error {
+// checkSealPolicy returns what keeps the directory of k from following the seal policy, or from serving a protected tenant.
+func (s *Sealer) checkSealPolicy(ctx context.Context, c hsmNeeds, k *keys.Store) error {
 	if c.required && k.Status().Has(keys.File) {
 		return errHSMRequired
 	}

@@ -248,7 +248,8 @@ func (k Kind) Advice() string {
 		return "Bring back the third node: it decides which is right. Until then, do not restore anything or remove a node. Call the vendor and " +
 			"keep all data directories."
 	case Expiring:
-		return "Run 'gatehouse certificate install' with a new certificate, or replace the files that the settings name. The node loads the new ones without a restart."
+		return "Run 'gatehouse certificate install' with a new certificate, or replace the files that the settings name. " +
+			"The node loads the new ones without a restart."
 	case Copied:
 		return "This node's log says where the copy was started. Delete it there: only one of the two may ever run. This alarm ends ten minutes " +
 			"after the last attempt."

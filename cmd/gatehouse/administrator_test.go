@@ -132,32 +132,20 @@ func TestHangup(t *testing.T) {
 	s.stop(t)
 }
 
-// Clients trust the node's generated certificate, so a new name does not replace it. The administrator is
-// told, and decides.
+// A new name enters the node's certificate, and the copy that clients have still verifies it.
 func TestNameGivenLater(t *testing.T) {
 	t.Parallel()
 	const name = "idv.bank.example"
 	s := serve(t)
-	file := s.CA
-	before := string(readFile(t, file))
+	file, roots := s.CA, x509.NewCertPool()
+	roots.AppendCertsFromPEM(readFile(t, file))
 	s.stop(t)
 	s.Flags = []string{"--name", name}
-	s.start(t)
-	if string(readFile(t, file)) != before {
-		t.Error("the certificate was replaced, and no client trusts the new one")
-	}
-	s.stop(t) // all of its log has arrived then
-	if said := s.log.String(); !strings.Contains(said, "names=["+name+"]") || !strings.Contains(said, "delete "+file) {
-		t.Errorf("nobody is told that the certificate lacks the name:\n%s", said)
-	}
-	if err := os.Remove(file); err != nil {
-		t.Fatal(err)
-	}
 	s.start(t)
 	block, _ := pem.Decode(readFile(t, file))
 	c, err := x509.ParseCertificate(block.Bytes)
 	if err == nil {
-		err = c.VerifyHostname(name)
+		_, err = c.Verify(x509.VerifyOptions{Roots: roots, DNSName: name})
 	}
 	if err != nil {
 		t.Error(err)

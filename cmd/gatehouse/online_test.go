@@ -146,7 +146,7 @@ func TestOnlineWrongUsage(t *testing.T) {
 		{"session evidence x selfie --out o", "--purpose"},
 		{"subject frobnicate", "subject get"},
 		{"subject get x", "--purpose"},
-		{"subject erase x --reason error", "--yes"},
+		{"subject erase x", "--yes"},
 		{"subject erase x --yes", "--reason"},
 		{"audit search x", "no arguments"},
 		{"audit search --limit 201", "--limit"},

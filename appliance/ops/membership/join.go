@@ -200,7 +200,7 @@ func (s *Service) admitNode(ctx context.Context, a *JoinRequest) (*JoinResponse,
 		return nil, problem.New(problem.Sealed, "the leader is sealed and cannot hand over the cluster's keys")
 	}
 	a.Secret = nil
-	if untried, err := s.checkCustody(a); err != nil || len(untried) > 0 {
+	if untried, err := s.checkSealPolicy(a); err != nil || len(untried) > 0 {
 		return &JoinResponse{TenantKeys: untried}, err
 	}
 	cert, by, err := s.issueCertificate(a.Request, a.Node)

@@ -137,7 +137,7 @@ func (s *Service) Overview() (*Overview, error) {
 	}
 	o.addAdvice(voters, up, withheld)
 	o.addLocationAdvice()
-	o.addCustodyAdvice()
+	o.addSealAdvice()
 	return o, nil
 }
 

@@ -64,7 +64,8 @@ func (m *monitoringFiles) describe() string {
 }
 
 // prometheusHeader marks a configuration that the command may replace.
-const prometheusHeader = "# Written by 'gatehouse monitoring setup', which overwrites edits: copy the job into a file of your own.\n# Paths are relative to this file.\n"
+const prometheusHeader = "# Written by 'gatehouse monitoring setup', which overwrites edits: copy the job into a file of your own.\n" +
+	"# Paths are relative to this file.\n"
 
 const prometheusConfig = prometheusHeader + `rule_files: [alerts.yml]
 scrape_configs:

@@ -408,6 +408,8 @@ func (in *installFlags) prepareJoin(c *cli.Call, i *installer.Installation) erro
 		_, err := detectHostAddress()
 		return cli.Usagef("requires --peer HOST:PORT, at which the other nodes reach this one: %v", err)
 	}
+	_, err = os.Stat(installer.ConfigFile)
+	writesConfig := errors.Is(err, fs.ErrNotExist)
 	i.Join = func(ctx context.Context, as *syscall.Credential) error {
 		args := []string{"cluster", "join", in.token, "--data", i.Data, "--seal-file", i.KeyFile, "--peer", in.config.Peer, "--name", in.config.Name}
 		args = append(args, cli.HSMArgs(in.config.HSM)...)
@@ -423,6 +425,9 @@ func (in *installFlags) prepareJoin(c *cli.Call, i *installer.Installation) erro
 		case !errors.As(err, &exit): // it could not be started, or succeeded
 			return err
 		case exit.ExitCode() == cli.ExitRefused:
+			if writesConfig { // it would conflict with the flags that the refusal asks for
+				said = errors.Join(said, os.Remove(installer.ConfigFile))
+			}
 			return c.FailWithCode(said, cli.ExitRefused)
 		}
 		return said

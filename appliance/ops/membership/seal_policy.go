@@ -77,9 +77,9 @@ func (s *Service) checkAllHaveHSM(ctx context.Context) error {
 	return nil
 }
 
-// checkCustody refuses a node that would weaken the seal, or could not serve a protected tenant. It returns the tenants'
+// checkSealPolicy refuses a node that would weaken the seal, or could not serve a protected tenant. It returns the tenants'
 // keys that the node must try before it asks again. A tenant that is locked here is left out, so that it blocks no join.
-func (s *Service) checkCustody(a *JoinRequest) (untried []TenantKey, err error) {
+func (s *Service) checkSealPolicy(a *JoinRequest) (untried []TenantKey, err error) {
 	err = s.view(func(v *state.View) error {
 		required, err := v.RequiresHSM()
 		if err != nil {
@@ -105,12 +105,12 @@ func (s *Service) checkCustody(a *JoinRequest) (untried []TenantKey, err error) 
 
 // NeedsHSM reports whether a node can join only with an HSM.
 func (s *Service) NeedsHSM() bool {
-	_, err := s.checkCustody(&JoinRequest{Commands: command.Version})
+	_, err := s.checkSealPolicy(&JoinRequest{Commands: command.Version})
 	return err != nil
 }
 
-// addCustodyAdvice names the nodes whose key file undoes the others' HSM: all nodes hold the same keys.
-func (o *Overview) addCustodyAdvice() {
+// addSealAdvice names the nodes whose key file undoes the others' HSM: all nodes hold the same keys.
+func (o *Overview) addSealAdvice() {
 	if !slices.ContainsFunc(o.Members, func(m MemberStatus) bool { return m.Report.Setup.Has(keys.HSM) }) {
 		return
 	}
