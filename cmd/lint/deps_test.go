@@ -32,12 +32,12 @@ var mayImport = map[string][]string{
 	"appliance/ops": {"appliance/account", "appliance/kyc", "appliance/base", "appliance/api",
 		"cluster", "engine", "store", "ui/printable", "ui/document"},
 	"appliance/web":         {"appliance/ops", "appliance/account", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "engine", "store", "ui"},
-	"appliance/offline":     {"appliance/ops", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "store"},
+	"appliance/offline":     {"appliance/ops", "appliance/account", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "store"},
 	"appliance/diagnostics": {"appliance/offline", "appliance/client", "appliance/api", "engine", "store", "ui/printable"},
 	// The tools of a workstation, which no part of a node may import: one of them downloads models.
 	"appliance/workstation": {"appliance/base/strictyaml", "engine", "ui/printable"},
 	"appliance": {"appliance/offline", "appliance/web", "appliance/ops", "appliance/account", "appliance/kyc",
-		"appliance/base", "cluster", "engine", "store", "ui/document"},
+		"appliance/base", "appliance/api", "cluster", "engine", "store", "ui/document"},
 	"appliance/appliancetest": {"appliance", "engine", "store"}, // starts a node for tests
 
 	"engine/enginetest": {"engine", "store/testtier"},
