@@ -16,7 +16,6 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/offline"
-	"gatehouse/appliance/ops/membership"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
 )
@@ -195,10 +194,8 @@ func (n *Node) issueEmergency(ctx context.Context, in admin.Emergency) (*offline
 	}
 	address, _ := n.advertisedAPI()
 	out := &offline.EmergencyKey{Enrolled: made, Server: cmp.Or(address, "https://"+n.Address())}
-	for _, node := range n.directory.Others(n.proposer.Node) {
-		if r, _ := n.members.LastReport(node); r.API != "" {
-			out.Nodes = append(out.Nodes, api.ProfileNode{Server: r.API, Certificate: string(membership.EncodeCertificates(r.APICertificate, r.APIIssuer))})
-		}
+	for _, node := range n.members.APINodes(ctx) {
+		out.Nodes = append(out.Nodes, api.ProfileNode{Server: node.Server, Certificate: node.Certificate})
 	}
 	return out, nil
 }

@@ -29,7 +29,7 @@ const (
 	// withholdingVersion is the first API version that withholds scores and suspicions from operators.
 	withholdingVersion = 2
 
-	editSettings = "gatehouse settings show >settings.yaml; gatehouse settings activate settings.yaml, after setting "
+	editSettings = "gatehouse settings show >settings.yaml && $EDITOR settings.yaml && gatehouse settings activate settings.yaml"
 )
 
 // GoLive checks what must be arranged before the first real customer. It is safe for concurrent use.
@@ -100,7 +100,7 @@ func (g *GoLive) Check(c access.Caller) (*api.GoLive, error) {
 	}
 	l.add("specimens", "Specimens are refused",
 		failIf(c.Test != "", "this is a test tenant", "gatehouse tenant create --organisation NAME --out FILE"),
-		onNodes(o, platform, "accept specimens, or are a demo", "remove accept-specimens or demo from the settings there; systemctl restart gatehouse",
+		onNodes(o, platform, "accept specimens (remove that setting), or are a demo (use a new directory)", "systemctl restart gatehouse",
 			func(r *membership.Report) bool { return r.Setup.Specimens }))
 	return (*api.GoLive)(l), g.checkTenant(l, c.Tenant, platform)
 }
@@ -134,7 +134,7 @@ func (g *GoLive) checkNodes(l *checklist, o *membership.Overview) {
 		failIf(uint64(o.Newest) > o.Active, "the upgrade is not finalised", "gatehouse cluster finalise"))
 	certify := "gatehouse cluster ca create"
 	if ca, _ := state.Read(g.State, (*state.View).APIAuthority); ca.GetNextKey() != nil { // the state reports its own errors
-		certify = "make all clients trust the output of gatehouse cluster ca; gatehouse cluster ca switch --yes"
+		certify = "gatehouse cluster ca switch"
 	}
 	l.add("certificate", "Clients can trust every node through a CA",
 		onNodes(o, true, "have a self-signed certificate", certify, func(r *membership.Report) bool { return r.Setup.SelfSigned }),
@@ -146,8 +146,8 @@ func (g *GoLive) checkNodes(l *checklist, o *membership.Overview) {
 		onNodes(o, true, "have no shares or passphrase", "gatehouse seal add shamir --cluster --threshold 2 --shares 3",
 			func(r *membership.Report) bool { return !r.Setup.Has(keys.Shamir) && !r.Setup.Has(keys.Passphrase) }),
 		onNodes(o, true, "have a key file, which undoes the HSM", hsm, func(r *membership.Report) bool { return hasHSM && r.Setup.Has(keys.File) }),
-		onNodes(o, true, "keep their key file, or a copy at its first path, on the data's file system",
-			"move it, and run gatehouse install --seal-file PATH --restart there; with an HSM, "+hsm,
+		onNodes(o, true, "have their key file or its old copy on the data's file system (move it, or use an HSM)",
+			"gatehouse install --seal-file PATH --restart",
 			func(r *membership.Report) bool { return r.Setup.KeyBesideData }),
 		onNodes(o, true, "cannot use their HSM", "gatehouse seal status", func(r *membership.Report) bool {
 			return slices.Contains(r.Alarms,
@@ -186,14 +186,17 @@ func (g *GoLive) checkTenant(l *checklist, tenant string, platform bool) error {
 		l.add("second_administrator", "There is a second administrator",
 			failIf(!admins || platform && !operators, "there is only one; an invited user counts after the first sign-in, and an emergency credential never",
 				invite))
-		l.add("screening", "Customers are screened", failIf(unscreened != "", unscreened,
-			"with the role compliance: gatehouse lists import FILE; gatehouse lists activate LIST"))
+		l.add("screening", "Customers are screened", failIf(unscreened != "", unscreened+"; importing needs the role compliance",
+			"gatehouse lists import FILE && gatehouse lists activate LIST"))
+		next := retention.GetNext()
 		l.add("retention", "Data is deleted in time",
-			failIf(retention.GetPeriods() == nil && retention.GetNext() == nil, "there are no retention periods",
+			failIf(retention.GetPeriods() == nil && next == nil, "there are no retention periods",
 				"gatehouse retention set --pictures 5y --templates 5y --results 5y"),
-			failIf(retention.GetPeriods() == nil && retention.GetFromNs() == 0, "a second person must approve the periods", "gatehouse retention approve"))
+			failIf(retention.GetPeriods() == nil && retention.GetFromNs() == 0, "a second person must approve the periods",
+				fmt.Sprintf("gatehouse retention approve --pictures %dm --templates %dm --results %dm", next.GetPictures(), next.GetTemplates(),
+					next.GetResults())))
 		l.add("consent", "Customers consent to the bank's own text",
-			failIf(len(settings.Capture.Consent) == 0, "the built-in text is shown", editSettings+"capture.consent"))
+			failIf(len(settings.Capture.Consent) == 0, "the built-in text is shown: set capture.consent", editSettings))
 		limited := settings.API.MinimumVersion >= withholdingVersion
 		if !limited {
 			branches := slices.DeleteFunc(clients, func(c *command.Client) bool {
@@ -202,10 +205,10 @@ func (g *GoLive) checkTenant(l *checklist, tenant string, platform bool) error {
 			limited = len(branches) > 0 && !slices.ContainsFunc(branches, func(c *command.Client) bool { return c.MinApiVersion < withholdingVersion })
 		}
 		l.add("api_version", "Branch systems cannot use API version 1",
-			failIf(!limited, "version 1 shows operators the scores that later versions withhold", editSettings+"api.minimum_version to 2 or 3"))
+			failIf(!limited, "version 1 shows operators the scores that later versions withhold: set api.minimum_version to 2 or 3", editSettings))
 		l.add("four_eyes", "Changes need four eyes",
-			failIf(!settings.Changes.Second, "one person can change the rules, the settings and the backup",
-				editSettings+"changes.second_person")) // last, because it guards the others
+			failIf(!settings.Changes.Second, "one person can change the rules, the settings and the backup: set changes.second_person",
+				editSettings)) // last, because it guards the others
 		return cmp.Or(err1, err2, err3, err4)
 	})
 }

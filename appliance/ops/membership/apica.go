@@ -4,8 +4,10 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"sync"
 	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
@@ -75,4 +77,30 @@ func (s *Service) changeAPIAuthority(ctx context.Context, c access.Caller, p *co
 		return err
 	}
 	return nil
+}
+
+// APINodes returns each member's API with its certificate, or nothing if one has not announced it. It asks the members,
+// because one may have got another certificate since its last report.
+func (s *Service) APINodes(ctx context.Context) []api.ClusterNode {
+	reports := []*Report{new(s.Local())}
+	others := s.Directory.Others(s.Node)
+	reports = append(reports, make([]*Report, len(others))...)
+	var asking sync.WaitGroup
+	for i, node := range others {
+		asking.Go(func() {
+			var err error
+			if reports[i+1], err = s.fetchReport(ctx, node); err != nil {
+				reports[i+1] = new(s.watch.get(node).report)
+			}
+		})
+	}
+	asking.Wait()
+	all := []api.ClusterNode{}
+	for _, r := range reports {
+		if r.API == "" {
+			return all[:0]
+		}
+		all = append(all, api.ClusterNode{Server: r.API, Certificate: string(EncodeCertificates(r.APICertificate, r.APIIssuer))})
+	}
+	return all
 }

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
-	"encoding/pem"
 	"fmt"
 	"image"
 	"io"
@@ -13,9 +12,7 @@ import (
 	"net/http/httputil"
 	"net/netip"
 	"net/url"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -207,10 +204,7 @@ func TestExampleSite(t *testing.T) {
 	proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(site.Load()) }})
 	t.Cleanup(proxy.Close)
 	hook := branch.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(map[string]string{"url": proxy.URL + "/hook"})).Want(t, 201)
-	ca := filepath.Join(t.TempDir(), "ca.pem")
-	if err := os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: n.Certificate(t).Raw}), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	ca := n.Appliance().CertificateFile()
 	bank := exec.CommandContext(t.Context(), "python3", "../../../docs/integrate/examples/bank.py.txt", "0")
 	bank.Env = []string{"GATEHOUSE=" + newDevice(t, n).Origin, "API_KEY=" + branch.Key, "CA=" + ca, "WEBHOOK_SECRET=" + hook.Text(t, "secret")}
 	out, err := bank.StdoutPipe()

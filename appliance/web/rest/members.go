@@ -2,7 +2,6 @@ package rest
 
 import (
 	"net"
-	"slices"
 	"time"
 
 	"gatehouse/appliance/api"
@@ -108,14 +107,11 @@ func (s *Server) getClusterCA(r *request) (*api.ClusterCA, error) {
 	}
 	out := &api.ClusterCA{Certificate: opt.Of(string(membership.EncodeCertificates(ca.GetCertificate()))),
 		NextCertificate: opt.Of(string(membership.EncodeCertificates(ca.GetNextCertificate()))), Nodes: []api.ClusterNode{}}
-	c, err := s.getCluster(r)
-	if err != nil || slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.Api == nil }) {
-		return out, err
+	platform, err := s.isPlatformTenant(r.who)
+	if platform {
+		out.Nodes = s.Members.APINodes(r.ctx)
 	}
-	for _, m := range c.Members {
-		out.Nodes = append(out.Nodes, api.ClusterNode{Server: *m.Api, Certificate: *m.ApiCertificate})
-	}
-	return out, nil
+	return out, err
 }
 
 func (s *Server) changeClusterCA(r *request, in api.ClusterCAChange) (*api.ClusterCA, error) {

@@ -147,7 +147,7 @@ func printGroup(w io.Writer, g group) {
 	}
 	title := g.title + ":"
 	for line := range slices.Chunk(words, 5) {
-		fmt.Fprintf(w, "  %-32s %s\n", title, strings.Join(line, ", "))
+		fmt.Fprintf(w, "  %-31s %s\n", title, strings.Join(line, ", "))
 		title = ""
 	}
 }
