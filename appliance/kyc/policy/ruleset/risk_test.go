@@ -45,7 +45,7 @@ func TestRiskMistakes(t *testing.T) {
 		`  rules: [{rating: high, when: 'score < 50', text: a}]`:           "it can use nationality",
 		`  rules: [{rating: low, when: 'true', text: a}]`:                  "medium or high",
 		`  rules: [{rating: high, when: 'true'}]`:                          "needs a text",
-		`  review_months: {high: 0}`:                                        "1 to 120 months",
+		`  review_months: {high: 0}`:                                       "1 to 120 months",
 		`  review_months: {low: 6}`:                                        "less often",
 	} {
 		if _, err := Compile([]byte(riskHead + section)); !errors.Is(err, ErrRules) || !strings.Contains(err.Error(), want) {
