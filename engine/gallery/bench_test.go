@@ -10,7 +10,7 @@ import (
 	"gatehouse/engine/specimen"
 )
 
-func benchGallery(b *testing.B, dimension, rows int) *gallery.Gallery {
+func benchGallery(b *testing.B, dimension, rows int) *stored {
 	b.Helper()
 	faces := specimen.NewTemplateGenerator(1, dimension)
 	g := open(b, gallery.Config{Dimension: dimension})

@@ -17,9 +17,12 @@ func TestBoundsHold(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for i := range 64 {
-			s.put(i, uint64(i+1), steep(r, dimension))
-			code, v := s.code(i), s.row(i)
+		var rows [64][]float32
+		var buffer rowBuffer
+		for i := range rows {
+			rows[i] = steep(r, dimension)
+			s.putVector(i, uint64(i+1), rows[i])
+			code, v := s.row(i, &buffer).code, rows[i]
 			var fine, rough float64
 			for j := range v {
 				d := float64(v[j]) - float64(int(code[j])-zeroCode)*float64(s.scales[i])
@@ -39,9 +42,9 @@ func TestBoundsHold(t *testing.T) {
 			p := newProbe(s.shape, v, math.Sqrt(dot(v, v)))
 			one := interleaveCodes(s.shape, p)
 			for i := range 64 {
-				similarity := dot(s.row(i), v)
+				similarity := dot(rows[i], v)
 				var sum int32
-				for j, c := range s.code(i) {
+				for j, c := range s.row(i, &buffer).code {
 					sum += int32(c) * int32(p.codes[j])
 				}
 				low, high := p.similarityBounds(sum, s.scales[i], s.fine[i])
@@ -77,7 +80,7 @@ func TestRowsBeyondTheLengthAreNotFound(t *testing.T) {
 			g.kernel = k
 			s := g.view.Load().segments[0]
 			v := randomUnit(rand.New(rand.NewPCG(1, 1)), 24)
-			s.put(rows, 5000, v) // whole, but its length has not been published
+			s.putVector(rows, 5000, v) // whole, but its length has not been published
 			for _, least := range []float64{-1, 0.9} {
 				found, err := g.Search(t.Context(), Template{"m", v}, Query{K: MaxK, Min: least})
 				if err != nil {
@@ -85,7 +88,7 @@ func TestRowsBeyondTheLengthAreNotFound(t *testing.T) {
 				}
 				want := 0
 				for i := range rows {
-					if dot(s.row(i), v) >= least {
+					if row, _ := g.Vector(uint64(i + 1)); dot(row, v) >= least {
 						want++
 					}
 				}

@@ -5,18 +5,20 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"slices"
 	"testing"
 
 	"gatehouse/engine/gallery"
 )
 
-// FuzzReadSnapshot checks that any input is refused or yields a searchable gallery of unit vectors. With
+// FuzzReadSnapshot checks that any input is refused or yields a gallery that can be searched and saved. With
 // repair, the checksums are fixed up so that the code behind them is reached.
 func FuzzReadSnapshot(f *testing.F) {
 	s := small()
 	f.Add(s.bytes(), false)
 	f.Add(s.bytes(), true)
 	f.Add(s.bytes()[:60], true)
+	f.Add(smallCodes().bytes(), true)
 	s.vectors[2] = make([]float32, 5) // removed while it was written
 	f.Add(s.bytes(), true)
 	f.Add((&snapshot{name: "n", model: "m", dimension: gallery.MaxDimension, rows: gallery.MaxRows}).bytes(), true)
@@ -32,7 +34,8 @@ func FuzzReadSnapshot(f *testing.F) {
 			}
 			return
 		}
-		c := gallery.Config{Name: h.Name, Model: h.Model, Dimension: h.Dimension, Workers: 2}
+		v := unit(slices.Repeat([]float32{1}, h.Dimension))
+		c := gallery.Config{Name: h.Name, Model: h.Model, Dimension: h.Dimension, Workers: 2, Vector: func(uint64) ([]float32, error) { return v, nil }}
 		g, _, err := gallery.ReadSnapshot(t.Context(), c, bytes.NewReader(b), int64(len(b)), nil)
 		if err != nil {
 			if g != nil || !errors.Is(err, gallery.ErrSnapshot) && !(c.Model == "" && errors.Is(err, gallery.ErrConfig)) {
@@ -41,27 +44,12 @@ func FuzzReadSnapshot(f *testing.F) {
 			return
 		}
 		defer g.Close()
-		again := snapshotOf(t, g, math.MaxUint64)
-		length := int64(len(again) - 4*((g.Len()+1023)/1024) - g.Len()*(8+4*h.Dimension))
-		rows := again[length:]
-		for i := range g.Len() {
-			chunk, at := i/1024, i%1024
-			n := min(1024, g.Len()-chunk*1024)
-			vectors := rows[chunk*(1024*(8+4*h.Dimension)+4)+8*n:]
-			v := make([]float32, h.Dimension)
-			for j := range v {
-				v[j] = math.Float32frombits(binary.LittleEndian.Uint32(vectors[4*(at*h.Dimension+j):]))
-			}
-			if l := math.Sqrt(dot(v, v)); !(math.Abs(l-1) <= 0.001) {
-				t.Fatalf("template %d has length %g", i, l)
-			}
-			if i > 20 {
-				continue
-			}
-			found, err := g.Search(t.Context(), gallery.Template{Model: h.Model, Vector: v}, gallery.Query{K: 3, Min: -1})
-			if err != nil || len(found) != min(3, g.Len()) || found[0].Similarity < 0.997 {
-				t.Fatalf("search for template %d: %v, %v", i, found, err)
-			}
+		if found, err := g.Search(t.Context(), gallery.Template{Model: h.Model, Vector: v}, gallery.Query{K: 3, Min: -1}); err != nil || len(found) > g.Len() {
+			t.Fatalf("search: %v, %v", found, err)
+		}
+		saved := snapshotOf(t, &stored{Gallery: g}, math.MaxUint64)
+		if again, _, err := read(t, c, saved, int64(len(saved))); err != nil || again.Len() != g.Len() {
+			t.Fatalf("its own snapshot: %v", err)
 		}
 	})
 }
@@ -83,6 +71,9 @@ func repaired(b []byte) []byte {
 	for chunk := uint64(0); rows > 0; chunk++ {
 		n := min(1024, rows)
 		size := int(n) * (8 + 4*dimension)
+		if b[7] == '2' {
+			size = int(n) * gallery.SnapshotRowSize(dimension)
+		}
 		if len(rest) < size+4 {
 			return b
 		}

@@ -3,15 +3,13 @@ package gallery
 import (
 	"errors"
 	"fmt"
-	"math"
 	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 )
 
-// MaxRows is the maximum size of a gallery, ten times the size measured by make bench-gallery. Enrolment
-// beyond it fails.
+// MaxRows is the maximum size of a gallery. Enrolment beyond it fails.
 const MaxRows = 10_000_000
 
 // Config configures a Gallery.
@@ -21,6 +19,10 @@ type Config struct {
 	Dimension int    // 1 to MaxDimension
 	Workers   int    // cores that a search may use; 0: all
 	Kernel    string // one of Kernels(); empty: the fastest
+	// Vector returns the vector that was enrolled under a number, or nil if it no longer exists. A gallery holds only
+	// codes, a quarter of the size, and asks for the few vectors that may belong to a result. It is called concurrently,
+	// and with no lock held. The gallery neither changes nor keeps the vector.
+	Vector func(number uint64) ([]float32, error)
 }
 
 // Template is a face embedding: a unit vector in the space of its model.
@@ -62,8 +64,8 @@ func New(c Config) (*Gallery, error) {
 	if c.Dimension < 1 || c.Dimension > MaxDimension {
 		return nil, fmt.Errorf("%w: dimension %d is out of range (1 to %d)", ErrConfig, c.Dimension, MaxDimension)
 	}
-	if c.Model == "" {
-		return nil, fmt.Errorf("%w: model name is required", ErrConfig)
+	if c.Model == "" || c.Vector == nil {
+		return nil, fmt.Errorf("%w: a model name and a source of vectors are required", ErrConfig)
 	}
 	if c.Workers <= 0 {
 		c.Workers = runtime.NumCPU()
@@ -111,7 +113,7 @@ func (g *Gallery) Enrol(number uint64, t Template) error {
 		return err
 	}
 	i := s.len()
-	s.put(i, number, t.Vector)
+	s.putVector(i, number, t.Vector)
 	g.last = number
 	s.length.Store(int64(i + 1))
 	return nil
@@ -229,7 +231,7 @@ func (g *Gallery) LastNumber() uint64 {
 	return g.last
 }
 
-// Contains reports whether a template is enrolled under number, and whether it is bit-identical to vector.
+// Contains reports whether a template is enrolled under number, and whether it has the codes of vector.
 func (g *Gallery) Contains(number uint64, vector []float32) (there, same bool) {
 	v := g.acquireView()
 	defer g.releaseView(v)
@@ -238,7 +240,10 @@ func (g *Gallery) Contains(number uint64, vector []float32) (there, same bool) {
 			continue
 		}
 		i := s.lowerBound(number)
-		same = slices.EqualFunc(s.row(i), vector, func(a, b float32) bool { return math.Float32bits(a) == math.Float32bits(b) })
+		if len(vector) == g.Dimension {
+			var ours, theirs rowBuffer
+			same = s.row(i, &ours).hasCodesOf(encodeRow(vector, &theirs))
+		}
 		there = s.numbers[i] == number && s.isLive(i)
 		return there, there && same
 	}
@@ -330,9 +335,10 @@ func (g *Gallery) compactSegment(segments []*segment, i int) error {
 			return err
 		}
 		n := 0
+		var buffer rowBuffer
 		for r := range s.len() {
 			if s.isLive(r) {
-				to.put(n, s.numbers[r], s.row(r))
+				to.put(n, s.numbers[r], s.row(r, &buffer))
 				n++
 			}
 		}

@@ -10,12 +10,12 @@ import (
 // With one worker, the HNSW build is deterministic, and every link points to a row.
 func TestGraphIsTheSame(t *testing.T) {
 	const nodes = 1000
-	g, err := New(Config{Model: "face", Dimension: 100, Workers: 1})
+	people := specimen.NewTemplateGenerator(5, 100)
+	g, err := New(Config{Model: "face", Dimension: 100, Workers: 1, Vector: func(n uint64) ([]float32, error) { return people.Template(n-1, 0), nil }})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer g.Close()
-	people := specimen.NewTemplateGenerator(5, 100)
 	for i := range uint64(nodes) {
 		if err := g.Enrol(i+1, Template{"face", people.Template(i, 0)}); err != nil {
 			t.Fatal(err)

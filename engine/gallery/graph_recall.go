@@ -34,15 +34,15 @@ func (gr *graph) measureRecall(ctx context.Context) error {
 	for len(probes) > 0 {
 		part := probes[:min(passProbes, len(probes))]
 		probes = probes[len(part):]
-		s := &searchRequest{ctx: ctx, query: q, probes: part}
-		if err := g.queue.run(s, g.runPass); err != nil {
+		exact, err := g.searchExact(ctx, part, q)
+		if err != nil {
 			return err
 		}
 		got, err := gr.searchAll(ctx, part, &q)
 		if err != nil {
 			return err
 		}
-		for i, want := range s.found {
+		for i, want := range exact {
 			want = slices.DeleteFunc(want, func(c Candidate) bool { return c.Number > gr.newest }) // enrolled meanwhile
 			if len(want) > 0 && len(got[i]) > 0 && want[0].Number == got[i][0].Number {
 				first++
@@ -102,8 +102,10 @@ func (gr *graph) addScaledRow(v []float64, id int, times float64) bool {
 	if row >= b.rows || !b.isLive(row) {
 		return false
 	}
-	for j, x := range b.segment.row(b.first + int(row)) {
-		v[j] += times * float64(x)
+	var buffer rowBuffer
+	r := b.segment.row(b.first+int(row), &buffer)
+	for j, code := range r.code {
+		v[j] += times * float64(r.scale) * float64(int(code)-zeroCode)
 	}
 	return true
 }

@@ -36,18 +36,11 @@ func (g *Gallery) searchGraph(ctx context.Context, probes []*probe, q Query) ([]
 		return out, err
 	}
 	q.Since = gr.newest
-	at := 0
-	for part := range slices.Chunk(probes, passProbes) {
-		s := &searchRequest{ctx: ctx, query: q, probes: part}
-		if err := g.queue.run(s, g.runPass); err != nil {
-			return nil, err
-		}
-		for _, f := range s.found {
-			out[at] = mergeResults(out[at], f, q.K)
-			at++
-		}
+	newer, err := g.searchExact(ctx, probes, q)
+	for i := range newer {
+		out[i] = mergeResults(out[i], newer[i], q.K)
 	}
-	return out, nil
+	return out, err
 }
 
 // hasNewerThan reports whether any row has a number greater than number.
@@ -72,12 +65,13 @@ func mergeResults(a, b probeResult, k int) probeResult {
 // searchAll searches for the probes on up to Workers goroutines.
 func (gr *graph) searchAll(ctx context.Context, probes []*probe, q *Query) ([]probeResult, error) {
 	out := make([]probeResult, len(probes))
+	errs := make([]error, len(probes))
 	var next atomic.Int64
 	work := func() {
 		w := gr.pool.Get().(*walker)
 		defer gr.pool.Put(w)
 		for i := int(next.Add(1)) - 1; i < len(probes) && ctx.Err() == nil; i = int(next.Add(1)) - 1 {
-			out[i] = w.search(probes[i], q)
+			out[i], errs[i] = w.search(probes[i], *q)
 		}
 	}
 	var group sync.WaitGroup
@@ -86,22 +80,27 @@ func (gr *graph) searchAll(ctx context.Context, probes []*probe, q *Query) ([]pr
 	}
 	work()
 	group.Wait()
-	return out, ctx.Err()
+	return out, cmp.Or(ctx.Err(), cmp.Or(errs...))
 }
 
-// search searches for one probe, and retries if a result was removed meanwhile.
-func (w *walker) search(p *probe, q *Query) probeResult {
-	for {
-		if !w.collectHits(p, q, q.Effort) {
+// search searches for one probe.
+func (w *walker) search(p *probe, q Query) (probeResult, error) {
+	find := func(q Query) ([]contender, error) {
+		if w.gallery.view.Load().closed {
+			return nil, ErrClosed
+		}
+		if !w.collectHits(p, &q, q.Effort) {
 			w.all = true
-			w.collectHits(p, q, maxEffort)
+			w.collectHits(p, &q, maxEffort)
 			w.all = false
 		}
-		best, gone := rerank(p, q, w.hits)
-		if !gone {
-			return best
-		}
+		return appendContenders(nil, w.hits), nil
 	}
+	all, err := find(q)
+	if err != nil {
+		return nil, err
+	}
+	return w.gallery.confirm(p, q, all, find)
 }
 
 // collectHits collects the rows that may belong to the result. It reports whether it found K live rows, or

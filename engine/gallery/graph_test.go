@@ -17,13 +17,9 @@ import (
 var graphQuery = gallery.Query{K: 10, Min: -1, Engine: gallery.Graph}
 
 // graphGallery enrols persons 1 to n under their numbers.
-func graphGallery(t *testing.T, n, dimension, workers int) (*gallery.Gallery, *specimen.TemplateGenerator) {
+func graphGallery(t *testing.T, n, dimension, workers int) (*stored, *specimen.TemplateGenerator) {
 	t.Helper()
-	g, err := gallery.New(gallery.Config{Model: "face", Dimension: dimension, Workers: workers})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(g.Close)
+	g := newStored(t, gallery.Config{Model: "face", Dimension: dimension, Workers: workers})
 	people := specimen.NewTemplateGenerator(3, dimension)
 	for i := range n {
 		enrolPerson(t, g, people, uint64(i+1))
@@ -31,7 +27,7 @@ func graphGallery(t *testing.T, n, dimension, workers int) (*gallery.Gallery, *s
 	return g, people
 }
 
-func enrolPerson(t *testing.T, g *gallery.Gallery, people *specimen.TemplateGenerator, person uint64) {
+func enrolPerson(t *testing.T, g *stored, people *specimen.TemplateGenerator, person uint64) {
 	t.Helper()
 	if err := g.Enrol(person, personPicture(people, person, 0)); err != nil {
 		t.Fatal(err)
@@ -42,7 +38,7 @@ func personPicture(people *specimen.TemplateGenerator, person, number uint64) ga
 	return gallery.Template{Model: "face", Vector: people.Template(person, number)}
 }
 
-func buildGraph(t *testing.T, g *gallery.Gallery, c gallery.GraphConfig) {
+func buildGraph(t *testing.T, g *stored, c gallery.GraphConfig) {
 	t.Helper()
 	if err := g.BuildGraph(context.Background(), c); err != nil {
 		t.Fatal(err)
@@ -51,7 +47,7 @@ func buildGraph(t *testing.T, g *gallery.Gallery, c gallery.GraphConfig) {
 
 // graphRecall measures the HNSW index's recall against exact search, with other pictures of the first n
 // persons and with n strangers.
-func graphRecall(t *testing.T, g *gallery.Gallery, people *specimen.TemplateGenerator, n int) (at1, at10 float64) {
+func graphRecall(t *testing.T, g *stored, people *specimen.TemplateGenerator, n int) (at1, at10 float64) {
 	t.Helper()
 	var probes []gallery.Template
 	for i := range n {

@@ -167,7 +167,7 @@ func (c *comparison) finish(s *segment, dimension, first, blocks int, probe []in
 		}
 		for r := range lanes {
 			var sum int32
-			for i, code := range s.code((first+b)*lanes + r)[:len(probe)] {
+			for i, code := range s.paddedCode((first+b)*lanes + r)[:len(probe)] {
 				sum += int32(code) * int32(probe[i])
 			}
 			if want[r] != sum {
@@ -204,3 +204,6 @@ func extreme(r *rand.Rand, fill int, ends []byte) byte {
 	}
 	return byte(r.IntN(255))
 }
+
+// paddedCode returns a row's codes up to the stride.
+func (s *segment) paddedCode(i int) []byte { return s.row(i, new(rowBuffer)).code[:s.stride] }

@@ -50,17 +50,17 @@ func TestSearchMeetsRemoval(t *testing.T) {
 		}
 		return m.all(probe)[:n]
 	}(400)
-	for name, do := range map[string]func(g *gallery.Gallery) (removed []uint64, err error){
-		"one": func(g *gallery.Gallery) ([]uint64, error) {
+	for name, do := range map[string]func(g *stored) (removed []uint64, err error){
+		"one": func(g *stored) ([]uint64, error) {
 			return []uint64{best[0].Number}, g.Remove(best[0].Number)
 		},
-		"all that were found": func(g *gallery.Gallery) (removed []uint64, err error) {
+		"all that were found": func(g *stored) (removed []uint64, err error) {
 			for _, c := range best[:20] {
 				removed, err = append(removed, c.Number), errors.Join(err, g.Remove(c.Number))
 			}
 			return removed, err
 		},
-		"one after its segment was compacted": func(g *gallery.Gallery) (removed []uint64, err error) {
+		"one after its segment was compacted": func(g *stored) (removed []uint64, err error) {
 			for n := uint64(1); n < 450; n++ {
 				if !slices.ContainsFunc(best[:20], func(c gallery.Candidate) bool { return c.Number == n }) {
 					removed, err = append(removed, n), errors.Join(err, g.Remove(n))
@@ -69,7 +69,7 @@ func TestSearchMeetsRemoval(t *testing.T) {
 			err = errors.Join(err, g.Compact(), g.Remove(best[0].Number))
 			return append(removed, best[0].Number), err
 		},
-		"one and then compacted": func(g *gallery.Gallery) (removed []uint64, err error) {
+		"one and then compacted": func(g *stored) (removed []uint64, err error) {
 			err = g.Remove(best[0].Number)
 			removed = append(removed, best[0].Number)
 			for n := uint64(1); n < 450; n++ {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"testing"
 
 	"gatehouse/engine/gallery"
@@ -150,25 +151,51 @@ const model = "face-test-1"
 
 func template(v []float32) gallery.Template { return gallery.Template{Model: model, Vector: v} }
 
-func open(t testing.TB, c gallery.Config) *gallery.Gallery {
-	t.Helper()
-	c.Name, c.Model = "tenant/subjects", model
-	g, err := gallery.New(c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(g.Close)
-	return g
+// stored is a gallery with the vectors that it confirms its results by. It keeps those of removed templates too.
+type stored struct {
+	*gallery.Gallery
+	vectors *sync.Map
 }
 
-func enrol(t testing.TB, g *gallery.Gallery, number uint64, v []float32) {
+func newStored(t testing.TB, c gallery.Config) *stored {
+	t.Helper()
+	s := &stored{vectors: &sync.Map{}}
+	c.Vector = s.vector
+	var err error
+	if s.Gallery, err = gallery.New(c); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.Close)
+	return s
+}
+
+func (s *stored) vector(number uint64) ([]float32, error) {
+	v, _ := s.vectors.Load(number)
+	vector, _ := v.([]float32)
+	return vector, nil
+}
+
+func (s *stored) Enrol(number uint64, t gallery.Template) error {
+	if number > s.LastNumber() {
+		s.vectors.Store(number, t.Vector)
+	}
+	return s.Gallery.Enrol(number, t)
+}
+
+func open(t testing.TB, c gallery.Config) *stored {
+	t.Helper()
+	c.Name, c.Model = "tenant/subjects", model
+	return newStored(t, c)
+}
+
+func enrol(t testing.TB, g *stored, number uint64, v []float32) {
 	t.Helper()
 	if err := g.Enrol(number, template(v)); err != nil {
 		t.Fatalf("enrol %d: %v", number, err)
 	}
 }
 
-func search(t testing.TB, g *gallery.Gallery, v []float32, q gallery.Query) []gallery.Candidate {
+func search(t testing.TB, g *stored, v []float32, q gallery.Query) []gallery.Candidate {
 	t.Helper()
 	found, err := g.Search(t.Context(), template(v), q)
 	if err != nil {

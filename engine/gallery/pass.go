@@ -39,6 +39,12 @@ type hit struct {
 	high    float32 // upper bound of its similarity
 }
 
+// deferredRow is a row that the sketch cannot rule out. Its high is what bound.estimate returns.
+type deferredRow struct {
+	hit
+	sum int32 // of its sketch
+}
+
 // scanTarget is one probe of a pass.
 type scanTarget struct {
 	*probe
@@ -69,22 +75,13 @@ func (t *scanTarget) raiseFloor(low float32) {
 
 // runPass serves a batch of searches with a shared scan of the rows.
 func (g *Gallery) runPass(batch []*searchRequest) {
-	again := batch
-	for len(again) > 0 {
-		again = g.scanOnce(again)
-	}
-}
-
-// scanOnce scans the rows, and returns the searches that must be repeated because a hit was removed
-// meanwhile.
-func (g *Gallery) scanOnce(batch []*searchRequest) (again []*searchRequest) {
 	v := g.acquireView()
 	defer g.releaseView(v)
 	if v.closed {
 		for _, s := range batch {
 			s.err = ErrClosed
 		}
-		return nil
+		return
 	}
 	var targets []*scanTarget
 	since := uint64(math.MaxUint64)
@@ -99,23 +96,16 @@ func (g *Gallery) scanOnce(batch []*searchRequest) (again []*searchRequest) {
 	workers := g.runTasks(v.splitIntoTasks(g.shape, since), targets)
 	at := 0
 	for _, s := range batch {
-		s.found, s.err = nil, s.ctx.Err()
-		gone := false
+		s.err = s.ctx.Err()
 		for range s.probes {
-			var hits []hit
+			var found []contender
 			for _, w := range workers {
-				hits = append(hits, w.hitsAboveFloor(at)...)
+				found = appendContenders(found, w.hitsAboveFloor(at))
 			}
-			best, lost := rerank(targets[at].probe, &s.query, hits)
-			gone = gone || lost // the removed row may have raised the floor and excluded another
-			s.found = append(s.found, best)
+			s.found = append(s.found, found)
 			at++
 		}
-		if gone && s.err == nil {
-			again = append(again, s)
-		}
 	}
-	return again
 }
 
 // initialFloor returns a query's starting floor. Similarities are clamped to [-1, 1], so a minimum of -1 must
@@ -209,9 +199,10 @@ type scratch struct {
 	bounds []bound
 	masks  []uint16
 	sums   []int32
-	// likely and deferred hold rows that the sketch cannot rule out, with the high that bound.estimate returns.
-	likely   []hit             // those of one task and target that probably raise the floor
-	deferred [passProbes][]hit // the others, by target
+
+	likely   []deferredRow             // those of one task and target that probably raise the floor
+	deferred [passProbes][]deferredRow // the others, by target
+	rowSums  [lanes]int32              // of the block of a deferred row
 }
 
 func newScratch(s shape) *scratch {
@@ -278,8 +269,8 @@ type probeSlot struct{ at, width int }
 func (c probeSlot) index(block int) int { return block*c.width + c.at }
 
 const (
-	// deferredPerBlock is the most rows of a block that are deferred. For more, reading the block's low nibbles
-	// is cheaper than reading their floats.
+	// deferredPerBlock is the most rows of a block that are deferred. For more, the block's low nibbles will
+	// probably be needed anyway.
 	deferredPerBlock = 3
 	// maxDeferred is the number of deferred rows per worker and probe at which they are settled during the scan.
 	maxDeferred = 8192
@@ -326,26 +317,29 @@ func (w *scanWorker) deferRows(target int, b *bound, s *segment, start int, mask
 		lane := bits.TrailingZeros16(mask)
 		row := start + lane
 		if estimate, high := b.estimate(sums[lane], s.scales[row], s.rough[row]); estimate >= floor {
-			w.likely = append(w.likely, hit{s, uint32(row), high})
+			w.likely = append(w.likely, deferredRow{hit{s, uint32(row), high}, sums[lane]})
 		} else {
-			w.deferred[target] = append(w.deferred[target], hit{s, uint32(row), high})
+			w.deferred[target] = append(w.deferred[target], deferredRow{hit{s, uint32(row), high}, sums[lane]})
 		}
 	}
 }
 
-// settle empties a list of deferred rows. Those that the current floor does not rule out are compared by their floats.
-func (w *scanWorker) settle(target int, list *[]hit) {
-	const ahead = 4 // rows that are loaded while one is compared
+// settle empties a list of deferred rows. Those that the current floor does not rule out are compared by their full codes.
+func (w *scanWorker) settle(target int, list *[]deferredRow) {
+	const ahead = 2 // blocks that are loaded while one is compared
 	q := w.targets[target]
 	threshold := q.bound(q.loadFloor()).threshold
-	rows := slices.DeleteFunc(*list, func(h hit) bool { return h.high < threshold })
+	rows := slices.DeleteFunc(*list, func(d deferredRow) bool { return d.high < threshold })
 	loaded := 0
-	for i, h := range rows {
+	for i, d := range rows {
 		for ; loaded < min(i+1+ahead, len(rows)); loaded++ {
-			prefetch(&rows[loaded].segment.row(int(rows[loaded].row))[0], w.dimension)
+			rows[loaded].segment.prefetchLowNibbles(int(rows[loaded].row) / lanes)
 		}
-		similarity := float32(dot(h.segment.row(int(h.row)), q.vector))
-		w.addHit(target, hit{h.segment, h.row, similarity + slack}, similarity-slack)
+		sum := &w.rowSums[d.row%lanes]
+		*sum = d.sum
+		w.kernel.completeSums(d.segment, int(d.row/lanes), q.lines, w.rowSums[:])
+		low, high := q.similarityBounds(*sum, d.segment.scales[d.row], d.segment.fine[d.row])
+		w.addHit(target, hit{d.segment, d.row, high}, low)
 	}
 	*list = rows[:0]
 }

@@ -107,7 +107,7 @@ type world struct {
 	dimension int
 	vector    func() []float32
 	model     naive
-	galleries []*gallery.Gallery
+	galleries []*stored
 }
 
 func (w *world) step(few int) {
@@ -184,7 +184,7 @@ func (w *world) compact() {
 func (w *world) reopen() {
 	w.Helper()
 	var first []byte
-	for i, g := range w.galleries {
+	for _, g := range w.galleries {
 		path := filepath.Join(w.TempDir(), "snapshot")
 		index := w.model.last + w.r.Uint64N(9)
 		f, err := os.Create(path)
@@ -209,11 +209,11 @@ func (w *world) reopen() {
 		if n := int(read.Load()); gotIndex != index || n != len(w.model.numbers) || again.LastNumber() != w.model.last {
 			w.Fatalf("read back %d templates, index %d, newest %d; want %d, %d, %d", n, gotIndex, again.LastNumber(), len(w.model.numbers), index, w.model.last)
 		}
-		w.galleries[i] = again
+		g.Gallery = again
 		if err := f.Close(); err != nil {
 			w.Fatal(err)
 		}
-		b := snapshotOf(w, again, w.model.last+7)
+		b := snapshotOf(w, g, w.model.last+7)
 		if first == nil {
 			first = b
 		} else if !bytes.Equal(first, b) {
@@ -292,7 +292,7 @@ func (w *world) count() {
 	}
 }
 
-func snapshotOf(t testing.TB, g *gallery.Gallery, index uint64) []byte {
+func snapshotOf(t testing.TB, g *stored, index uint64) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	if err := g.WriteSnapshot(t.Context(), &b, index); err != nil {

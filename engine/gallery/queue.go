@@ -25,7 +25,7 @@ type searchRequest struct {
 	query  Query
 	probes []*probe
 	turn   chan struct{} // receives a value to lead the next pass; closed when the search is done
-	found  []probeResult
+	found  [][]contender // by probe
 	err    error
 }
 

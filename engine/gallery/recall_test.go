@@ -17,7 +17,7 @@ func TestRecallIsOne(t *testing.T) {
 		rows, probes = 3000, 40
 	}
 	faces := specimen.NewTemplateGenerator(seed(t), dimension)
-	var galleries []*gallery.Gallery
+	var galleries []*stored
 	for _, k := range kernels(dimension) {
 		galleries = append(galleries, open(t, gallery.Config{Dimension: dimension, Kernel: k, Workers: 2}))
 	}

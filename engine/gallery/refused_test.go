@@ -13,12 +13,13 @@ import (
 )
 
 func TestConfigIsRefused(t *testing.T) {
-	good := gallery.Config{Model: model, Dimension: 8}
+	good := gallery.Config{Model: model, Dimension: 8, Vector: new(stored).vector}
 	for name, change := range map[string]func(c *gallery.Config){
 		"no dimension":       func(c *gallery.Config) { c.Dimension = 0 },
 		"negative dimension": func(c *gallery.Config) { c.Dimension = -1 },
 		"too many":           func(c *gallery.Config) { c.Dimension = gallery.MaxDimension + 1 },
 		"no model":           func(c *gallery.Config) { c.Model = "" },
+		"no vectors":         func(c *gallery.Config) { c.Vector = nil },
 		"unknown kernel":     func(c *gallery.Config) { c.Kernel = "abacus" },
 	} {
 		c := good
@@ -219,11 +220,7 @@ func TestClosedGalleryRefuses(t *testing.T) {
 
 // Names that are too long to be read cannot be written.
 func TestNamesThatAreTooLong(t *testing.T) {
-	g, err := gallery.New(gallery.Config{Name: strings.Repeat("n", 513), Model: model, Dimension: 8})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer g.Close()
+	g := newStored(t, gallery.Config{Name: strings.Repeat("n", 513), Model: model, Dimension: 8})
 	var b bytes.Buffer
 	if err := g.WriteSnapshot(t.Context(), &b, 1); !errors.Is(err, gallery.ErrConfig) || b.Len() > 0 {
 		t.Errorf("%d bytes, %v; want ErrConfig and none", b.Len(), err)

@@ -1,10 +1,8 @@
 package gallery
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 )
 
@@ -57,7 +55,7 @@ func (q *Query) validate() error {
 
 // Search returns the K templates most similar to the probe, best first, with ties in enrolment order. The
 // exact engine's result is deterministic, and equals that of a brute-force comparison. Errors: ErrModel,
-// ErrDimension, ErrNotUnit, ErrQuery, ErrClosed, ErrNoGraph, or the context's error.
+// ErrDimension, ErrNotUnit, ErrQuery, ErrClosed, ErrNoGraph, or the error of the context or of Config.Vector.
 func (g *Gallery) Search(ctx context.Context, t Template, q Query) ([]Candidate, error) {
 	all, err := g.SearchBatch(ctx, []Template{t}, q)
 	if err != nil {
@@ -82,40 +80,35 @@ func (g *Gallery) SearchBatch(ctx context.Context, templates []Template, q Query
 	if q.Engine == Graph {
 		return g.searchGraph(ctx, probes, q)
 	}
-	out := make([][]Candidate, 0, len(probes))
-	for part := range slices.Chunk(probes, passProbes) {
+	return g.searchExact(ctx, probes, q)
+}
+
+// searchExact compares the probes with every row.
+func (g *Gallery) searchExact(ctx context.Context, probes []*probe, q Query) ([]probeResult, error) {
+	scan := func(probes []*probe, q Query) ([][]contender, error) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		s := &searchRequest{ctx: ctx, query: q, probes: part}
-		if err := g.queue.run(s, g.runPass); err != nil {
+		s := &searchRequest{ctx: ctx, query: q, probes: probes}
+		err := g.queue.run(s, g.runPass)
+		return s.found, err
+	}
+	out := make([]probeResult, 0, len(probes))
+	for part := range slices.Chunk(probes, passProbes) {
+		found, err := scan(part, q)
+		if err != nil {
 			return nil, err
 		}
-		out = append(out, s.found...)
+		for i, p := range part {
+			best, err := g.confirm(p, q, found[i], func(q Query) ([]contender, error) {
+				again, err := scan(part[i:i+1], q)
+				return slices.Concat(again...), err
+			})
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, best)
+		}
 	}
 	return out, nil
-}
-
-// rerank ranks hits by exact similarity. gone reports whether a hit was removed meanwhile, in which case
-// another row may belong in its place.
-func rerank(p *probe, q *Query, hits []hit) (best probeResult, gone bool) {
-	for _, h := range hits {
-		similarity := dot(h.segment.row(int(h.row)), p.vector)
-		number := h.segment.numbers[h.row]
-		if q.Skip != nil && q.Skip(number) { // the exact engine has already checked this
-			continue
-		}
-		if !h.segment.isLive(int(h.row)) {
-			gone = true
-			continue
-		}
-		// Clamp, because templates have unit length only up to rounding.
-		if similarity = math.Max(-1, math.Min(1, similarity)); similarity >= q.Min {
-			best = append(best, Candidate{number, similarity})
-		}
-	}
-	slices.SortFunc(best, func(a, b Candidate) int {
-		return cmp.Or(cmp.Compare(b.Similarity, a.Similarity), cmp.Compare(a.Number, b.Number))
-	})
-	return best[:min(len(best), q.K)], gone
 }

@@ -1,6 +1,7 @@
 package gallery
 
 import (
+	"bytes"
 	"encoding/binary"
 	"sort"
 	"sync/atomic"
@@ -15,6 +16,8 @@ const (
 	lineSize  = lanes * groupSize / 2
 	// codeStep pads rows of codes to whole cache lines.
 	codeStep = 64
+	// lowHalves selects the low nibbles of four codes.
+	lowHalves = 0x0f0f0f0f
 )
 
 // Segment sizes double, so that a small gallery uses little memory and a large one has few segments.
@@ -49,7 +52,6 @@ type segment struct {
 	rough      []float32 // norm of a row's error against its sketch
 	fine       []float32 // norm of a row's error against its codes
 	numbers    []uint64
-	rows       []float32
 
 	// codes holds row-major codes for the HNSW index. They are created with the first index, and wiped with
 	// their rows.
@@ -65,7 +67,7 @@ type segment struct {
 func newSegment(s shape, capacity int) (*segment, error) {
 	capacity = (capacity + 63) / 64 * 64
 	blocks := capacity / lanes
-	size := 2*roundUpToPages(blocks*s.blockSize()) + 3*roundUpToPages(4*capacity) + roundUpToPages(8*capacity) + roundUpToPages(4*capacity*s.dimension)
+	size := 2*roundUpToPages(blocks*s.blockSize()) + 3*roundUpToPages(4*capacity) + roundUpToPages(8*capacity)
 	m, err := allocateOffHeap(size)
 	if err != nil {
 		return nil, err
@@ -78,7 +80,6 @@ func newSegment(s shape, capacity int) (*segment, error) {
 	g.rough = allocSlice[float32](m, &at, capacity)
 	g.fine = allocSlice[float32](m, &at, capacity)
 	g.numbers = allocSlice[uint64](m, &at, capacity)
-	g.rows = allocSlice[float32](m, &at, capacity*s.dimension)
 	return g, nil
 }
 
@@ -93,24 +94,36 @@ func segmentCapacity(i int) int {
 func (s *segment) len() int       { return int(s.length.Load()) }
 func (s *segment) liveCount() int { return s.len() - int(s.removed.Load()) }
 
-func (s *segment) row(i int) []float32 { return s.rows[i*s.dimension : (i+1)*s.dimension] }
+// row is a quantised template.
+type row struct {
+	scale, fine, rough float32
+	code               []byte // round(value/scale) + zeroCode, for each dimension
+}
 
-// code returns the codes of row i: round(value/scale) + 128.
-func (s *segment) code(i int) []byte {
-	code := make([]byte, s.stride)
-	s.unpackRow(i, code)
-	return code
+// rowBuffer holds a row's codes and their padding.
+type rowBuffer [MaxDimension + codeStep]byte
+
+func encodeRow(v []float32, b *rowBuffer) row {
+	r := row{code: b[:len(v)]}
+	r.scale, r.fine, r.rough = quantise(r.code, v)
+	return r
+}
+
+// hasCodesOf ignores the errors, whose last bits depend on the CPU.
+func (r row) hasCodesOf(o row) bool { return r.scale == o.scale && bytes.Equal(r.code, o.code) }
+
+// row returns row i, with its codes in b.
+func (s *segment) row(i int, b *rowBuffer) row {
+	s.unpackRow(i, b[:])
+	return row{s.scales[i], s.fine[i], s.rough[i], b[:s.dimension]}
 }
 
 func (s *segment) unpackRow(i int, code []byte) {
 	at := i/lanes*s.blockSize() + i%lanes*4
 	for g := range s.groups {
-		high, low := s.sketch[at+g*lineSize:][:4], s.lowNibbles[at+g*lineSize:][:4]
-		part := code[g*groupSize:][:groupSize]
-		for b := range high {
-			part[b] = high[b]<<4 | low[b]&15
-			part[b+4] = high[b]&0xf0 | low[b]>>4
-		}
+		high, low := binary.LittleEndian.Uint32(s.sketch[at+g*lineSize:]), binary.LittleEndian.Uint32(s.lowNibbles[at+g*lineSize:])
+		binary.LittleEndian.PutUint32(code[g*groupSize:], high&lowHalves<<4|low&lowHalves)
+		binary.LittleEndian.PutUint32(code[g*groupSize+4:], high&^lowHalves|low>>4&lowHalves)
 	}
 }
 
@@ -145,27 +158,35 @@ func (s *segment) codesAddress(i int) uintptr {
 	return uintptr(unsafe.Pointer(unsafe.SliceData(s.codes))) + uintptr(i*s.stride)
 }
 
+// prefetchLowNibbles starts to load the low nibbles of a block into the cache.
+func (s *segment) prefetchLowNibbles(block int) {
+	prefetch((*float32)(unsafe.Pointer(&s.lowNibbles[block*s.blockSize()])), s.blockSize()/4)
+}
+
 // isLive reports whether row i has not been removed. Call it after reading the row: if the row is still live,
 // the data was intact. (The writer marks before it wipes, and x86 keeps that order.)
 func (s *segment) isLive(i int) bool { return s.dead[i/64].Load()>>(i%64)&1 == 0 }
 
-// put writes row i, which no reader sees yet.
-func (s *segment) put(i int, number uint64, v []float32) {
-	s.numbers[i] = number
-	copy(s.row(i), v)
-	var buffer [MaxDimension + codeStep]byte
-	code := buffer[:s.stride]
-	s.scales[i], s.fine[i], s.rough[i] = quantise(code, v)
+// putVector writes v as row i, which no reader sees yet.
+func (s *segment) putVector(i int, number uint64, v []float32) {
+	var buffer rowBuffer
+	s.put(i, number, encodeRow(v, &buffer))
+	clear(buffer[:len(v)])
+}
+
+// put writes row i, which no reader sees yet. The row's codes must be in a rowBuffer.
+func (s *segment) put(i int, number uint64, r row) {
+	s.numbers[i], s.scales[i], s.fine[i], s.rough[i] = number, r.scale, r.fine, r.rough
+	code := r.code[:s.stride]
 	for j := s.dimension; j < s.stride; j++ {
 		code[j] = zeroCode
 	}
 	at := i/lanes*s.blockSize() + i%lanes*4
 	for g := range s.groups {
-		const low = 0x0f0f0f0f
 		part := binary.LittleEndian.Uint64(code[g*groupSize:])
 		first, second := uint32(part), uint32(part>>32)
-		binary.LittleEndian.PutUint32(s.sketch[at+g*lineSize:], first>>4&low|second&^low)
-		binary.LittleEndian.PutUint32(s.lowNibbles[at+g*lineSize:], first&low|second&low<<4)
+		binary.LittleEndian.PutUint32(s.sketch[at+g*lineSize:], first>>4&lowHalves|second&^lowHalves)
+		binary.LittleEndian.PutUint32(s.lowNibbles[at+g*lineSize:], first&lowHalves|second&lowHalves<<4)
 	}
 	if s.codeMemory != nil {
 		copy(s.codes[i*s.stride:], code)
@@ -179,7 +200,6 @@ func (s *segment) wipe(i int) bool {
 		return false
 	}
 	s.removed.Add(1)
-	clear(s.row(i))
 	at := i/lanes*s.blockSize() + i%lanes*4
 	for g := range s.groups {
 		clear(s.sketch[at+g*lineSize:][:4])
@@ -196,7 +216,7 @@ func (s *segment) wipe(i int) bool {
 func (s *segment) usedBytes() int64 {
 	n := s.len()
 	blocks := (n + lanes - 1) / lanes
-	return int64(2*roundUpToPages(blocks*s.blockSize()) + 3*roundUpToPages(4*n) + roundUpToPages(8*n) + roundUpToPages(4*n*s.dimension))
+	return int64(2*roundUpToPages(blocks*s.blockSize()) + 3*roundUpToPages(4*n) + roundUpToPages(8*n))
 }
 
 // lowerBound returns the first row with at least this number.

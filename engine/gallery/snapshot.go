@@ -10,15 +10,16 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"unsafe"
 )
 
-// Snapshot format 1 (store/FORMAT.md) is a header followed by chunks of up to 1,024 rows, each
+// A snapshot (store/FORMAT.md) is a header followed by chunks of up to 1,024 rows, each
 // with a checksum. All numbers are little-endian. Snapshots are not encrypted; the caller must
 // encrypt them for storage.
 const (
-	snapshotMagic = "ghgallr1"
-	chunkRows     = 1 << 10
+	snapshotMagic = "ghgallr2"
+	// vectorsMagic marks format 1, which holds vectors instead of codes. It is only read.
+	vectorsMagic = "ghgallr1"
+	chunkRows    = 1 << 10
 	// headSize covers the magic, dimension, rows, index, last number, and the lengths of name and model. The
 	// two strings and a CRC-32C follow.
 	headSize = 8 + 4 + 8 + 8 + 8 + 2 + 2
@@ -35,8 +36,8 @@ func checksum(parts ...[]byte) uint32 {
 	return sum
 }
 
-// rowSize returns the size of a row in a snapshot.
-func (s shape) rowSize() int { return 8 + 4*s.dimension }
+// SnapshotRowSize returns the size of a template in a snapshot: its number, its scale and errors, and its codes.
+func SnapshotRowSize(dimension int) int { return 8 + 3*4 + dimension }
 
 // WriteSnapshot writes index and the templates with numbers up to it. Enrolments and removals continue
 // meanwhile, so a template removed during the write may still be in the snapshot.
@@ -74,8 +75,9 @@ func (g *Gallery) WriteSnapshot(ctx context.Context, w io.Writer, index uint64) 
 	if _, err := w.Write(binary.LittleEndian.AppendUint32(head, sum)); err != nil {
 		return err
 	}
-	buffer := make([]byte, 0, chunkRows*g.rowSize()+sumSize)
-	defer func() { clear(buffer[:cap(buffer)]) }()
+	buffer := make([]byte, 0, chunkRows*SnapshotRowSize(g.Dimension)+sumSize)
+	var codes rowBuffer
+	defer func() { clear(buffer[:cap(buffer)]); clear(codes[:]) }()
 	for at := 0; at < len(rows); at += chunkRows {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -87,7 +89,11 @@ func (g *Gallery) WriteSnapshot(ctx context.Context, w io.Writer, index uint64) 
 		}
 		for _, p := range part {
 			from := len(buffer)
-			buffer = append(buffer, littleEndianBytes(p.segment.row(p.row))...)
+			r := p.segment.row(p.row, &codes)
+			for _, x := range [...]float32{r.scale, r.fine, r.rough} {
+				buffer = binary.LittleEndian.AppendUint32(buffer, math.Float32bits(x))
+			}
+			buffer = append(buffer, r.code...)
 			if !p.segment.isLive(p.row) {
 				clear(buffer[from:])
 			}
@@ -105,30 +111,12 @@ func chunkPrefix(chunk int, head uint32) []byte {
 	return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64(nil, uint64(chunk)), head)
 }
 
-// littleEndianBytes returns the little-endian bytes of v, without copying on little-endian CPUs.
-func littleEndianBytes(v []float32) []byte {
-	if isHostLittleEndian() {
-		return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(v))), 4*len(v))
-	}
-	b := make([]byte, 0, 4*len(v))
-	for _, x := range v {
-		b = binary.LittleEndian.AppendUint32(b, math.Float32bits(x))
-	}
-	return b
-}
-
 // decodeFloats fills v from the little-endian values at the start of b.
 func decodeFloats(v []float32, b []byte) {
-	if isHostLittleEndian() {
-		copy(littleEndianBytes(v), b[:4*len(v)])
-		return
-	}
 	for i := range v {
 		v[i] = math.Float32frombits(binary.LittleEndian.Uint32(b[4*i:]))
 	}
 }
-
-func isHostLittleEndian() bool { return binary.NativeEndian.Uint16([]byte{1, 0}) == 1 }
 
 // SnapshotHeader is the header of a snapshot.
 type SnapshotHeader struct {
@@ -136,9 +124,17 @@ type SnapshotHeader struct {
 	Dimension   int
 	Rows        int
 	Index       uint64 // last index that the writer had applied
+	hasVectors  bool   // format 1
 	last        uint64
 	size        int64 // size of the header in bytes
 	sum         uint32
+}
+
+func (h *SnapshotHeader) rowSize() int {
+	if h.hasVectors {
+		return 8 + 4*h.Dimension
+	}
+	return SnapshotRowSize(h.Dimension)
 }
 
 // ReadSnapshotHeader reads and validates the header of a snapshot of size bytes. Error: ErrSnapshot.
@@ -150,10 +146,11 @@ func ReadSnapshotHeader(r io.ReaderAt, size int64) (*SnapshotHeader, error) {
 	if _, err := r.ReadAt(b, 0); err != nil {
 		return nil, fmt.Errorf("%w: reading the header: %w", ErrSnapshot, err)
 	}
-	if string(b[:8]) != snapshotMagic {
-		return nil, bad("unknown file format (want format 1)")
+	if string(b[:8]) != snapshotMagic && string(b[:8]) != vectorsMagic {
+		return nil, bad("unknown file format (want format 1 or 2)")
 	}
 	h := &SnapshotHeader{Dimension: int(binary.LittleEndian.Uint32(b[8:])), Index: binary.LittleEndian.Uint64(b[20:]), last: binary.LittleEndian.Uint64(b[28:])}
+	h.hasVectors = string(b[:8]) == vectorsMagic
 	rows := binary.LittleEndian.Uint64(b[12:])
 	name, model := int(binary.LittleEndian.Uint16(b[36:])), int(binary.LittleEndian.Uint16(b[38:]))
 	if h.Dimension < 1 || h.Dimension > MaxDimension || rows > MaxRows || name > maxName || model > maxName {
@@ -171,7 +168,7 @@ func ReadSnapshotHeader(r io.ReaderAt, size int64) (*SnapshotHeader, error) {
 	}
 	h.size = int64(headSize + len(rest))
 	chunks := (h.Rows + chunkRows - 1) / chunkRows
-	if want := h.size + int64(h.Rows)*int64(shapeOf(h.Dimension).rowSize()) + int64(chunks)*sumSize; size != want {
+	if want := h.size + int64(h.Rows)*int64(h.rowSize()) + int64(chunks)*sumSize; size != want {
 		return nil, bad("file has %d bytes, but its header implies %d", size, want)
 	}
 	return h, nil
@@ -233,7 +230,7 @@ func (l *snapshotLoader) run(ctx context.Context) error {
 	var group sync.WaitGroup
 	for range min(l.Workers, len(l.chunks)) {
 		group.Go(func() {
-			buffer := make([]byte, chunkRows*l.rowSize()+sumSize)
+			buffer := make([]byte, chunkRows*l.head.rowSize()+sumSize)
 			defer clear(buffer)
 			for ctx.Err() == nil {
 				i := int(next.Add(1)) - 1
@@ -264,18 +261,19 @@ func (l *snapshotLoader) run(ctx context.Context) error {
 func (l *snapshotLoader) readChunk(i int, buffer []byte) error {
 	first := i * chunkRows
 	n := min(chunkRows, l.head.Rows-first)
-	b := buffer[:n*l.rowSize()+sumSize]
-	if _, err := l.source.ReadAt(b, l.head.size+int64(i)*int64(chunkRows*l.rowSize()+sumSize)); err != nil {
+	b := buffer[:n*l.head.rowSize()+sumSize]
+	if _, err := l.source.ReadAt(b, l.head.size+int64(i)*int64(chunkRows*l.head.rowSize()+sumSize)); err != nil {
 		return fmt.Errorf("%w: chunk %d: %w", ErrSnapshot, i, err)
 	}
 	data, sum := b[:len(b)-sumSize], binary.LittleEndian.Uint32(b[len(b)-sumSize:])
 	if checksum(chunkPrefix(i, l.head.sum), data) != sum {
 		return fmt.Errorf("%w: chunk %d is damaged", ErrSnapshot, i)
 	}
-	numbers, vectors := data[:8*n], data[8*n:]
+	numbers, rows, size := data[:8*n], data[8*n:], l.head.rowSize()-8
 	at, row := l.locate(first)
-	v := make([]float32, l.dimension)
+	v, codes := make([]float32, l.dimension), new(rowBuffer)
 	defer clear(v)
+	defer clear(codes[:])
 	for j := range n {
 		number := binary.LittleEndian.Uint64(numbers[8*j:])
 		if j == 0 {
@@ -284,16 +282,16 @@ func (l *snapshotLoader) readChunk(i int, buffer []byte) error {
 			return fmt.Errorf("%w: chunk %d is out of order", ErrSnapshot, i)
 		}
 		l.chunks[i][1] = number
-		decodeFloats(v, vectors[4*j*l.dimension:])
-		s := l.segments[at]
-		if !slices.ContainsFunc(v, func(x float32) bool { return math.Float32bits(x) != 0 }) { // removed while the snapshot was being written
+		s, b := l.segments[at], rows[j*size:][:size]
+		if !slices.ContainsFunc(b, func(x byte) bool { return x != 0 }) { // removed while the snapshot was being written
 			s.numbers[row] = number
 			s.wipe(row)
 		} else {
-			if _, err := checkUnit(v); err != nil {
+			r, err := l.decodeRow(b, v, codes)
+			if err != nil {
 				return fmt.Errorf("%w: template %d: %w", ErrSnapshot, number, err)
 			}
-			s.put(row, number, v)
+			s.put(row, number, r)
 		}
 		if row++; row == s.capacity {
 			at, row = at+1, 0
@@ -303,6 +301,24 @@ func (l *snapshotLoader) readChunk(i int, buffer []byte) error {
 		l.progress(n)
 	}
 	return nil
+}
+
+// decodeRow decodes a row of either format. v and codes are its buffers.
+func (l *snapshotLoader) decodeRow(b []byte, v []float32, codes *rowBuffer) (row, error) {
+	if l.head.hasVectors {
+		decodeFloats(v, b)
+		if _, err := checkUnit(v); err != nil {
+			return row{}, err
+		}
+		return encodeRow(v, codes), nil
+	}
+	// No unit vector has a larger scale or error.
+	const most = 2
+	var f [3]float32
+	if decodeFloats(f[:], b); !(min(f[0], f[1], f[2]) > 0 && max(f[0], f[1], f[2]) < most) {
+		return row{}, fmt.Errorf("its scale and errors are %v", f)
+	}
+	return row{f[0], f[1], f[2], codes[:copy(codes[:], b[4*len(f):])]}, nil
 }
 
 // locate returns a row's segment and its index in that segment.

@@ -11,13 +11,14 @@ import (
 	"math/rand/v2"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
 	"gatehouse/engine/gallery"
 )
 
-// snapshot is format 1 as store/FORMAT.md has it, written apart from the product.
+// snapshot is a file as store/FORMAT.md has it, written apart from the product.
 type snapshot struct {
 	name, model string
 	dimension   int
@@ -25,10 +26,14 @@ type snapshot struct {
 	index, last uint64
 	numbers     []uint64
 	vectors     [][]float32
+	codes       [][]byte // if set, the format is 2, and vectors holds each row's scale and errors
 }
 
 func (s *snapshot) bytes() []byte {
 	b := []byte("ghgallr1")
+	if s.codes != nil {
+		b = []byte("ghgallr2")
+	}
 	b = binary.LittleEndian.AppendUint32(b, uint32(s.dimension))
 	for _, x := range []uint64{s.rows, s.index, s.last} {
 		b = binary.LittleEndian.AppendUint64(b, x)
@@ -44,9 +49,12 @@ func (s *snapshot) bytes() []byte {
 		for _, n := range s.numbers[at:to] {
 			c = binary.LittleEndian.AppendUint64(c, n)
 		}
-		for _, v := range s.vectors[at:to] {
+		for i, v := range s.vectors[at:to] {
 			for _, x := range v {
 				c = binary.LittleEndian.AppendUint32(c, math.Float32bits(x))
+			}
+			if s.codes != nil {
+				c = append(c, s.codes[at+i]...)
 			}
 		}
 		place := binary.LittleEndian.AppendUint64(nil, uint64(at/1024))
@@ -59,7 +67,9 @@ func (s *snapshot) bytes() []byte {
 func crc(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
 
 func (s *snapshot) config() gallery.Config {
-	return gallery.Config{Name: s.name, Model: s.model, Dimension: s.dimension, Workers: 2}
+	return gallery.Config{Name: s.name, Model: s.model, Dimension: s.dimension, Workers: 2, Vector: func(number uint64) ([]float32, error) {
+		return s.vectors[slices.Index(s.numbers, number)], nil
+	}}
 }
 
 // small is what testdata/gallery.v1.bin holds.
@@ -67,6 +77,14 @@ func small() *snapshot {
 	return &snapshot{name: "tenant-1/subjects", model: "model-a", dimension: 5, rows: 4, index: 77, last: 12,
 		numbers: []uint64{3, 4, 9, 11},
 		vectors: [][]float32{{1, 0, 0, 0, 0}, {0, -1, 0, 0, 0}, {0.6, 0, 0.8, 0, 0}, {0.5, 0.5, 0.5, 0.5, 0}}}
+}
+
+// smallCodes is what testdata/gallery.v2.bin holds: the rows of small.
+func smallCodes() *snapshot {
+	s := small()
+	s.codes = [][]byte{{255, 128, 128, 128, 128}, {128, 1, 128, 128, 128}, {223, 128, 255, 128, 128}, {255, 255, 255, 255, 128}}
+	s.vectors = [][]float32{{1.0 / 127, 0.001, 0.14}, {1.0 / 127, 0.001, 0.14}, {0.8 / 127, 0.002, 0.11}, {0.5 / 127, 0.001, 0.07}}
+	return s
 }
 
 // random returns a random snapshot with consecutive rows.
@@ -97,14 +115,22 @@ func refused(t *testing.T, what string, c gallery.Config, b []byte, size int64) 
 }
 
 func TestGoldenSnapshot(t *testing.T) {
-	golden, err := os.ReadFile("testdata/gallery.v1.bin")
-	if err != nil {
-		t.Fatal(err)
+	for name, file := range map[string]*snapshot{"gallery.v1.bin": small(), "gallery.v2.bin": smallCodes()} {
+		t.Run(name, func(t *testing.T) {
+			golden, err := os.ReadFile("testdata/" + name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !bytes.Equal(golden, file.bytes()) {
+				t.Fatal("the format has changed: give the new one another number")
+			}
+			readGolden(t, golden, file.codes != nil)
+		})
 	}
+}
+
+func readGolden(t *testing.T, golden []byte, current bool) {
 	s := small()
-	if !bytes.Equal(golden, s.bytes()) {
-		t.Fatal("format 1 has changed: give the new one another number")
-	}
 	h, err := gallery.ReadSnapshotHeader(bytes.NewReader(golden), int64(len(golden)))
 	if err != nil || h.Name != s.name || h.Model != s.model || h.Dimension != 5 || h.Rows != 4 || h.Index != 77 {
 		t.Fatalf("head is %+v, %v", h, err)
@@ -118,8 +144,13 @@ func TestGoldenSnapshot(t *testing.T) {
 	if d := differ(found, want); d != "" || err != nil {
 		t.Fatal(d, err)
 	}
-	if !bytes.Equal(snapshotOf(t, g, 77), golden) {
-		t.Fatal("what was read is not written again to equal bytes")
+	if again := snapshotOf(t, &stored{Gallery: g}, 77); len(again) != len(smallCodes().bytes()) || current && !bytes.Equal(again, golden) {
+		t.Fatal("what was read is not written again in the current format")
+	}
+	for i, v := range s.vectors {
+		if _, same := g.Contains(s.numbers[i], v); !same {
+			t.Errorf("template %d has other codes than its vector", s.numbers[i])
+		}
 	}
 	// It continues where its writer stopped.
 	v := gallery.Template{Model: "model-a", Vector: []float32{0, 0, 0, 0, 1}}
@@ -141,7 +172,7 @@ func TestEmptySnapshot(t *testing.T) {
 
 // TestDamagedSnapshot flips every bit, and truncates at every offset.
 func TestDamagedSnapshot(t *testing.T) {
-	s := small()
+	s := smallCodes()
 	good := s.bytes()
 	for i := range good {
 		for bit := range 8 {
@@ -156,7 +187,7 @@ func TestDamagedSnapshot(t *testing.T) {
 	refused(t, "size 0", s.config(), good, 0)
 	refused(t, "negative size", s.config(), good, -1)
 	refused(t, "largest size", s.config(), good, math.MaxInt64)
-	refused(t, "format 2", s.config(), []byte(strings.Replace(string(good), "ghgallr1", "ghgallr2", 1)), int64(len(good)))
+	refused(t, "format 3", s.config(), []byte(strings.Replace(string(good), "ghgallr2", "ghgallr3", 1)), int64(len(good)))
 }
 
 // TestDamagedChunks changes a byte in three chunks, or swaps them.
@@ -202,6 +233,9 @@ func TestWrongSnapshot(t *testing.T) {
 		"numbers fall":       func(s *snapshot) { s.numbers[2] = 4 },
 		"number above last":  func(s *snapshot) { s.last = 10 },
 		"NaN":                func(s *snapshot) { s.vectors[1][1] = nan },
+		"NaN error":          func(s *snapshot) { *s = *smallCodes(); s.vectors[1][1] = nan },
+		"no scale":           func(s *snapshot) { *s = *smallCodes(); s.vectors[1][0] = 0 },
+		"huge error":         func(s *snapshot) { *s = *smallCodes(); s.vectors[1][2] = 1e30 },
 		"not unit":           func(s *snapshot) { s.vectors[3][4] = 0.5 },
 		"a removed, negated": func(s *snapshot) { s.vectors[3] = []float32{0, 0, float32(math.Copysign(0, -1)), 0, 0} },
 		"no dimension":       func(s *snapshot) { s.dimension = 0 },

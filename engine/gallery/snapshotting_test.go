@@ -71,7 +71,7 @@ func TestRemovedWhileASnapshotIsWritten(t *testing.T) {
 				if n%5 > 0 {
 					continue
 				}
-				if got := search(t, again, v, gallery.Query{K: 1}); len(got) != 1 || got[0].Number != n {
+				if got := search(t, &stored{again, g.vectors}, v, gallery.Query{K: 1}); len(got) != 1 || got[0].Number != n {
 					t.Fatalf("template %d is lost: %v", n, got)
 				}
 			}
@@ -102,7 +102,7 @@ func TestSnapshotOfAnEarlierIndex(t *testing.T) {
 		if err != nil || got != index || again.Len() != want.length || again.LastNumber() != want.newest {
 			t.Fatalf("index %d: %v, %v", index, again, err)
 		}
-		enrol(t, again, want.newest+1, draw(r))
+		enrol(t, &stored{again, g.vectors}, want.newest+1, draw(r))
 	}
 }
 

@@ -7,8 +7,7 @@ import (
 	"gatehouse/engine/gallery"
 )
 
-// A template takes its float32 values, one byte per dimension for its codes, half a byte for its sketch, and
-// little else.
+// A template takes one byte per dimension for its codes, and little else.
 func TestMemory(t *testing.T) {
 	const dimension = 704
 	rows := 70000
@@ -37,15 +36,12 @@ func TestMemory(t *testing.T) {
 			t.Fatalf("%d templates: %+v, want %d segments and no fewer than %d bytes", n+1, s, segments, last)
 		}
 		last = s.Bytes
-		// Seven arrays of a segment begin on pages of their own, and rows of the
+		// Six arrays of a segment begin on pages of their own, and rows of the
 		// sketch come in blocks of sixteen.
-		least, most := int64(n+1)*(5*dimension), int64(n+16)*(5*dimension)*115/100+int64(segments)*7*4096
+		least, most := int64(n+1)*dimension, int64(n+16)*(dimension+20)+int64(segments)*6*4096
 		if s.Bytes < least || s.Bytes > most {
 			t.Fatalf("%d templates take %d bytes, want %d to %d", n+1, s.Bytes, least, most)
 		}
-	}
-	if s := g.Stats(); !testing.Short() && float64(s.Bytes) > 1.15*float64(rows)*(5*dimension) {
-		t.Errorf("%d templates take %d bytes, %.2f times their values and codes", rows, s.Bytes, float64(s.Bytes)/float64(rows*5*dimension))
 	}
 }
 

@@ -37,18 +37,21 @@ func TestVectorRoutinesAgree(t *testing.T) {
 // they are settled during the scan.
 func TestDeferredRowsAreFound(t *testing.T) {
 	const dimension, every, blocks = 16, lanes / 2, maxDeferred
-	g, err := New(Config{Model: "m", Dimension: dimension, Workers: 1})
+	near, far := make([]float32, dimension), make([]float32, dimension)
+	near[0], far[0] = 1, -1 // code 255 is at the top of its cell, so the sketch gives 0.94
+	vector := func(number uint64) ([]float32, error) {
+		if (number-1)%every == 0 {
+			return near, nil
+		}
+		return far, nil
+	}
+	g, err := New(Config{Model: "m", Dimension: dimension, Workers: 1, Vector: vector})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer g.Close()
-	near, far := make([]float32, dimension), make([]float32, dimension)
-	near[0], far[0] = 1, -1 // code 255 is at the top of its cell, so the sketch gives 0.94
 	for n := range uint64(blocks * lanes) {
-		v := far
-		if n%every == 0 {
-			v = near
-		}
+		v, _ := vector(n + 1)
 		if err := g.Enrol(n+1, Template{"m", v}); err != nil {
 			t.Fatal(err)
 		}

@@ -7,7 +7,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -17,14 +16,17 @@ import (
 
 func newFilled(t *testing.T, dimension, rows int) *Gallery {
 	t.Helper()
-	g, err := New(Config{Name: "a", Model: "m", Dimension: dimension})
+	vector := func(number uint64) ([]float32, error) {
+		return randomUnit(rand.New(rand.NewPCG(3, number)), dimension), nil
+	}
+	g, err := New(Config{Name: "a", Model: "m", Dimension: dimension, Vector: vector})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(g.Close)
-	r := rand.New(rand.NewPCG(3, 4))
-	for i := range rows {
-		if err := g.Enrol(uint64(i+1), Template{"m", randomUnit(r, dimension)}); err != nil {
+	for i := range uint64(rows) {
+		v, _ := vector(i + 1)
+		if err := g.Enrol(i+1, Template{"m", v}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -96,9 +98,6 @@ func wipeOne(t *testing.T, g *Gallery, s *segment, i int) {
 	}
 	if err := g.Remove(s.numbers[i]); err != nil {
 		t.Fatal(err)
-	}
-	if slices.ContainsFunc(s.row(i), func(x float32) bool { return math.Float32bits(x) != 0 }) {
-		t.Fatalf("dimension %d, row %d: values are left", s.dimension, i)
 	}
 	if b := s.codeBytes(i); bytes.Count(b, []byte{0}) != len(b) {
 		t.Fatalf("dimension %d, row %d: codes are left", s.dimension, i)

@@ -436,6 +436,28 @@ func (s *State) View(read func(*View) error) (err error) {
 	return read(&View{s.rows, s.index})
 }
 
+// ViewCommitted is like View, but takes no lock, so that several cores can read many rows. It does not see the entries
+// since the last commit.
+func (s *State) ViewCommitted(read func(*View) error) (err error) {
+	defer recoverAsDamage(&err)()
+	s.mu.Lock()
+	if s.failed != nil {
+		defer s.mu.Unlock()
+		return s.failed
+	}
+	tx, err := s.db.Begin(false)
+	s.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, tx.Rollback()) }()
+	r, err := newRows(tx)
+	if err != nil {
+		return err
+	}
+	return read(&View{r, binary.BigEndian.Uint64(r.get(meta, metaApplied))})
+}
+
 // Read is State.View for a function that returns one value. A method of View can be passed as it is:
 // Read(s, (*View).Tenants).
 func Read[T any](s *State, read func(*View) (T, error)) (value T, err error) {

@@ -1,7 +1,9 @@
 package faces
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 
@@ -10,8 +12,8 @@ import (
 	"gatehouse/store/state"
 )
 
-// decryptBatch is the number of faces whose rows a worker reads per view, in well under a millisecond.
-const decryptBatch = 32
+// decryptBatch is the number of faces whose rows a worker reads per view, in about a millisecond.
+const decryptBatch = 64
 
 // sealedFace holds the rows that are needed to decrypt a face's template.
 type sealedFace struct {
@@ -19,7 +21,7 @@ type sealedFace struct {
 	subject  *command.Subject
 }
 
-// readSealedFace returns errRemoved if the face is no longer enrolled, and keys.ErrErased if its subject is erased.
+// readSealedFace returns errRemoved if the face is no longer enrolled, or its subject is erased.
 func readSealedFace(v *state.View, tenant string, e state.NumberedEnrolment) (f sealedFace, err error) {
 	if _, err := v.Enrolment(tenant, e.Index); errors.Is(err, state.ErrNotFound) {
 		return f, errRemoved
@@ -28,7 +30,7 @@ func readSealedFace(v *state.View, tenant string, e state.NumberedEnrolment) (f 
 		return f, err
 	}
 	if f.subject, err = v.Subject(tenant, e.Subject); err == nil && f.subject.ErasedNs != 0 {
-		err = keys.ErrErased
+		err = errRemoved
 	}
 	return f, err
 }
@@ -68,6 +70,35 @@ func (m *Manager) decryptTemplate(t *modelGalleries, e state.NumberedEnrolment) 
 	return opened.Vector, err
 }
 
+// damagedError names a template that is in a gallery, but cannot be decrypted.
+type damagedError struct {
+	number uint64
+	id     string
+	cause  error
+}
+
+func (e *damagedError) Error() string { return fmt.Sprintf("template of %s: %v", e.id, e.cause) }
+
+// vectorsOf returns the source of a tenant's galleries of one model. Its errors are keys.ErrSealed, *damagedError and
+// those of the state.
+func (m *Manager) vectorsOf(tenant, model string, dimension int) func(uint64) ([]float32, error) {
+	of := &modelGalleries{id: tenant, model: model, dimension: dimension}
+	return func(number uint64) ([]float32, error) {
+		e, err := state.Read(m.State, func(v *state.View) (*command.Enrolment, error) { return v.Enrolment(tenant, number) })
+		if err != nil {
+			return nil, ignoreGone(err)
+		}
+		switch v, err := m.decryptTemplate(of, state.NumberedEnrolment{Index: number, Enrolment: e}); {
+		case errors.Is(err, errRemoved):
+			return nil, nil
+		case v != nil, errors.Is(err, keys.ErrSealed), errors.Is(err, state.ErrUnusable), errors.Is(err, state.ErrClosed):
+			return v, err
+		default:
+			return nil, &damagedError{number, e.Id, cmp.Or(err, state.ErrNotFound)}
+		}
+	}
+}
+
 // decryptTemplates is decryptTemplate for many faces, on all workers.
 func (m *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedEnrolment) ([][]float32, []error) {
 	vectors, errs := make([][]float32, len(enrolled)), make([]error, len(enrolled))
@@ -79,7 +110,9 @@ func (m *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedE
 				return
 			}
 			to := min(from+decryptBatch, len(enrolled))
-			m.decryptUnlocked(t, enrolled[from:to], vectors[from:to])
+			if len(enrolled) > decryptBatch { // the newest few are rarely committed yet
+				m.decryptCommitted(t, enrolled[from:to], vectors[from:to])
+			}
 			for i := from; i < to; i++ {
 				if vectors[i] == nil {
 					vectors[i], errs[i] = m.decryptTemplate(t, enrolled[i])
@@ -96,13 +129,12 @@ func (m *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedE
 	return vectors, errs
 }
 
-// decryptUnlocked reads the rows of some faces in one view, and unwraps their keys after it, because views exclude each
-// other. A rotation may replace a key in between, so a failure proves nothing: the face's vector stays nil, and
-// decryptTemplate must decide.
-func (m *Manager) decryptUnlocked(t *modelGalleries, enrolled []state.NumberedEnrolment, vectors [][]float32) {
+// decryptCommitted decrypts the templates of some faces without the state's lock. The committed rows may be outdated, and
+// a rotation may replace a key, so a failure proves nothing: the face's vector stays nil, and decryptTemplate must decide.
+func (m *Manager) decryptCommitted(t *modelGalleries, enrolled []state.NumberedEnrolment, vectors [][]float32) {
 	faces := make([]sealedFace, len(enrolled))
 	var key *keys.Tenant
-	if err := m.State.View(func(v *state.View) (err error) {
+	if err := m.State.ViewCommitted(func(v *state.View) (err error) {
 		for i, e := range enrolled {
 			if !state.HasModel(e.Enrolment, t.model) {
 				continue

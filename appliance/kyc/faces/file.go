@@ -23,7 +23,7 @@ const (
 	fileMagic  = "ghsnap1\n"
 	fileFormat = 1
 	// chunkSize balances the overhead per encrypted chunk against the data that is decrypted twice at the
-	// edges of the gallery's own, larger chunks (1.3 MB with the default pack).
+	// edges of the gallery's own, larger chunks (340 kB with the default pack).
 	chunkSize = 256 << 10
 	tagSize   = 16
 	maxHeader = 4 << 10

@@ -360,6 +360,7 @@ var (
 	// ErrBusy means that another gallery task is running.
 	ErrBusy = errors.New("the gallery or its HNSW index is being built: wait until it is finished")
 
-	errRemoved  = errors.New("the template is no longer enrolled")
-	errSnapshot = errors.New("the snapshot cannot be used")
+	errRemoved     = errors.New("the template is no longer enrolled")
+	errSearchAgain = errors.New("the search has found a damaged template")
+	errSnapshot    = errors.New("the snapshot cannot be used")
 )

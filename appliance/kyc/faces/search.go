@@ -138,7 +138,7 @@ func (m *Manager) Search(ctx context.Context, id string, probe Probe, q Query) (
 			return nil, err
 		}
 		f, err := m.searchLists(ctx, id, all, probe, q)
-		if !errors.Is(err, gallery.ErrClosed) {
+		if !errors.Is(err, gallery.ErrClosed) && !errors.Is(err, errSearchAgain) {
 			return f, err
 		}
 		// The gallery was replaced by a rebuild, retired, or dropped. In the last case getGalleries fails next.
@@ -278,6 +278,11 @@ func (m *Manager) searchList(ctx context.Context, tenant string, g *galleryView,
 		query.Skip = func(number uint64) bool { return own != nil && own.faces[number] || only != nil && !only.has(number) }
 	}
 	found, err := g.lists[list].search(ctx, g.probe, query)
+	if d, ok := errors.AsType[*damagedError](err); ok { // as at a load, but the search has already counted the face as compared
+		m.Log.Error("a template cannot be used", "tenant", tenant, "of", d.id, "error", d.cause)
+		g.missing.add(d.number, list)
+		return nil, cmp.Or(g.lists[list].remove(d.number), errSearchAgain)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -89,7 +89,7 @@ func (m *Manager) saveSnapshots(ctx context.Context, t *modelGalleries) error {
 	t.mu.Lock()
 	t.saved = time.Now() // also on failure, to delay the retry
 	rows := t.lists[subjects].len() + t.lists[blocklist].len()
-	if !m.HasSpace(uint64(rows) * uint64(8+4*t.dimension)) {
+	if !m.HasSpace(uint64(rows) * uint64(gallery.SnapshotRowSize(t.dimension))) {
 		t.mu.Unlock()
 		return nil
 	}

@@ -78,7 +78,7 @@ func unopenable(w *world) *state.State {
 	})
 }
 
-// Loading a snapshot decrypts no template.
+// Loading a snapshot decrypts no template. A search decrypts those that may match.
 func TestSnapshotOpensNoTemplate(t *testing.T) {
 	w := founded(t)
 	w.many(home, 0, 300)
@@ -87,8 +87,12 @@ func TestSnapshotOpensNoTemplate(t *testing.T) {
 	if s, err := k.Stats(home); err != nil || s.Subjects.Templates != 300 || s.Subjects.Others != 0 {
 		t.Errorf("from the snapshot: %+v, %v", s, err)
 	}
-	if got, _ := k.find(t, home, probe(5, 1), faces.Query{}); !one(got, session(5)) {
+	if got, _ := k.find(t, home, probe(6, 1), faces.Query{}); !one(got, session(6)) {
 		t.Errorf("found %v", got)
+	}
+	// The first search that needs the damaged template says that a face could not be compared.
+	if r, err := k.Search(t.Context(), home, probe(5, 1), faces.Query{K: 10}); err != nil || r.Subjects.Others != 1 {
+		t.Errorf("for the damaged face: %+v, %v", r, err)
 	}
 	k.Drop()
 	// Without a snapshot, the templates are decrypted.

@@ -227,7 +227,7 @@ type Report struct {
 // OK reports whether the galleries match the state.
 func (r *Report) OK() bool { return r.Damaged+r.Missing+r.Different+r.Extra == 0 }
 
-// Verify decrypts every template in the state and compares it, bit for bit, with the gallery's. Errors: as
+// Verify decrypts every template in the state and compares its codes with the gallery's. Errors: as
 // Search.
 func (m *Manager) Verify(ctx context.Context, id string) (*Report, error) {
 	_, all, err := m.getGalleries(id)

@@ -112,7 +112,7 @@ func (m *Manager) newGalleries(id, model string, dimension, slot int) (*modelGal
 	t := &modelGalleries{id: id, model: model, dimension: dimension, slot: slot, saved: time.Now(), progress: &progress{}}
 	t.missing = newMissingFaces()
 	for list := range t.lists {
-		c := gallery.Config{Name: id + "/" + listName(list), Model: model, Dimension: dimension, Workers: m.Workers}
+		c := gallery.Config{Name: id + "/" + listName(list), Model: model, Dimension: dimension, Workers: m.Workers, Vector: m.vectorsOf(id, model, dimension)}
 		g, err := gallery.New(c)
 		if err != nil {
 			return nil, err

@@ -19,7 +19,7 @@ import (
 // logged.
 func TestUnusableSnapshot(t *testing.T) {
 	w := founded(t)
-	w.many(home, 0, 1100) // two packages and more
+	w.many(home, 2000, 5700) // two packages and more
 	w.manyBlocked(home, 1000, 1010)
 	w.many(other, 500, 780)
 	w.saved()

@@ -14,14 +14,28 @@ import (
 	"gatehouse/engine/gallery"
 )
 
-func (o *identification) newGallery() (*gallery.Gallery, error) {
-	return gallery.New(gallery.Config{Model: o.match.EmbeddingID, Dimension: o.pictures.Dim, Workers: runtime.GOMAXPROCS(0)})
+// heldGallery is a gallery with its vectors, whose numbers count from 1.
+type heldGallery struct {
+	*gallery.Gallery
+	vectors [][]float32
+}
+
+func (o *identification) newGallery() (_ *heldGallery, err error) {
+	g := &heldGallery{}
+	g.Gallery, err = gallery.New(gallery.Config{Model: o.match.EmbeddingID, Dimension: o.pictures.Dim, Workers: runtime.GOMAXPROCS(0),
+		Vector: func(number uint64) ([]float32, error) { return g.vectors[number-1], nil }})
+	return g, err
+}
+
+func (g *heldGallery) add(vector []float32) error {
+	g.vectors = append(g.vectors, slices.Clone(vector))
+	return g.Enrol(uint64(len(g.vectors)), gallery.Template{Model: g.Model, Vector: vector})
 }
 
 // enrol enrols the split's pictures, numbered from 1.
-func (o *identification) enrol(g *gallery.Gallery, s *split) error {
+func (o *identification) enrol(g *heldGallery, s *split) error {
 	for i, t := range o.templates(s.enrolled) {
-		if err := g.Enrol(uint64(i+1), t); err != nil {
+		if err := g.add(t.Vector); err != nil {
 			return fmt.Errorf("%s: %w", o.pictures.Names[s.enrolled[i]], err)
 		}
 	}
@@ -57,14 +71,14 @@ func (o *identification) search(ctx context.Context, s *split) (*searchResults, 
 }
 
 // searchBoth returns both engines' top candidates. The number is 0 if the HNSW index found nobody.
-func (o *identification) searchBoth(ctx context.Context, g *gallery.Gallery, pictures []int) (exact, graph []gallery.Candidate, err error) {
+func (o *identification) searchBoth(ctx context.Context, g *heldGallery, pictures []int) (exact, graph []gallery.Candidate, err error) {
 	if exact, err = firsts(ctx, g, o.templates(pictures), gallery.Exact, nil); err == nil {
 		graph, err = firsts(ctx, g, o.templates(pictures), gallery.Graph, nil)
 	}
 	return exact, graph, err
 }
 
-func firsts(ctx context.Context, g *gallery.Gallery, probes []gallery.Template, engine gallery.Engine, p *figure.Progress) ([]gallery.Candidate, error) {
+func firsts(ctx context.Context, g *heldGallery, probes []gallery.Template, engine gallery.Engine, p *figure.Progress) ([]gallery.Candidate, error) {
 	q := gallery.Query{K: 1, Min: -1, Engine: engine} // the most similar, with no threshold
 	all := make([]gallery.Candidate, 0, len(probes))
 	for part := range slices.Chunk(probes, 64) {
@@ -127,7 +141,7 @@ func (o *identification) searchSynthetic(ctx context.Context, sizes []int, done 
 }
 
 // enrolSynthetic enrols synthetic faces until there are n. Their numbers begin after base.
-func (o *identification) enrolSynthetic(ctx context.Context, g *gallery.Gallery, n, base int) error {
+func (o *identification) enrolSynthetic(ctx context.Context, g *heldGallery, n, base int) error {
 	p, there := figure.NewProgress(o.Progress, "invented faces", n), g.Len()-base
 	for range there {
 		p.Step()
@@ -139,8 +153,8 @@ func (o *identification) enrolSynthetic(ctx context.Context, g *gallery.Gallery,
 		}
 		rows = rows[:min(len(rows), n-at)]
 		o.generator.generate(at, rows)
-		for i, v := range rows {
-			if err := g.Enrol(uint64(base+at+i+1), gallery.Template{Model: o.match.EmbeddingID, Vector: v}); err != nil {
+		for _, v := range rows {
+			if err := g.add(v); err != nil {
 				return err
 			}
 			p.Step()

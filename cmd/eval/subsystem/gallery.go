@@ -119,16 +119,28 @@ func coresName(cores int) string { return fmt.Sprintf("_%dcore", cores) }
 // ourGallery is our gallery over the base.
 type ourGallery struct {
 	*gallery.Gallery
+	base        *os.File
 	buildS      float64
 	vectorBytes float64 // bytes reserved, by its own count
 	vectorRSS   float64 // growth of the process's resident memory
 }
 
+// Close closes the gallery and the file of its vectors.
+func (o *ourGallery) Close() {
+	o.Gallery.Close()
+	o.base.Close()
+}
+
 // enrol enrols the base vectors. The time includes reading the file, as it does for the other engines.
 func (s *galleryRun) enrol(ctx context.Context, f *faceSet, workers int) (*ourGallery, error) {
-	g, err := gallery.New(gallery.Config{Model: faceName, Dimension: f.dimension, Workers: workers, Kernel: s.kernel})
+	base, err := os.Open(f.base)
 	if err != nil {
 		return nil, err
+	}
+	g, err := gallery.New(gallery.Config{Model: faceName, Dimension: f.dimension, Workers: workers, Kernel: s.kernel,
+		Vector: func(number uint64) ([]float32, error) { return readRow(base, int(number-1), f.dimension) }})
+	if err != nil {
+		return nil, errors.Join(err, base.Close())
 	}
 	before, err := anonymousMemory()
 	if err != nil {
@@ -140,7 +152,7 @@ func (s *galleryRun) enrol(ctx context.Context, f *faceSet, workers int) (*ourGa
 		p.Step()
 		return g.Enrol(uint64(i+1), gallery.Template{Model: faceName, Vector: v})
 	})
-	o := &ourGallery{Gallery: g, buildS: time.Since(begin).Seconds()}
+	o := &ourGallery{Gallery: g, base: base, buildS: time.Since(begin).Seconds()}
 	p.End()
 	if err == nil {
 		var after float64
@@ -148,7 +160,7 @@ func (s *galleryRun) enrol(ctx context.Context, f *faceSet, workers int) (*ourGa
 		o.vectorRSS = (after - before) / float64(f.rows)
 	}
 	if err != nil {
-		g.Close()
+		o.Close()
 		return nil, err
 	}
 	o.vectorBytes = float64(g.Stats().Bytes) / float64(f.rows)

@@ -79,7 +79,7 @@ func (s *galleryRun) exact(ctx context.Context, rows, dimension int) error {
 		Note: fmt.Sprintf("Medians of %d alternating rounds, each engine pinned to the same cores. For a single probe Gatehouse splits the rows\n"+
 			"across the cores; FAISS splits the probes, so on two cores it is also given two per call, and the faster result is used.\n"+
 			"For %d probes, the faster of its two modes (with and without matrix products) is used. Recall is against numpy's float64 products. Bytes\n"+
-			"are the growth of the process; ours include the float32 vectors, QT_8bit has none.\n"+
+			"are the growth of the process; ours reads the few float32 vectors that confirm a result from a file in the page cache.\n"+
 			"FAISS trains the ranges of QT_8bit on the first 50,000 rows.", s.rounds, batchOf)}
 	if s.kernel == avx2 {
 		t.Note += " Both engines are held to AVX2."
@@ -122,7 +122,7 @@ func (e *exactRun) figures() []figure.Figure {
 	if e.cores > 1 { // the rest does not depend on the cores
 		return all
 	}
-	most := float64(115*(e.dimension+4*e.dimension)) / 100 // int8 and float32, plus 15 %
+	most := float64(500*e.dimension) / rig.Dimension
 	return append(all, figure.Goal("gallery_recall1_"+set, "ratio", 4, ">=", 1), figure.Goal("gallery_recall10_"+set, "ratio", 4, ">=", 1),
 		figure.Goal("gallery_vector_bytes_"+set, "B", 0, "<=", most), figure.Goal("gallery_vector_rss_"+set, "B", 0, "<=", most))
 }

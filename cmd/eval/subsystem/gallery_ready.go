@@ -32,9 +32,10 @@ const (
 )
 
 func readyFigures(rows int) []figure.Figure {
-	all := []figure.Figure{figure.Info("gallery_ready_s", "s", 2), figure.Info("gallery_rebuild_s", "s", 2)}
+	all := []figure.Figure{figure.Info("gallery_ready_s", "s", 2), figure.Info("gallery_rebuild_s", "s", 2), figure.Info("gallery_rebuild_cores", "cores", 2)}
 	if rows == readyRows {
-		all = []figure.Figure{figure.Goal("gallery_ready_s", "s", 2, "<=", readyGoal), figure.Goal("gallery_rebuild_s", "s", 2, "<=", rebuildGoal)}
+		all = []figure.Figure{figure.Goal("gallery_ready_s", "s", 2, "<=", readyGoal), figure.Goal("gallery_rebuild_s", "s", 2, "<=", rebuildGoal),
+			figure.Goal("gallery_rebuild_cores", "cores", 2, ">=", 1.8)}
 	}
 	return append(all, figure.Info("gallery_snapshot_s", "s", 2), figure.Info("gallery_state_gb", "GB", 2))
 }
@@ -63,7 +64,9 @@ func (s *galleryRun) ready(ctx context.Context, rows int) error {
 	if err != nil {
 		return err
 	}
+	before := rig.CPUTime()
 	rebuild, err := b.load(ctx, rows)
+	cores := (rig.CPUTime() - before).Seconds() / rebuild.Seconds()
 	if err != nil {
 		return fmt.Errorf("from the templates: %w", err)
 	}
@@ -81,12 +84,13 @@ func (s *galleryRun) ready(ctx context.Context, rows int) error {
 	}
 	t := figure.Table{Title: fmt.Sprintf("Loading %d templates at a start", rows), Head: []string{"from", "s"},
 		Note: "The files are in the page cache. The state is read along with the snapshot, to verify that they match."}
-	t.Add("sealed templates", fmt.Sprintf("%.2f", rebuild.Seconds()))
+	t.Add(fmt.Sprintf("sealed templates, on %.1f cores", cores), fmt.Sprintf("%.2f", rebuild.Seconds()))
 	t.Add("snapshot, median of 3", fmt.Sprintf("%.2f", figure.Median(reads)))
 	t.Add("writing the snapshot", fmt.Sprintf("%.2f", save.Seconds()))
 	s.Table(t)
 	s.Measure("gallery_ready_s", figure.Median(reads))
 	s.Measure("gallery_rebuild_s", rebuild.Seconds())
+	s.Measure("gallery_rebuild_cores", cores)
 	s.Measure("gallery_snapshot_s", save.Seconds())
 	s.Measure("gallery_state_gb", float64(info.Size())/1e9)
 	return nil

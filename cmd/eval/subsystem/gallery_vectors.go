@@ -2,6 +2,7 @@ package subsystem
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -81,13 +82,18 @@ func sameRow(file string, i int, made func(int) []float32) bool {
 	}
 	defer f.Close()
 	want := made(i)
-	step := int64(4 + 4*len(want)) // a row begins with its dimension
-	r, err := vectors.NewReader[float32](io.NewSectionReader(f, int64(i)*step, step), step)
-	if err != nil || r.Dimension() != len(want) {
-		return false
+	row, err := readRow(f, i, len(want))
+	return err == nil && slices.Equal(row, want)
+}
+
+// readRow reads row i of an .fvecs file.
+func readRow(f io.ReaderAt, i, dimension int) ([]float32, error) {
+	b, row := make([]byte, 4+4*dimension), make([]float32, dimension) // a row begins with its dimension
+	if _, err := f.ReadAt(b, int64(i)*int64(len(b))); err != nil {
+		return nil, err
 	}
-	row := make([]float32, len(want))
-	return r.Next(row) == nil && slices.Equal(row, want)
+	_, err := binary.Decode(b[4:], binary.LittleEndian, row)
+	return row, err
 }
 
 // writeVectors writes a file atomically.

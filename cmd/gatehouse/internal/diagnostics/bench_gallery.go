@@ -43,8 +43,8 @@ qps is queries per second. Up to 100 searches, or two seconds of them, run first
 warm-up. To compare with a program on one core, run both under 'taskset -c 0' with
 --threads 1.
 
-Bytes per vector is the memory used by the rows, including the index, divided by the
-number of rows.
+Bytes per vector is what a node would hold in memory for each row, including the index.
+This command also holds the vectors themselves, which a node reads from its state.
 
 Example:
   gatehouse bench vectors --count 100000 --out base.fvecs
@@ -182,7 +182,9 @@ func (b *galleryBench) checkQueries(dimension, rows int) error {
 
 // build enrols the base vectors and, if requested, builds the HNSW index.
 func (b *galleryBench) build(ctx context.Context, c *cli.Call) (*gallery.Gallery, error) {
-	g, err := gallery.New(gallery.Config{Model: benchModel, Dimension: b.Dimension, Workers: b.Threads, Kernel: b.Kernel})
+	var base [][]float32
+	g, err := gallery.New(gallery.Config{Model: benchModel, Dimension: b.Dimension, Workers: b.Threads, Kernel: b.Kernel,
+		Vector: func(number uint64) ([]float32, error) { return base[number-1], nil }})
 	if err != nil {
 		return nil, err
 	}
@@ -194,7 +196,7 @@ func (b *galleryBench) build(ctx context.Context, c *cli.Call) (*gallery.Gallery
 	}()
 	show := c.Progress("enrolled")
 	begin := time.Now()
-	total, number := 0, 0
+	total := 0
 	err = forEachVector(ctx, b.base, func(dimension, rows int) error {
 		total = rows
 		switch {
@@ -205,9 +207,9 @@ func (b *galleryBench) build(ctx context.Context, c *cli.Call) (*gallery.Gallery
 		}
 		return nil
 	}, func(v []float32) error {
-		number++
-		show(number, total)
-		return g.Enrol(uint64(number), gallery.Template{Model: benchModel, Vector: v})
+		base = append(base, slices.Clone(v))
+		show(len(base), total)
+		return g.Enrol(uint64(len(base)), gallery.Template{Model: benchModel, Vector: v})
 	})
 	if err != nil {
 		return nil, err
