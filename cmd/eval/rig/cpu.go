@@ -39,11 +39,11 @@ func busyTime() (time.Duration, error) {
 	return time.Duration(user+nice+system+irq+softIRQ+steal) * 10 * time.Millisecond, nil
 }
 
-// Cost returns the CPU time of one call, in milliseconds.
+// Cost returns the CPU time of one call in milliseconds, with that of the processes that it has run, such as decoders.
 func Cost(f func() error) (float64, error) {
-	start := CPUTime()
+	start := CPUTime() + usedBy(unix.RUSAGE_CHILDREN)
 	err := f()
-	return Milliseconds(CPUTime() - start), err
+	return Milliseconds(CPUTime() + usedBy(unix.RUSAGE_CHILDREN) - start), err
 }
 
 // Milliseconds converts a duration to milliseconds.

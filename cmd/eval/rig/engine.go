@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"image"
 	"os"
 	"path/filepath"
 	"slices"
@@ -73,8 +74,8 @@ type Inputs struct {
 	lines    []string // the document's MRZ lines
 }
 
-// MakeInputs draws a passport with one picture of a person, photographs it, and
-// takes another picture of that person as the selfie.
+// MakeInputs draws a passport with one picture of a person, photographs it, and takes another picture of that person as
+// the selfie. The passport has no specimen mark, because finding one ends the search for an overprint early.
 func MakeInputs(ctx context.Context, e *engine.Engine) (*Inputs, error) {
 	holder, err := Sample(ctx, "obama.jpg")
 	if err != nil {
@@ -96,6 +97,7 @@ func MakeInputs(ctx context.Context, e *engine.Engine) (*Inputs, error) {
 	if err != nil {
 		return nil, err
 	}
+	eraseMark(d)
 	page, err := specimen.Photograph(d.Image, 7)
 	if err != nil {
 		return nil, err
@@ -110,6 +112,16 @@ func MakeInputs(ctx context.Context, e *engine.Engine) (*Inputs, error) {
 	return in, in.Check(ctx, e)
 }
 
+// eraseMark gives the red letters of the mark the colour of the paper before them.
+func eraseMark(d *specimen.Specimen) {
+	for i := 3; i < len(d.Image.Pix); i += 3 {
+		at, px := image.Pt(i/3%d.Image.Width, i/3/d.Image.Width), d.Image.Pix[i:][:3]
+		if int(px[0]) > int(max(px[1], px[2]))+20 && !at.In(d.PortraitBox) {
+			copy(px, d.Image.Pix[i-3:])
+		}
+	}
+}
+
 // Check verifies that the engine really does the work that is timed.
 func (in *Inputs) Check(ctx context.Context, e *engine.Engine) error {
 	rules, err := ruleset.Default()
@@ -122,6 +134,8 @@ func (in *Inputs) Check(ctx context.Context, e *engine.Engine) error {
 		return err
 	case r.Document.MRZ == nil || !slices.Equal(r.Document.MRZ.Lines, in.lines):
 		return errors.New("the specimen was not read right: its time would mean nothing")
+	case r.Document.Print == nil || !r.Document.Print.Sufficient || r.Document.Print.Overprint != "":
+		return errors.New("the print does not confirm the MRZ, or has a specimen mark: its time would mean nothing")
 	case r.Face.Comparison == nil || !r.Face.Comparison.Match:
 		return errors.New("the selfie did not match the specimen: its time would mean nothing")
 	}

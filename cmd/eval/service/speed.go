@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/cmd/eval/decisions"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/rig"
 	"gatehouse/engine"
@@ -23,8 +24,7 @@ type speedRun struct {
 	*figure.Report
 	rig.Options
 	one              *engine.Engine // with one worker
-	in               *rig.Inputs
-	document, selfie string // their files
+	document, selfie string // files
 }
 
 // Speed compares a verification with one in Python, and measures the program's size, start and memory.
@@ -45,11 +45,12 @@ func Speed(ctx context.Context, r *figure.Report, o rig.Options) error {
 		return err
 	}
 	defer s.one.Close()
-	if s.in, err = rig.MakeInputs(ctx, s.one); err != nil {
+	in, err := rig.MakeInputs(ctx, s.one)
+	if err != nil {
 		return err
 	}
 	s.document, s.selfie = filepath.Join(dir, "document.jpg"), filepath.Join(dir, "selfie.jpg")
-	if err := errors.Join(os.WriteFile(s.document, s.in.Evidence.Document, 0o600), os.WriteFile(s.selfie, s.in.Evidence.Selfie, 0o600)); err != nil {
+	if err := errors.Join(os.WriteFile(s.document, in.Evidence.Document, 0o600), os.WriteFile(s.selfie, in.Evidence.Selfie, 0o600)); err != nil {
 		return err
 	}
 	return r.Run(ctx, parts)
@@ -58,13 +59,15 @@ func Speed(ctx context.Context, r *figure.Report, o rig.Options) error {
 //go:embed speed.py
 var peerScript string
 
-// peerRounds is small because the peer takes seconds for each.
-const peerRounds = 5
+// peerRounds and cameraRounds are small because the peer takes seconds for each.
+const peerRounds, cameraRounds = 5, 9
 
 func peerFigures() []figure.Figure {
 	return []figure.Figure{
 		figure.Info("verification_cpu_ms", "ms", 0), figure.Info("verification_python_cpu_ms", "ms", 0),
-		figure.Goal("verification_over_python", "ratio", 2, ">=", 6),
+		figure.Goal("verification_over_python", "ratio", 2, ">=", 8),
+		figure.Info("verification_camera_cpu_ms", "ms", 0), figure.Info("verification_camera_python_cpu_ms", "ms", 0),
+		figure.Goal("verification_camera_over_python", "ratio", 2, ">=", 8),
 	}
 }
 
@@ -87,54 +90,70 @@ func (s *speedRun) peer(ctx context.Context) error {
 		return err
 	}
 	defer p.Close()
-	if err := p.Ask("verify", new(peerResult)); err != nil {
+	if err := p.Ask([]string{s.document, s.selfie}, new(peerResult)); err != nil {
 		fmt.Fprintf(s.Out, "The Python program does not run: %v\n\n", err)
 		s.Skip("no-peer")
 		return nil
 	}
+	t := figure.Table{Title: "A whole verification, beside Python", Head: []string{"document", "Gatehouse, CPU ms", "Python, CPU ms", "ratio"},
+		Note: fmt.Sprintf("Medians of %d runs, or of the frames, in turn and after a warm-up, on one core and from the same two files. Python is "+
+			"RapidOCR,\nOpenCV's YuNet and SFace, and MiniFASNet. Both decode the files, read the page with the same text models, compare the faces "+
+			"and check\nliveness. RapidOCR has its default settings: it searches the whole picture at up to 2,000 pixels and reads every line. "+
+			"Gatehouse searches\nthe page above the MRZ, and reads the lines that it compares with the MRZ. It also runs a second face recogniser "+
+			"and the selfie checks, and\nlooks for an overprint, a ghost portrait, a photocopy and a screen.", peerRounds)}
+	if err := s.compare(ctx, p, &t, "drawn, 12 megapixels", "verification", slices.Repeat([]string{s.document}, peerRounds)); err != nil {
+		return err
+	}
+	if all, err := decisions.CameraPassports(s.Data); err != nil {
+		fmt.Fprintf(s.Out, "The real pictures cannot be read (%v); name the data's folder with --data.\n\n", err)
+		s.Skip("no-data")
+	} else {
+		var some []string
+		for i := range cameraRounds {
+			some = append(some, all[(2*i+1)*len(all)/(2*cameraRounds)])
+		}
+		if err := s.compare(ctx, p, &t, fmt.Sprintf("%d frames of a real camera", len(some)), "verification_camera", some); err != nil {
+			return err
+		}
+	}
+	s.Table(t)
+	return nil
+}
+
+// compare adds a row to t and measures the figures that begin with name.
+func (s *speedRun) compare(ctx context.Context, p *rig.Peer, t *figure.Table, row, name string, documents []string) error {
 	rules, err := ruleset.Default()
 	if err != nil {
 		return err
 	}
 	v := measurement.New(s.one, rules, time.Now).WithSpecimenWaiver()
 	var ours, theirs, ratios []float64
-	for range peerRounds {
+	for _, file := range documents {
+		var in measurement.Evidence
+		if in.Document, err = os.ReadFile(file); err != nil {
+			return err
+		}
+		if in.Selfie, err = os.ReadFile(s.selfie); err != nil {
+			return err
+		}
 		var result *measurement.Result
-		own, err := rig.Cost(func() (err error) { result, err = v.Verify(ctx, s.in.Evidence); return err })
+		own, err := rig.Cost(func() (err error) { result, err = v.Verify(ctx, in); return err })
 		if err != nil {
 			return err
 		}
 		var other peerResult
-		if err := p.Ask("verify", &other); err != nil {
+		if err := p.Ask([]string{file, s.selfie}, &other); err != nil {
 			return err
 		}
-		if err := checkSameWork(result, other); err != nil {
-			return err
+		if file == s.document && (!other.Match || !slices.Contains(other.Text, result.Document.MRZ.Fields.Number)) {
+			return fmt.Errorf("the Python program did not read the number or match the faces, so its time would mean nothing: %+v", other)
 		}
 		ours, theirs, ratios = append(ours, own), append(theirs, other.CPU), append(ratios, other.CPU/own)
 	}
-	t := figure.Table{Title: "A whole verification, beside Python", Head: []string{"program", "CPU ms"},
-		Note: fmt.Sprintf("Medians of %d runs in turn, after a warm-up, on one core and from the same two files. Both decode the files, read the "+
-			"page with the\nsame text models, compare the faces and check liveness. RapidOCR has its default settings: it searches the whole "+
-			"picture at 2,000\npixels and reads every line. Gatehouse searches the page above the MRZ, and reads the lines that it compares "+
-			"with the MRZ. It also\nruns a second face recogniser, and looks for an overprint, a ghost portrait, a photocopy and a screen.", peerRounds)}
-	t.Add("Gatehouse", fmt.Sprintf("%.0f", figure.Median(ours)))
-	t.Add("RapidOCR, OpenCV's YuNet and SFace, MiniFASNet", fmt.Sprintf("%.0f", figure.Median(theirs)))
-	s.Table(t)
-	s.Measure("verification_cpu_ms", figure.Median(ours))
-	s.Measure("verification_python_cpu_ms", figure.Median(theirs))
-	s.Measure("verification_over_python", figure.Median(ratios))
-	return nil
-}
-
-// checkSameWork returns an error unless both programs have read the printed text and matched the faces.
-func checkSameWork(ours *measurement.Result, theirs peerResult) error {
-	if ours.Document.Print == nil || !ours.Document.Print.Sufficient {
-		return errors.New("the printed text did not confirm the MRZ: the time would mean nothing")
-	}
-	if !theirs.Match || !slices.Contains(theirs.Text, ours.Document.MRZ.Fields.Number) {
-		return fmt.Errorf("the Python program did not read the number or match the faces, so its time would mean nothing: %+v", theirs)
-	}
+	t.Add(row, whole(figure.Median(ours)), whole(figure.Median(theirs)), fmt.Sprintf("%.1f", figure.Median(ratios)))
+	s.Measure(name+"_cpu_ms", figure.Median(ours))
+	s.Measure(name+"_python_cpu_ms", figure.Median(theirs))
+	s.Measure(name+"_over_python", figure.Median(ratios))
 	return nil
 }
 
@@ -145,7 +164,7 @@ type peerResult struct {
 	Match bool     `json:"match"`
 }
 
-// startPeer starts speed.py with the benchmark's pictures. MiniFASNet's makers publish only PyTorch files, so
+// startPeer starts speed.py. MiniFASNet's makers publish only PyTorch files, so
 // it gets the pack's conversion of them.
 func (s *speedRun) startPeer(ctx context.Context, interpreter string) (*rig.Peer, error) {
 	models := filepath.Join(figure.BuildDir, "peers", "models")
@@ -158,13 +177,13 @@ func (s *speedRun) startPeer(ctx context.Context, interpreter string) (*rig.Peer
 		}
 	}
 	env := []string{"ORT_DISABLE_TELEMETRY=1", "OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1"}
-	return rig.StartPeer(ctx, s.selfie+".log", env, interpreter, "-c", peerScript, models, s.document, s.selfie)
+	return rig.StartPeer(ctx, s.selfie+".log", env, interpreter, "-c", peerScript, models)
 }
 
 func binaryFigures() []figure.Figure {
 	return []figure.Figure{
 		figure.Goal("binary_size", "MB", 1, "<=", 160), figure.Goal("start_ms", "ms", 0, "<=", 1500),
-		figure.Info("start_verify_ms", "ms", 0), figure.Info("verify_rss", "MB", 0),
+		figure.Info("start_verify_ms", "ms", 0), figure.Goal("verify_rss", "MB", 0, "<=", 350),
 	}
 }
 
