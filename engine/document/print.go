@@ -154,10 +154,16 @@ func (c *printCheck) addSheet(ctx context.Context, to *side, s *sheet) error {
 		}
 	}
 	for _, p := range s.printedLines() {
-		if c.d.needsCaption(p) {
-			if err := s.readCaption(ctx, p.line); err != nil {
-				return err
-			}
+		if !c.d.needsCaption(p) {
+			continue
+		}
+		above, err := s.readCaption(ctx, p.line)
+		if above != nil && err == nil && !newPrintedLine(s, above).isCaption && above.isOtherScriptOf(p.line) &&
+			(c.d.mayHoldName(&p, fieldSurname) || c.d.mayHoldName(&p, fieldGiven)) {
+			_, err = s.readCaption(ctx, above)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
@@ -282,15 +288,15 @@ func (l *line) isNumeric() bool {
 	return l.skimScore >= 0.85 && n >= 4 && len(l.skimmed) >= 6 && 3*n >= len(l.skimmed) && !looksLikeMRZ(l.skimmed)
 }
 
-// readCaption reads the line in the position of a value's caption.
-func (s *sheet) readCaption(ctx context.Context, value *line) error {
+// readCaption reads the line in the position of a value's caption, and returns it. It is nil if there is none.
+func (s *sheet) readCaption(ctx context.Context, value *line) (*line, error) {
 	nearest := slices.MinFunc(s.lines, func(a, b *line) int {
 		return cmp.Compare(a.frame.captionDistance(value.frame), b.frame.captionDistance(value.frame))
 	})
 	if math.IsInf(nearest.frame.captionDistance(value.frame), 1) {
-		return nil
+		return nil, nil
 	}
-	return s.read(ctx, nearest, 1)
+	return nearest, s.read(ctx, nearest, 1)
 }
 
 // rankedLine is a line with its resemblance to the search text, from 0 to 1.

@@ -202,12 +202,24 @@ func (d *Document) hasNamesInPlace(lines []printedLine) bool {
 			return !d.MRZ.Fields.NameTruncated // The MRZ may have had no room for it.
 		}
 		return slices.ContainsFunc(d.findField(field, lines).lines, func(l *printedLine) bool {
-			return l.caption == field && slices.ContainsFunc(dates, func(date *printedLine) bool {
+			return (l.caption == field || l.isCaptionedAcross(field, lines)) && slices.ContainsFunc(dates, func(date *printedLine) bool {
 				return date.sheet == l.sheet && l.short >= leastSize*date.short
 			})
 		})
 	}
 	return inPlace(fieldSurname) && inPlace(fieldGiven)
+}
+
+// isOtherScriptOf reports whether l is where issuers print a name in their own script: just above its Latin form.
+func (l *line) isOtherScriptOf(name *line) bool { return l.frame.isAbove(name.frame, 2) }
+
+// isCaptionedAcross reports whether a name is under its caption, with its form in another script between them.
+func (l *printedLine) isCaptionedAcross(field string, lines []printedLine) bool {
+	return l.caption == "" && slices.ContainsFunc(l.sheet.lines, func(between *line) bool {
+		return len(between.readings) > 0 && between.isOtherScriptOf(l.line) && slices.ContainsFunc(lines, func(c printedLine) bool {
+			return c.sheet == l.sheet && c.isCaption && c.caption == field && !math.IsInf(c.frame.captionDistance(between.frame), 1)
+		})
+	})
 }
 
 // nameGap is the maximum distance from the surname to the given names, in line heights. A caption and a line
