@@ -51,14 +51,17 @@ type Config struct {
 	DryRun bool
 	// Cache is nil except in tests.
 	Cache Cache
+	// Loaded is called when a model's file has been read and copied. It may be nil.
+	Loaded func()
 }
 
 // Runtime schedules inferences on CPU cores and GPUs. It is safe for concurrent use.
 type Runtime struct {
-	workers *workerPool
-	onLost  func(device string, cause error)
-	dryRun  bool
-	cache   Cache
+	workers  *workerPool
+	onLost   func(device string, cause error)
+	dryRun   bool
+	cache    Cache
+	onLoaded func()
 
 	samples       func(pack.Task) ([]*picture.Picture, error)
 	skipPlacement bool
@@ -73,7 +76,8 @@ type Runtime struct {
 	shared map[string]*sharedSession
 }
 
-// process tracks the library, whose state is process-wide. It is loaded once and stays loaded until exit.
+// process tracks the library, whose state is process-wide. It is loaded once and stays loaded until exit. Its lock is also
+// held while a model is loaded.
 var process struct {
 	sync.Mutex
 	loaded bool
@@ -86,7 +90,7 @@ func Open(c Config) (*Runtime, error) {
 		count = runtime.GOMAXPROCS(0)
 	}
 	r := &Runtime{workers: &workerPool{count: count, shares: newFairShare(), now: time.Now}, onLost: c.Lost, shared: map[string]*sharedSession{}}
-	r.dryRun, r.cache = c.DryRun, c.Cache
+	r.dryRun, r.cache, r.onLoaded = c.DryRun, c.Cache, c.Loaded
 	r.samples, r.skipPlacement, r.onPlaced, r.now = c.Samples, c.SkipPlacement, c.Placed, c.Now
 	if r.now == nil {
 		r.now = time.Now
@@ -126,6 +130,9 @@ func Open(c Config) (*Runtime, error) {
 	ort.SetSharedLibraryPath(path)
 	if err := ort.InitializeEnvironment(ort.WithLogLevelError()); err != nil {
 		return nil, fmt.Errorf("%w: %s on libc %s: %v", ErrRuntime, c.Runtime.SOName, LibcVersion(), err)
+	}
+	if err := shareArena(); err != nil {
+		return nil, fmt.Errorf("%w: %v", ErrRuntime, err)
 	}
 	process.loaded = true
 	return r, nil

@@ -11,8 +11,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"unsafe"
 
 	"github.com/klauspost/compress/zstd"
+	"golang.org/x/sys/unix"
 )
 
 //go:embed built/libonnxruntime.so.zst
@@ -100,6 +103,16 @@ func (a Asset) Open() ([]byte, error) {
 		}
 	}
 	return verified(string(a), b)
+}
+
+// Release lets the system unmap the largest embedded files, which are needed only while they are loaded. They stay valid: the
+// next use reads them from the program's file again.
+func Release() {
+	page := os.Getpagesize()
+	for _, b := range [][]byte{defaultPack, libonnxruntime} {
+		b = b[min(len(b), int(-uintptr(unsafe.Pointer(unsafe.SliceData(b)))%uintptr(page))):]
+		_ = unix.Madvise(b[:len(b)/page*page], unix.MADV_DONTNEED) // only an optimisation
+	}
 }
 
 // verified returns b if it has the hash that the build recorded for name.

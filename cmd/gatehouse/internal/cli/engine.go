@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"runtime/debug"
 	"strings"
 	"sync"
 
@@ -25,7 +26,10 @@ func (c *Call) OpenEngine() (*engine.Engine, error) {
 		return nil, err
 	}
 	e, err := engine.Open(config)
-	if err == nil && len(config.Runtime.Devices) > 0 {
+	hasGPU := len(config.Runtime.Devices) > 0
+	assets.Release()
+	debug.FreeOSMemory() // of the runtime's library, which would otherwise let the heap grow by twice its size
+	if err == nil && hasGPU {
 		err = e.Warm() // report an unusable GPU instead of falling back to the CPU
 	}
 	return e, err
@@ -125,7 +129,7 @@ func withRemedy(err error, remedy string) error {
 }
 
 func (c *Call) loadRuntimeConfig() (onnx.Config, error) {
-	cfg := onnx.Config{Workers: c.Workers, Cache: c.Build.Inferences}
+	cfg := onnx.Config{Workers: c.Workers, Cache: c.Build.Inferences, Loaded: assets.Release}
 	for _, l := range []struct {
 		asset assets.Asset
 		name  string

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/engine/pack"
 )
 
 func VerifyCommand() cli.Command {
@@ -110,6 +111,11 @@ func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, _ []string) error {
 		return err
 	}
 	defer e.Close()
+	for _, n := range e.Networks() {
+		if n.Model.Task == pack.FaceEmbed { // Their load takes most memory, so it comes before the pictures take theirs.
+			go n.Warm() // The verification reports any error.
+		}
+	}
 	verifier := measurement.New(e, rules, time.Now).WithTrust(trusted)
 	if acceptSpecimens {
 		verifier = verifier.WithSpecimenWaiver()
