@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 
 	bolt "go.etcd.io/bbolt"
+	"golang.org/x/sys/unix"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
@@ -32,6 +33,16 @@ const Format = 1
 // mmapSize is the address space to map, more than any file needs. bbolt cannot grow the mapping while a
 // snapshot is being read, so every write would wait for that reader. The mapping uses no memory.
 const mmapSize = 64 << 30
+
+// mappingSize returns how much to map at first. Under a limit on the address space it leaves most of that to the rest of
+// the program; a larger file is mapped all the same.
+func mappingSize() int {
+	var limit unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_AS, &limit) != nil {
+		return mmapSize
+	}
+	return int(min(limit.Cur/8, mmapSize))
+}
 
 // maxPending is the maximum number of entries per commit. The value is based on etcd's and on our
 // measurements.
@@ -145,7 +156,10 @@ func openFile(path string) (db *bolt.DB, err error) {
 	defer recoverAsDamage(&err)() // catches damage that Inspect missed
 	// Use a map for the freelist, because an array costs seconds in a large file. commit decides whether it
 	// is written. Only this process should hold the file lock, so there is no point in waiting for it.
-	db, err = bolt.Open(path, 0o600, &bolt.Options{FreelistType: bolt.FreelistMapType, NoFreelistSync: true, Timeout: 1e9, InitialMmapSize: mmapSize})
+	db, err = bolt.Open(path, 0o600, &bolt.Options{FreelistType: bolt.FreelistMapType, NoFreelistSync: true, Timeout: 1e9, InitialMmapSize: mappingSize()})
+	if errors.Is(err, unix.ENOMEM) {
+		return nil, fmt.Errorf("%w: the file does not fit into the address space; raise its limit (LimitAS in the unit, or ulimit -v)", err)
+	}
 	if err != nil {
 		return nil, err
 	}

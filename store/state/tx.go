@@ -132,7 +132,11 @@ func newRows(tx *bolt.Tx) (*tableReader, error) {
 		if b == nil {
 			return nil, fmt.Errorf("%w: table %s is missing", ErrUnusable, t.name())
 		}
-		b.FillPercent = fillPercent
+		switch t {
+		case blobs, tiered, references, metadata, replays: // Their keys are hashes, so both halves of a page fill again.
+		default:
+			b.FillPercent = fillPercent
+		}
 		r.buckets[t] = b
 	}
 	return r, nil

@@ -1,7 +1,6 @@
 package proposal
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 
@@ -12,15 +11,12 @@ import (
 
 // AddCommitments adds to an event cryptographic commitments to the non-empty values, which the log must not
 // show. Their openings are encrypted with the subject's key.
-func (p *Proposer) AddCommitments(e *command.Event, u *keys.Subject, tenant string, values ...audit.Opening) error {
-	opened, err := p.AddDetachedCommitments(e, tenant, values...)
+func (b *Backend) AddCommitments(e *command.Event, u *keys.Subject, tenant string, values ...audit.Opening) error {
+	opened, err := b.AddDetachedCommitments(e, tenant, values...)
 	if err != nil {
 		return err
 	}
-	b, err := json.Marshal(opened)
-	if err == nil {
-		e.Openings, err = u.Seal(keys.FieldLocation{Table: "openings", Field: e.Action, Row: e.ObjectId, Version: 1}, b)
-	}
+	e.Openings, err = b.SealCompact(u, keys.FieldLocation{Table: "openings", Field: e.Action, Row: e.ObjectId, Version: 1}, opened)
 	return err
 }
 

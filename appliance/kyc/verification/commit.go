@@ -96,7 +96,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	if cmd.Alerts, err = r.Screening.AlertRecords(u, row.Id); err != nil {
 		return err
 	}
-	if cmd.Result.Summary, err = records.SealJSON(u, records.Place("results", "summary", row.Id), d); err != nil {
+	if cmd.Result.Summary, err = p.store.SealCompact(u, records.Place("results", "summary", row.Id), d); err != nil {
 		return err
 	}
 	detail := records.Detail{Document: r.Document, Face: &r.Face, Likeness: r.Likeness, Screening: r.Screening, Print: r.Print,
@@ -104,7 +104,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	for in, pages := range r.Outlines {
 		detail.Outlines[state.EvidenceIn(row, slotOf(in)).GetId()] = pages
 	}
-	if cmd.Result.Detail, err = records.SealJSON(u, records.Place("results", "detail", row.Id), detail); err != nil {
+	if cmd.Result.Detail, err = p.store.SealCompact(u, records.Place("results", "detail", row.Id), detail); err != nil {
 		return err
 	}
 	before := &records.History{}

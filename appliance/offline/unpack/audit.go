@@ -7,6 +7,7 @@ import (
 	"path"
 	"strings"
 
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/tenantfile"
@@ -48,7 +49,7 @@ func (u *unpacker) addOpenings(file string, leaf tenantfile.Leaf, sealed []byte)
 	if err != nil || key == nil {
 		return err
 	}
-	plain, err := key.Open(records.Place("openings", string(e.Action), e.Object.ID), sealed)
+	plain, err := proposal.OpenCompact(key, records.Place("openings", string(e.Action), e.Object.ID), sealed)
 	if err != nil {
 		return u.reportUnreadable(file, fmt.Errorf("event %d: %w", leaf.Seq, err))
 	}

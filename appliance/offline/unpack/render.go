@@ -15,6 +15,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -179,7 +180,11 @@ func (x *renderer) addSealed(out map[string]any, f sealedField, sealed []byte) {
 		if x.key == nil { // an erasure had not reached it yet
 			return
 		}
-		open = x.key.Open
+		if open = x.key.Open; f.encoding == asJSON {
+			open = func(at keys.FieldLocation, sealed []byte) ([]byte, error) {
+				return proposal.OpenCompact(x.key, at, sealed)
+			}
+		}
 	}
 	plain, err := open(f.place, sealed)
 	if err != nil {

@@ -328,7 +328,7 @@ func (s *Service) decryptOpenings(tenant, log string, leaf *audit.Leaf) ([]audit
 	if err != nil {
 		return nil, err
 	}
-	b, err := subject.Open(keys.FieldLocation{Table: "openings", Field: string(leaf.Action), Row: leaf.Object.ID, Version: 1}, sealed)
+	b, err := proposal.OpenCompact(subject, keys.FieldLocation{Table: "openings", Field: string(leaf.Action), Row: leaf.Object.ID, Version: 1}, sealed)
 	if err != nil {
 		return nil, fmt.Errorf("cannot decrypt the commitment openings of event %d: %w", leaf.Seq, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -17,7 +18,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,6 +27,8 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/cluster"
 	"gatehouse/cmd/eval/figure"
@@ -47,9 +49,12 @@ type Owner struct{ Tenant, Client string }
 // writers is the number of sessions that are decided at once, so that their commands interleave as on a busy node.
 const writers = 256
 
-// SummaryBytes and DetailBytes are the sizes of a decision's sealed data. The JSON of the verification in make run has
-// 4533 and 2817 bytes.
-const SummaryBytes, DetailBytes = 4600, 2900
+// SummaryBytes and DetailBytes are the sizes of a decision's compact data, and openingBytes that of its commitment openings,
+// as the node of 'make run' stores them for the approved passport.
+const SummaryBytes, DetailBytes, openingBytes = 600, 1000, 800
+
+// sealEvery is the number of customers after which full segments of the audit log are sealed. A node does that as they fill.
+const sealEvery = 1024
 
 // gcPercent is the GOGC value during the fill. The live heap is small, and the default of 100 took a tenth of
 // the time.
@@ -129,17 +134,22 @@ func fill(ctx context.Context, progress io.Writer, data string, by Owner, outcom
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	sealing, stop := context.WithCancel(ctx)
 	var beside sync.WaitGroup
-	beside.Go(func() { seals.Run(sealing) })
 	beside.Go(func() {
 		for process.Sleep(sealing, AnchorEvery) {
 			_ = Tick(sealing, d.acts) // it is repeated at the end
 		}
 	})
 	var done atomic.Int64
-	err = figure.Each(ctx, progress, "customers", customers, writers, func(ctx context.Context, _ int) error {
+	var one sync.Mutex
+	err = figure.Each(ctx, progress, "customers", customers, writers, func(ctx context.Context, i int) error {
 		err := d.runCustomer(ctx, visits)
 		if err == nil {
 			done.Add(int64(visits))
+		}
+		if err == nil && i%sealEvery == sealEvery-1 {
+			one.Lock()
+			defer one.Unlock()
+			err = seals.Seal(ctx)
 		}
 		return err
 	})
@@ -267,20 +277,15 @@ func (d *decider) runSession(ctx context.Context, kind, person string, u *keys.S
 	return err
 }
 
-// openingBytes is the JSON size of the commitment openings for a passport's eight fields.
-const openingBytes = 800
+// filler returns a text that compresses to about n bytes.
+func filler(t *Generator, n int) string { return base64.StdEncoding.EncodeToString(t.Bytes(n)) }
 
 // decision builds a decision with its result and its template.
 func (d *decider) decision(t *Generator, u *keys.Subject, one string) (*command.Complete, error) {
-	summary, err := json.Marshal(records.Decision{Outcome: d.outcome, Reasons: []records.Reason{{Rule: "specimen",
-		Signal: "face.match", Outcome: d.outcome, Text: strings.Repeat("as long as one ", SummaryBytes/15-10)}}, Rules: t.Policy})
-	if err != nil {
-		return nil, err
-	}
-	detail, err := json.Marshal(map[string]string{"document": strings.Repeat("as long as one ", DetailBytes/15)})
-	if err != nil {
-		return nil, err
-	}
+	const around = 100 // bytes beside the filler, with its code table
+	summary := records.Decision{Outcome: d.outcome, Reasons: []records.Reason{{Rule: "specimen",
+		Signal: "face.match", Outcome: d.outcome, Text: filler(t, SummaryBytes-around)}}, Rules: t.Policy}
+	detail := map[string]string{"filler": filler(t, DetailBytes-around/2)}
 	vector := make([]float32, rig.Dimension)
 	var sum float64
 	for i := range vector {
@@ -301,10 +306,15 @@ func (d *decider) decision(t *Generator, u *keys.Subject, one string) (*command.
 	at := func(field string) keys.FieldLocation {
 		return keys.FieldLocation{Table: "results", Field: field, Row: one, Version: 1}
 	}
-	if c.Result.Summary, err = u.Seal(at("summary"), summary); err != nil {
+	b := proposal.Backend{State: d.State}
+	var err error
+	if c.Result.Summary, err = b.SealCompact(u, at("summary"), summary); err != nil {
 		return nil, err
 	}
-	if c.Result.Detail, err = u.Seal(at("detail"), detail); err != nil {
+	if c.Result.Detail, err = b.SealCompact(u, at("detail"), detail); err != nil {
+		return nil, err
+	}
+	if c.Identity, err = screening.SealIdentities(u, one, match.Query{Names: []string{filler(t, 40)}}); err != nil {
 		return nil, err
 	}
 	c.Template.Sealed, err = u.Seal(faces.TemplatePlace(d.model, one), faces.EncodeVector(vector))

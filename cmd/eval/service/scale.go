@@ -32,10 +32,10 @@ type scaleRun struct {
 const (
 	usualSessions = 1_000_000 // the size that the goals apply to
 	mostSessions  = 10_000_000
-	// spacePerSession is the disk space for one session: 14 kB of state, again on the other node and in the
-	// disk test file; 3 kB of gallery snapshot, twice while it is written; 1.5 kB of audit segments on both
+	// spacePerSession is the disk space for one session: 8 kB of state, again on the other node and in the
+	// disk test file; 0.4 kB of gallery snapshot, twice while it is written; 1.6 kB of audit segments on both
 	// nodes; and some Raft log.
-	spacePerSession = 56_000
+	spacePerSession = 32_000
 	roomMore        = 2 << 30
 )
 
@@ -128,7 +128,8 @@ func (s *scaleRun) saveInventory() error {
 func gigabytes(bytes int64) string { return fmt.Sprintf("%.2f GB", float64(bytes)/1e9) }
 
 func (s *scaleRun) makeFigures() []figure.Figure {
-	return []figure.Figure{figure.Info(s.sized("scale_1m_state_gb"), "GB", 2), figure.Info(s.sized("scale_1m_segments_gb"), "GB", 2)}
+	return []figure.Figure{figure.Info(s.sized("scale_1m_state_gb"), "GB", 2), figure.Info(s.sized("scale_1m_segments_gb"), "GB", 2),
+		s.within("scale_1m_state_per_session", "kB", 1, "<=", 8)}
 }
 
 // make creates a data directory with the real program, and fills it with decided sessions using the product's
@@ -147,6 +148,9 @@ func (s *scaleRun) make(ctx context.Context) error {
 		}
 		t.Add(p.what, gigabytes(size))
 		s.Measure(s.sized(p.figure), float64(size)/1e9)
+		if p.path == "state.db" {
+			s.Measure(s.sized("scale_1m_state_per_session"), float64(size)/1e3/float64(s.sessions))
+		}
 	}
 	s.Table(t)
 	return nil

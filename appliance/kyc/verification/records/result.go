@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
@@ -96,7 +97,7 @@ func Outcome(o ruleset.Outcome) string {
 
 // OpenDecision decrypts the decision of a result.
 func OpenDecision(u *keys.Subject, row *command.Session, r *command.Result) (*Decision, error) {
-	b, err := u.Open(Place("results", "summary", row.Id), r.Summary)
+	b, err := proposal.OpenCompact(u, Place("results", "summary", row.Id), r.Summary)
 	if err != nil {
 		return nil, DamagedError(err, "the result of session "+row.Id)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -32,9 +33,9 @@ func SealJSON(u *keys.Subject, at keys.FieldLocation, v any) ([]byte, error) {
 	return u.Seal(at, b)
 }
 
-// OpenJSON decrypts what SealJSON returned into v.
+// OpenJSON decrypts what SealJSON or SealCompact returned into v.
 func OpenJSON(u *keys.Subject, at keys.FieldLocation, sealed []byte, v any) error {
-	b, err := u.Open(at, sealed)
+	b, err := proposal.OpenCompact(u, at, sealed)
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func (s *Service) Result(ctx context.Context, c access.Caller, session string) (
 	if err != nil {
 		return nil, err
 	}
-	b, err := u.Open(records.Place("results", "detail", row.Id), result.Detail)
+	b, err := proposal.OpenCompact(u, records.Place("results", "detail", row.Id), result.Detail)
 	if err != nil {
 		return nil, records.DamagedError(err, "the result of session "+row.Id)
 	}

@@ -1,0 +1,90 @@
+package proposal
+
+import (
+	"bytes"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strconv"
+
+	"github.com/klauspost/compress/flate"
+
+	"gatehouse/store/keys"
+)
+
+// compactDictionary holds the names and phrases that results repeat. It is part of the format (store/state/FORMAT.md), so it
+// must never change: a better one needs another mark.
+//
+//go:embed compact-1.dict
+var compactDictionary []byte
+
+const (
+	// compactMark is the first byte of compact JSON. No JSON text begins with it.
+	compactMark = 1
+	// sinceCompact is the command version from which every member can read compact JSON.
+	sinceCompact = 6
+	// maxExpanded is far above any result. It bounds what an imported row can make a node allocate.
+	maxExpanded = 16 << 20
+)
+
+// SealCompact encrypts v as JSON under a subject's key, in a sixth of its size if the cluster's version allows. It is for what
+// every session stores. OpenCompact reads it.
+func (b *Backend) SealCompact(u *keys.Subject, at keys.FieldLocation, v any) ([]byte, error) {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return nil, err
+	}
+	version, err := b.State.ActiveVersion()
+	if err == nil && version >= sinceCompact {
+		text, err = compact(text)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return u.Seal(at, text)
+}
+
+func compact(text []byte) ([]byte, error) {
+	// The models compute in float32, so further digits mean nothing, and they do not compress. Texts are matched to skip them.
+	text = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\d+\.\d{10,}(?:e-?\d+)?`).ReplaceAllFunc(text, func(token []byte) []byte {
+		if v, err := strconv.ParseFloat(string(token), 32); err == nil {
+			return strconv.AppendFloat(nil, v, 'g', -1, 32)
+		}
+		return token
+	})
+	out := bytes.NewBuffer([]byte{compactMark})
+	w, err := flate.NewWriterDict(out, flate.BestCompression, compactDictionary)
+	if err != nil {
+		return nil, err
+	}
+	_, err = w.Write(text)
+	err = errors.Join(err, w.Close())
+	return out.Bytes(), err
+}
+
+// OpenCompact decrypts JSON under a subject's key, whether or not it is compact.
+func OpenCompact(u *keys.Subject, at keys.FieldLocation, sealed []byte) ([]byte, error) {
+	b, err := u.Open(at, sealed)
+	if err != nil {
+		return nil, err
+	}
+	return expand(b)
+}
+
+func expand(b []byte) ([]byte, error) {
+	if len(b) == 0 || b[0] != compactMark {
+		return b, nil
+	}
+	defer clear(b)
+	text, err := io.ReadAll(io.LimitReader(flate.NewReaderDict(bytes.NewReader(b[1:]), compactDictionary), maxExpanded+1))
+	if err == nil && len(text) > maxExpanded {
+		err = fmt.Errorf("it has more than %d bytes", maxExpanded)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("expanding compact JSON: %w", err)
+	}
+	return text, nil
+}
