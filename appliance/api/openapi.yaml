@@ -5158,7 +5158,7 @@ paths:
       x-handler: [own-body]
       x-client: {name: VerifyGallery, long: true, note: "It waits for the answer until ctx ends."}
       tags: [galleries]
-      summary: Compare the galleries with the templates, bit for bit
+      summary: Compare the galleries with the stored templates
       description: |
         Decrypts every stored template. This takes some tens of seconds for a million
         templates; the answer comes at the end, within ten minutes.

@@ -820,7 +820,7 @@ func (c *Client) Gallery(ctx context.Context) (*api.Gallery, error) {
 	return doJSON[api.Gallery](ctx, c, request{method: http.MethodGet, path: []string{"v1", "gallery"}})
 }
 
-// VerifyGallery calls POST /v1/gallery/verify: Compare the galleries with the templates, bit for bit.
+// VerifyGallery calls POST /v1/gallery/verify: Compare the galleries with the stored templates.
 // It waits for the answer until ctx ends.
 func (c *Client) VerifyGallery(ctx context.Context, key string) (*api.GalleryReport, error) {
 	return doJSON[api.GalleryReport](ctx, c, request{method: http.MethodPost, path: []string{"v1", "gallery", "verify"}, long: true}.withKey(key))

@@ -118,7 +118,7 @@ var lists = []string{state.FaceListSubjects, state.FaceListBlocklist}
 
 func (w *world) file(tenant, list string) string { return filepath.Join(w.dir, tenant+"."+list) }
 
-// whole checks that a tenant's gallery matches its state bit for bit.
+// whole checks that a tenant's gallery matches its state.
 func (k *testManager) whole(t testing.TB, tenant string, subjects, blocklist int) {
 	t.Helper()
 	r, err := k.Verify(context.Background(), tenant)

@@ -230,7 +230,7 @@ type ServerInterface interface {
 	// RebuildGallery Rebuild the galleries, or the graph of the subjects
 	// (POST /v1/gallery/rebuild)
 	RebuildGallery(w http.ResponseWriter, r *http.Request, params RebuildGalleryParams)
-	// VerifyGallery Compare the galleries with the templates, bit for bit
+	// VerifyGallery Compare the galleries with the stored templates
 	// (POST /v1/gallery/verify)
 	VerifyGallery(w http.ResponseWriter, r *http.Request, params VerifyGalleryParams)
 	// CheckGoLive What is left to do before the first real customer
