@@ -34,10 +34,10 @@ type output struct {
 // packed reports whether assets.go embeds a compressed copy of the output.
 func (o *output) packed() bool {
 	switch o.name {
-	case "libonnxruntime.so", "libstdc++.so.6", "libpdfium.so", "THIRD_PARTY.txt":
+	case "libonnxruntime.so", "libstdc++.so.6", "libpdfium.so", "libde265.so.0", "libdav1d.so.7", "libopenjp2.so.7", "THIRD_PARTY.txt":
 		return true
 	}
-	return false
+	return strings.HasPrefix(o.name, "fonts/")
 }
 
 // text reports whether the parts are joined under headings. Any other output consists of exactly one part.

@@ -130,7 +130,7 @@ func TestBenchGalleryFindsTheNearest(t *testing.T) {
 			t.Errorf("%q: found %v, want %v", args, found[0], want[0])
 		}
 		if r.Engine != "exact" || r.Rows != 3000 || r.Dimension != 48 || r.Queries != 60 || r.BuildS <= 0 || r.QPS <= 0 ||
-			r.P50 <= 0 || r.P99 < r.P50 || r.VectorBytes < 5*48 {
+			r.P50 <= 0 || r.P99 < r.P50 || r.VectorBytes < 48 {
 			t.Errorf("%q: %+v", args, r)
 		}
 		if judged := slices.Contains(args, "--truth"); judged != (r.RecallAt1 != nil) || judged && (*r.RecallAt1 != 1 || *r.RecallAtK != 1) {

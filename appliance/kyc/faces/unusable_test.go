@@ -81,7 +81,7 @@ func TestUnusableSnapshot(t *testing.T) {
 				t.Fatal(err)
 			}
 			k := w.loaded()
-			k.whole(t, home, 1100, 10)
+			k.whole(t, home, 3700, 10)
 			k.whole(t, other, 280, 0)
 			if !strings.Contains(k.log.String(), unusable) || strings.Count(k.log.String(), "tenant="+home) != 1 ||
 				strings.Contains(k.log.String(), "tenant="+other) {

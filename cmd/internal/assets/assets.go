@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"unsafe"
 
 	"github.com/klauspost/compress/zstd"
@@ -27,13 +28,13 @@ var libstdcxx []byte
 //go:embed built/libgcc_s.so.1
 var libgcc []byte
 
-//go:embed built/libde265.so.0
+//go:embed built/libde265.so.0.zst
 var libde265 []byte
 
-//go:embed built/libdav1d.so.7
+//go:embed built/libdav1d.so.7.zst
 var libdav1d []byte
 
-//go:embed built/libopenjp2.so.7
+//go:embed built/libopenjp2.so.7.zst
 var libopenjp2 []byte
 
 //go:embed built/libpdfium.so.zst
@@ -91,18 +92,24 @@ const (
 // Open returns the contents of an embedded file, which must not be modified. It returns ErrAsset if they do
 // not match the hash recorded by the build.
 func (a Asset) Open() ([]byte, error) {
-	b := a.Bytes()
 	if a.isCompressed() {
-		r, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
-		if err != nil {
-			return nil, err
-		}
-		defer r.Close()
-		if b, err = r.DecodeAll(b, nil); err != nil {
-			return nil, fmt.Errorf("%s %w", a, ErrAsset)
-		}
+		return unpacked(string(a), a.Bytes())
 	}
-	return verified(string(a), b)
+	return verified(string(a), a.Bytes())
+}
+
+// unpacked is like verified for a compressed file.
+func unpacked(name string, packed []byte) ([]byte, error) {
+	r, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	b, err := r.DecodeAll(packed, nil)
+	if err != nil {
+		return nil, fmt.Errorf("%s %w", name, ErrAsset)
+	}
+	return verified(name, b)
 }
 
 // Release lets the system unmap the largest embedded files, which are needed only while they are loaded. They stay valid: the
@@ -127,9 +134,9 @@ func verified(name string, b []byte) ([]byte, error) {
 	return b, nil
 }
 
-// isCompressed reports whether the asset is embedded with zstd, at about a quarter of its size.
+// isCompressed reports whether the asset is embedded with zstd, at about a third of its size.
 func (a Asset) isCompressed() bool {
-	return a == ONNXRuntime || a == LibStdCxx || a == LibPDFium || a == ThirdParty
+	return slices.Contains([]Asset{ONNXRuntime, LibStdCxx, LibPDFium, LibDe265, LibDav1d, LibOpenJP2, ThirdParty}, a)
 }
 
 // Bytes returns the embedded bytes without decompressing or verifying them. It is for files that carry their
