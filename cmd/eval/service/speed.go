@@ -24,7 +24,7 @@ type speedRun struct {
 	*figure.Report
 	rig.Options
 	one              *engine.Engine // with one worker
-	document, selfie string // files
+	document, selfie string         // files
 }
 
 // Speed compares a verification with one in Python, and measures the program's size, start and memory.
