@@ -23,7 +23,7 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 	for _, s := range c.nodes {
 		roots.AppendCertsFromPEM(readFile(t, s.CA))
 	}
-	if pins := does[api.CapturePins](t, first, "branch", "session", "pins"); pins.Url != first.Address+"/capture" || len(pins.Pins) != 1 {
+	if pins := does[api.CapturePins](t, first, "branch", "session", "pins"); pins.Url != first.Address+"/capture" || len(pins.Pins) != 2 { // its own and the CA's
 		t.Errorf("%+v", pins)
 	}
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}

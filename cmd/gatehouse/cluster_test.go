@@ -460,13 +460,12 @@ func TestTwoNodes(t *testing.T) {
 	s.stop(t)
 }
 
-// learns checks that the profile comes to trust the other node, and fails over to it when the named one is
+// learns checks that the profile trusts the other node at once, learns its address, and fails over to it when the named one is
 // down.
 func (s *served) learns(t *testing.T, other string) {
 	t.Helper()
-	gatehouse(t, "status", "--profile", s.profile("admin"), "--server", other, "--json").fails(t, 1, "", "not trusted")
-	gatehouse(t, "cluster", "status", "--profile", s.profile("admin"))
 	succeed(t, "status", "--profile", s.profile("admin"), "--server", other)
+	gatehouse(t, "cluster", "status", "--profile", s.profile("admin"))
 	gone := strings.Replace(string(readFile(t, s.profile("admin"))), `"server": "`+s.Address, `"server": "https://`+testport.Reserve(t), 1)
 	saved(t, s.profile("alone"), []byte(gone))
 	succeed(t, "status", "--profile", s.profile("alone"))

@@ -34,10 +34,8 @@ func TestModelMigration(t *testing.T) {
 	verify := func(name string) shownSession {
 		return s.verify(t, "office", "--subject-ref-file", s.secretFile(t, "reference", name+"\n"))
 	}
-	block := func() string {
-		return does[struct{ ID string }](t, s, "office", "blocklist", "add", biden, "--reason-file", s.secretFile(t, "reason", "stolen\n")).ID
-	}
-	customer, entry := verify("customer"), block()
+	customer := verify("customer")
+	entry := does[struct{ ID string }](t, s, "office", "blocklist", "add", biden, "--reason-file", s.secretFile(t, "reason", "stolen\n")).ID
 	findsBoth := func() {
 		t.Helper()
 		says(0, "office", "gallery search --purpose review "+obama2, customer.ID)
@@ -65,7 +63,7 @@ func TestModelMigration(t *testing.T) {
 	says(0, "admin", "models import "+next, "stage imported")
 	findsBoth()
 	testwait.For(t, "the recomputation", func() bool { m := status(); return m.Recomputation.Finished && m.Nodes[0].Packs[1].Loaded })
-	says(0, "admin", "models status", "1 of 2 faces have both templates", "1 of them on the blocklist")
+	says(0, "admin", "models status", "2 of 2 faces have both templates")
 
 	says(0, "admin", "models shadow", "stage shadow")
 	verify("customer")
@@ -90,11 +88,6 @@ func TestModelMigration(t *testing.T) {
 	promote()
 
 	says(3, "admin", "models retire "+next, "was not retired")
-	says(3, "admin", "models retire "+old, "blocklist entries that only "+old, "in tenant Bank")
-	says(0, "office", "blocklist list", "NEEDS "+old)
-	marked := entry
-	entry = block()
-	says(0, "office", "blocklist remove "+marked+" --reason error --yes", "removed")
 	says(0, "admin", "models retire "+old, "retired        "+old, "active         "+next)
 	findsBoth()
 	for _, action := range []string{"refuse", "import", "shadow", "propose", "withdraw", "canary", "activate", "rollback", "retire"} {

@@ -41,6 +41,7 @@ var reportedAs = map[string]string{
 
 	"meta/ring": "keys_kept", "meta/rotate_keys": "keys_kept", "meta/renewal": "keys_kept", "meta/final": "keys_kept", "meta/authority": "keys_kept",
 	"meta/backup": "backup_kept", "meta/second_backup": "backup_kept", "meta/retired_backups": "backup_kept", "meta/backup_proposal": "",
+	"meta/api_authority": "keys_kept", "meta/seal_policy": "cluster_kept",
 	"meta/standbys": "backup_kept", "meta/fence": "backup_kept",
 	"meta/active_version": "cluster_kept", "meta/setup_code": "cluster_kept", "meta/epoch": "audit_log_kept",
 	"meta/recomputed": erasureKinds,
