@@ -16,6 +16,7 @@ longest="./appliance ./cmd/gatehouse ./appliance/web/console ./appliance/web/res
 tools="./cmd/eval/... ./cmd/chaos/..."
 # These take minutes with the race detector, so they are left to 'make chaos'.
 slow="./appliance/web/rest ./appliance/web/console ./appliance/ops/keyrotation ./appliance/kyc/verification/measurement
+	./appliance/kyc/faces ./appliance/kyc/models/packs ./appliance/ops/auditlog ./store/state
 	./engine ./engine/document ./engine/picture ./store/audit ./store/audit/index ./store/audit/segment"
 
 lines() { printf '%s\n' "$@"; }
