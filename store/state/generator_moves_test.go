@@ -219,8 +219,8 @@ func (g *generator) sessionStep() {
 	}
 }
 
-// assignOpenCase makes sure of an assignment, which the random moves are too seldom allowed to make.
-func (g *generator) assignOpenCase() {
+// rareMoves makes sure of the commands that the random moves are too seldom allowed to make.
+func (g *generator) rareMoves() {
 	g.collected("ses_assigned")
 	g.ok(g.submit("ses_assigned"))
 	c := g.complete("ses_assigned", 1, state.InReview)
@@ -228,6 +228,13 @@ func (g *generator) assignOpenCase() {
 	p.Triage, p.Template = triage(2, time.Hour), nil // the run may have retired the template's pack
 	g.ok(g.with(c, p, p.Session, "sub_"+p.Session))
 	g.step(g.assign("ses_assigned", "cli_1", "cli_2"))
+
+	g.kept(periods(24, 24, 60))
+	g.step(g.keep("cli_1", &command.SetRetention{Periods: periods(36, 24, 60)}))
+	g.step(g.undoRetention("cli_1", 0))
+	for n := 0; n < 500 && g.accepted[command.Type_REMOVE_MEMBER] == 0; n++ {
+		g.clusterMove()
+	}
 }
 
 func (g *generator) caseMove() {

@@ -380,7 +380,7 @@ func TestGenerator(t *testing.T) {
 					} else if n == 1 {
 						fresh := newGenerator(t, 0)
 						fresh.kind, fresh.accepted = "", g.accepted
-						must(t, play(func() { fresh.found(command.Version); fresh.assignOpenCase() }))
+						must(t, play(func() { fresh.found(command.Version); fresh.rareMoves() }))
 					}
 					steps.Add(uint64(g.steps))
 					mu.Lock()
