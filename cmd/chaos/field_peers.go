@@ -225,7 +225,7 @@ func (t *trial) promoteStandby() {
 	}
 	t.office = s
 	for _, profile := range approvers() {
-		t.run("gatehouse standby approve --old-site stopped --profile " + profile + standbyData)
+		t.await(s, "gatehouse standby approve --old-site stopped --profile "+profile+standbyData, nil) // once it has read the newest keys
 	}
 	t.run("gatehouse standby promote" + standbyData)
 	t.run("gatehouse profile update --server " + s.url())
