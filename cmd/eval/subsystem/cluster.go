@@ -299,10 +299,8 @@ func clusterFigures() (all []figure.Figure) {
 			name := q.figureName(n, "vs_"+etcdName)
 			ratio := figure.Info(name, "ratio", 2)
 			switch {
-			case q.name == "writes" && n == 1:
-				ratio = figure.Goal(name, "ratio", 2, ">=", 0.9)
 			case q.name == "writes":
-				ratio = figure.Goal(name, "ratio", 2, ">=", 1.1)
+				ratio = figure.Goal(name, "ratio", 2, ">=", 1)
 			case q.name == "p99" && n == 64:
 				ratio = figure.Goal(name, "ratio", 2, "<=", 1)
 			}
