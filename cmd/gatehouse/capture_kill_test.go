@@ -23,7 +23,8 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 	for _, s := range c.nodes {
 		roots.AppendCertsFromPEM(readFile(t, s.CA))
 	}
-	if pins := does[api.CapturePins](t, first, "branch", "session", "pins"); pins.Url != first.Address+"/capture" || len(pins.Pins) != 2 { // its own and the CA's
+	pins := does[api.CapturePins](t, first, "branch", "session", "pins")
+	if pins.Url != first.Address+"/capture" || len(pins.Pins) != 2 { // its own and the CA's
 		t.Errorf("%+v", pins)
 	}
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
