@@ -99,8 +99,15 @@ func (m *Manager) vectorsOf(tenant, model string, dimension int) func(uint64) ([
 	}
 }
 
+// decryptedFaces holds what decryptTemplate has returned for each of some faces.
+type decryptedFaces struct {
+	enrolled []state.NumberedEnrolment
+	vectors  [][]float32
+	errs     []error
+}
+
 // decryptTemplates is decryptTemplate for many faces, on all workers.
-func (m *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedEnrolment) ([][]float32, []error) {
+func (m *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedEnrolment) decryptedFaces {
 	vectors, errs := make([][]float32, len(enrolled)), make([]error, len(enrolled))
 	var next atomic.Int64
 	work := func() {
@@ -121,12 +128,12 @@ func (m *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedE
 		}
 	}
 	var group sync.WaitGroup
-	for range min(m.Workers-1, (len(enrolled)-1)/decryptBatch) {
+	for range min(2*m.Workers-1, (len(enrolled)-1)/decryptBatch) { // two for each core, because one may wait for a page of the state
 		group.Go(work)
 	}
 	work()
 	group.Wait()
-	return vectors, errs
+	return decryptedFaces{enrolled, vectors, errs}
 }
 
 // decryptCommitted decrypts the templates of some faces without the state's lock. The committed rows may be outdated, and

@@ -1,12 +1,15 @@
 package faces
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"gatehouse/engine/gallery"
 	"gatehouse/store/keys"
@@ -209,25 +212,40 @@ func (m *Manager) catchUp(ctx context.Context, t *modelGalleries) error {
 		}
 		t.progress.total.Add(int64(c.count))
 	}
-	for before := t.enrolled; ctx.Err() == nil; before = t.enrolled {
-		page, err := state.Read(m.State, func(v *state.View) ([]state.NumberedEnrolment, error) {
-			return v.Enrolments(t.id, t.enrolled, batchSize)
-		})
-		if err != nil {
-			return err
+	// The next pages are decrypted while one is enrolled, which only one core can do.
+	pages := make(chan decryptedFaces, 1)
+	group, ctx := errgroup.WithContext(ctx)
+	after := t.enrolled
+	group.Go(func() error { defer close(pages); return m.decryptPages(ctx, t, after, pages) })
+	group.Go(func() error {
+		for page := range pages {
+			if err := m.enrolDecrypted(t, page, t.countLoaded); err != nil {
+				return err
+			}
 		}
-		if err := m.enrol(t, page, t.countLoaded); err != nil {
-			return err
-		}
-		if t.enrolled == before {
-			break
-		}
-	}
-	if ctx.Err() != nil {
-		return ctx.Err()
+		return nil
+	})
+	if err := group.Wait(); err != nil {
+		return err
 	}
 	_, err := m.syncLocked(t)
 	return err
+}
+
+// decryptPages sends the faces that were enrolled after a log index.
+func (m *Manager) decryptPages(ctx context.Context, t *modelGalleries, after uint64, pages chan<- decryptedFaces) error {
+	for ctx.Err() == nil {
+		page, err := state.Read(m.State, func(v *state.View) ([]state.NumberedEnrolment, error) { return v.Enrolments(t.id, after, batchSize) })
+		if err != nil || len(page) == 0 {
+			return cmp.Or(err, ctx.Err())
+		}
+		after = page[len(page)-1].Index
+		select {
+		case pages <- m.decryptTemplates(t, page):
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err()
 }
 
 // maxIndex is greater than the index of every log entry.

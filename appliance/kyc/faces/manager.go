@@ -46,6 +46,8 @@ type ManagerConfig struct {
 type Manager struct {
 	ManagerConfig
 
+	damaged atomic.Uint64 // templates that searches have taken out of the galleries
+
 	mu      sync.Mutex
 	tenants map[string]*tenant
 	loading context.CancelFunc // cancels the running load
@@ -360,7 +362,6 @@ var (
 	// ErrBusy means that another gallery task is running.
 	ErrBusy = errors.New("the gallery or its HNSW index is being built: wait until it is finished")
 
-	errRemoved     = errors.New("the template is no longer enrolled")
-	errSearchAgain = errors.New("the search has found a damaged template")
-	errSnapshot    = errors.New("the snapshot cannot be used")
+	errRemoved  = errors.New("the template is no longer enrolled")
+	errSnapshot = errors.New("the snapshot cannot be used")
 )

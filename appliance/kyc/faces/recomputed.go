@@ -47,7 +47,7 @@ func (m *Manager) addRecomputed(t *modelGalleries, list func(*state.View, string
 		page = slices.DeleteFunc(page, func(e state.NumberedEnrolment) bool {
 			return e.Index > until || !state.HasModel(e.Enrolment, t.model) || !t.missing.has(e.Index)
 		})
-		if err := m.enrol(t, page, nil); err != nil {
+		if err := m.enrol(t, page); err != nil {
 			return err
 		}
 	}
@@ -75,7 +75,7 @@ func (m *Manager) reviewMissing(t *modelGalleries, migration *command.Migration)
 		}); err != nil {
 			return err
 		}
-		if err := m.enrol(t, page, nil); err != nil {
+		if err := m.enrol(t, page); err != nil {
 			return err
 		}
 	}

@@ -137,11 +137,14 @@ func (m *Manager) Search(ctx context.Context, id string, probe Probe, q Query) (
 		if err != nil {
 			return nil, err
 		}
+		damaged := m.damaged.Load()
 		f, err := m.searchLists(ctx, id, all, probe, q)
-		if !errors.Is(err, gallery.ErrClosed) && !errors.Is(err, errSearchAgain) {
+		switch {
+		case m.damaged.Load() != damaged: // this search may have counted a face as compared that is gone from the gallery
+		case errors.Is(err, gallery.ErrClosed): // it was replaced by a rebuild, retired, or dropped; in the last case getGalleries fails next
+		default:
 			return f, err
 		}
-		// The gallery was replaced by a rebuild, retired, or dropped. In the last case getGalleries fails next.
 	}
 }
 
@@ -278,10 +281,11 @@ func (m *Manager) searchList(ctx context.Context, tenant string, g *galleryView,
 		query.Skip = func(number uint64) bool { return own != nil && own.faces[number] || only != nil && !only.has(number) }
 	}
 	found, err := g.lists[list].search(ctx, g.probe, query)
-	if d, ok := errors.AsType[*damagedError](err); ok { // as at a load, but the search has already counted the face as compared
+	if d, ok := errors.AsType[*damagedError](err); ok { // Search then starts again
 		m.Log.Error("a template cannot be used", "tenant", tenant, "of", d.id, "error", d.cause)
 		g.missing.add(d.number, list)
-		return nil, cmp.Or(g.lists[list].remove(d.number), errSearchAgain)
+		m.damaged.Add(1)
+		return nil, g.lists[list].remove(d.number)
 	}
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -90,10 +91,16 @@ func TestSnapshotOpensNoTemplate(t *testing.T) {
 	if got, _ := k.find(t, home, probe(6, 1), faces.Query{}); !one(got, session(6)) {
 		t.Errorf("found %v", got)
 	}
-	// The first search that needs the damaged template says that a face could not be compared.
-	if r, err := k.Search(t.Context(), home, probe(5, 1), faces.Query{K: 10}); err != nil || r.Subjects.Others != 1 {
-		t.Errorf("for the damaged face: %+v, %v", r, err)
+	// Every search that needs the damaged template says that a face could not be compared, whichever of them finds that out.
+	var searches sync.WaitGroup
+	for range 8 {
+		searches.Go(func() {
+			if r, err := k.Search(t.Context(), home, probe(5, 1), faces.Query{K: 10}); err != nil || r.Subjects.Others != 1 {
+				t.Errorf("for the damaged face: %+v, %v", r, err)
+			}
+		})
 	}
+	searches.Wait()
 	k.Drop()
 	// Without a snapshot, the templates are decrypted.
 	for _, list := range lists {

@@ -83,7 +83,7 @@ func (m *Manager) syncLocked(t *modelGalleries) (n syncPosition, err error) {
 		if err := m.applyRemovals(t, removed); err != nil {
 			return n, err
 		}
-		if err := m.enrol(t, append(enrolled, applied...), nil); err != nil {
+		if err := m.enrol(t, append(enrolled, applied...)); err != nil {
 			return n, err
 		}
 	}
@@ -122,20 +122,23 @@ func (m *Manager) applyRemovals(t *modelGalleries, removed []state.Removal) erro
 	return nil
 }
 
-// enrol decrypts templates in parallel and adds them in order. If progress is not nil, it is called for each.
-func (m *Manager) enrol(t *modelGalleries, enrolled []state.NumberedEnrolment, progress func()) error {
-	vectors, errs := m.decryptTemplates(t, enrolled)
-	for i, e := range enrolled {
-		switch v := vectors[i]; {
-		case errors.Is(errs[i], errRemoved): // its removal comes next
-		case errors.Is(errs[i], keys.ErrSealed):
-			return errs[i]
-		case errs[i] == nil && v == nil:
+// enrol decrypts templates in parallel and adds them in order.
+func (m *Manager) enrol(t *modelGalleries, enrolled []state.NumberedEnrolment) error {
+	return m.enrolDecrypted(t, m.decryptTemplates(t, enrolled), func() {})
+}
+
+// enrolDecrypted adds templates in order, and calls progress for each.
+func (m *Manager) enrolDecrypted(t *modelGalleries, d decryptedFaces, progress func()) error {
+	for i, e := range d.enrolled {
+		switch v, err := d.vectors[i], d.errs[i]; {
+		case errors.Is(err, errRemoved): // its removal comes next
+		case errors.Is(err, keys.ErrSealed):
+			return err
+		case err == nil && v == nil:
 			if !state.IsRetired(t.migration, e.Enrolment) {
 				t.missing.add(e.Index, listIndex(e.List))
 			}
 		default:
-			err := errs[i]
 			if err == nil {
 				err = t.lists[listIndex(e.List)].enrol(e.Index, gallery.Template{Model: t.model, Vector: v})
 				clear(v)
@@ -156,9 +159,7 @@ func (m *Manager) enrol(t *modelGalleries, enrolled []state.NumberedEnrolment, p
 			t.enrolled = max(t.enrolled, e.Index)
 			t.changes++
 		}
-		if progress != nil {
-			progress()
-		}
+		progress()
 	}
 	return nil
 }

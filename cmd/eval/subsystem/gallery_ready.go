@@ -43,7 +43,8 @@ func readyFigures(rows int) []figure.Figure {
 // ready measures how long a node waits for its galleries: when rebuilt from the state's sealed templates, and
 // when read from the encrypted snapshot and checked against the state.
 func (s *galleryRun) ready(ctx context.Context, rows int) error {
-	defer runtime.KeepAlive(appliance.Ballast()) // as in a node
+	defer runtime.KeepAlive(appliance.Ballast()) // this and the next are as in a node
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(appliance.MaxProcs()))
 	dir, err := s.TempDir()
 	if err != nil {
 		return err
@@ -83,7 +84,7 @@ func (s *galleryRun) ready(ctx context.Context, rows int) error {
 		b.manager.Drop()
 	}
 	t := figure.Table{Title: fmt.Sprintf("Loading %d templates at a start", rows), Head: []string{"from", "s"},
-		Note: "The files are in the page cache. The state is read along with the snapshot, to verify that they match."}
+		Note: "The files were just written, and are read from the page cache as far as it has kept them. The state is read along with the snapshot, to verify that they match."}
 	t.Add(fmt.Sprintf("sealed templates, on %.1f cores", cores), fmt.Sprintf("%.2f", rebuild.Seconds()))
 	t.Add("snapshot, median of 3", fmt.Sprintf("%.2f", figure.Median(reads)))
 	t.Add("writing the snapshot", fmt.Sprintf("%.2f", save.Seconds()))
