@@ -121,7 +121,7 @@ func (s *Standby) openDir(ctx context.Context) (err error) {
 	if err := datadir.Harden(); err != nil { // must run before any key is in memory
 		return err
 	}
-	if err := datadir.MarkMember(s.Data, s.file.SealFile, s.file.Cluster); err != nil {
+	if err := datadir.MarkMember(s.Data, cmp.Or(s.SealFile, s.file.SealFile), s.file.Cluster); err != nil {
 		s.Log.Warn("if this server loses its data directory, it will found a new cluster", "error", err)
 	}
 	if s.keys, err = keys.Open(s.Data, s.file.Cluster); err != nil {
