@@ -2,7 +2,6 @@ package state
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -107,11 +106,11 @@ func (s *State) ValidateSnapshot(path string) (index uint64, hash [32]byte, err 
 		err = Inspect(path)
 	}
 	if err != nil {
-		return 0, hash, fmt.Errorf("%w: %s: %v", ErrUnusable, path, err)
+		return 0, hash, wrapUnreadable(path, err)
 	}
 	db, err := openFile(path)
 	if err != nil {
-		return 0, hash, fmt.Errorf("%w: %s: %v", ErrUnusable, path, err)
+		return 0, hash, wrapUnreadable(path, err)
 	}
 	o := &State{db: db}
 	if err := errors.Join(o.load(), db.Close()); err != nil {

@@ -125,11 +125,11 @@ func open(path string, create bool, soon int64) (*State, error) {
 		err = Inspect(path)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %v", ErrUnusable, path, err)
+		return nil, wrapUnreadable(path, err)
 	}
 	db, err := openFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %v", ErrUnusable, path, err)
+		return nil, wrapUnreadable(path, err)
 	}
 	s := &State{path: path, db: db, lazySize: soon, budget: maxDeletedRows, decodeLeaf: audit.DecodeLeaf,
 		freelistLimit: maxFreelistPages, segments: segment.OpenStore(filepath.Join(filepath.Dir(path), "audit"))}
@@ -142,6 +142,15 @@ func open(path string, create bool, soon int64) (*State, error) {
 		return nil, wrapUnusable(path, err)
 	}
 	return s, nil
+}
+
+// wrapUnreadable explains why bbolt cannot open a file. A lack of address space says nothing about the file, and must
+// not make anybody replace it.
+func wrapUnreadable(path string, err error) error {
+	if errors.Is(err, unix.ENOMEM) {
+		return fmt.Errorf("%s does not fit into the address space: %w; raise its limit (LimitAS in the unit, or ulimit -v)", path, err)
+	}
+	return fmt.Errorf("%w: %s: %v", ErrUnusable, path, err)
 }
 
 // wrapUnusable adds the path to err and makes it match ErrUnusable.
@@ -157,9 +166,6 @@ func openFile(path string) (db *bolt.DB, err error) {
 	// Use a map for the freelist, because an array costs seconds in a large file. commit decides whether it
 	// is written. Only this process should hold the file lock, so there is no point in waiting for it.
 	db, err = bolt.Open(path, 0o600, &bolt.Options{FreelistType: bolt.FreelistMapType, NoFreelistSync: true, Timeout: 1e9, InitialMmapSize: mappingSize()})
-	if errors.Is(err, unix.ENOMEM) {
-		return nil, fmt.Errorf("%w: the file does not fit into the address space; raise its limit (LimitAS in the unit, or ulimit -v)", err)
-	}
 	if err != nil {
 		return nil, err
 	}
