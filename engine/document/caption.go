@@ -27,7 +27,7 @@ type printedLine struct {
 func newPrintedLine(s *sheet, l *line) printedLine {
 	p := printedLine{sheet: s, line: l, text: l.readings[0].text, score: l.readings[0].score}
 	for _, r := range l.readings {
-		if p.caption = captionOf(r.text); p.caption != "" {
+		if p.caption = r.caption; p.caption != "" {
 			p.isCaption = true
 			break
 		}

@@ -48,7 +48,7 @@ func at(x, y float64, text string) *line {
 }
 
 func lineIn(b box, right vec, text string) *line {
-	return &line{box: b, frame: pageRectOf(b, right), readings: []reading{{text: text, score: 1}}}
+	return &line{box: b, frame: pageRectOf(b, right), readings: []reading{{text: text, score: 1, caption: captionOf(text)}}}
 }
 
 // page is an upright sheet with these lines.

@@ -176,6 +176,8 @@ type reading struct {
 	// alternatives holds variants of text, each with one uncertain character replaced by the recogniser's
 	// second choice.
 	alternatives []string
+	// caption is the field that text names, if any.
+	caption string
 }
 
 const (

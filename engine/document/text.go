@@ -101,6 +101,7 @@ func (s *sheet) readWithCrop(ctx context.Context, l *line, c crop) error {
 	if err != nil {
 		return err
 	}
+	got.caption = captionOf(got.text)
 	l.readings = append(l.readings, got)
 	slices.SortStableFunc(l.readings, func(a, b reading) int { return cmp.Compare(b.score, a.score) })
 	return nil

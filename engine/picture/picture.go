@@ -66,12 +66,17 @@ func (p *Picture) applyOrientation(o int) *Picture {
 		base, dx, dy = w-1, w, -1
 	}
 	out.Pix = newPixelBuffer(3 * w * h)
-	d := out.Pix
-	for y := range out.Height {
-		s := base + y*dy
-		for range out.Width {
-			copy(d[:3], p.Pix[3*s:3*s+3])
-			d, s = d[3:], s+dx
+	const band = 32 // columns; a quarter turn reads a row of the source for each, and these stay in the cache
+	step := out.Width
+	if o >= 5 {
+		step = band
+	}
+	for left := 0; left < out.Width; left += step {
+		for y := range out.Height {
+			d, s := out.Pix[3*(y*out.Width+left):][:3*min(step, out.Width-left)], 3*(base+y*dy+left*dx)
+			for ; len(d) >= 3; d, s = d[3:], s+3*dx {
+				*(*[3]byte)(d) = [3]byte(p.Pix[s:])
+			}
 		}
 	}
 	return out

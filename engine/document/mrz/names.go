@@ -43,7 +43,12 @@ func TransliterateAll(name string) []string {
 // Spellings returns every way in which an MRZ may write a printed letter, or nothing if it is
 // not a Latin letter. Issuers choose letter by letter.
 func Spellings(r rune) []string {
-	r = unicode.ToUpper(r)
+	switch r = unicode.ToUpper(r); {
+	case r >= 'A' && r <= 'Z':
+		return []string{Alphabet[Index(byte(r)):][:1]}
+	case r <= unicode.MaxASCII:
+		return nil
+	}
 	all := slices.Clone(transliterations[r])
 	if r == 'Đ' || r == 'Ð' { // Serbia and Montenegro
 		all = append(all, "DJ")
