@@ -40,6 +40,7 @@ func Run(ctx context.Context, r *figure.Report, o rig.Options) error {
 	parts, err := figure.Choose([]figure.Part{
 		part("times", timeFigures(), b.times, "--webhook-allow", "127.0.0.1"),
 		part("uploads", uploadFigures(), b.uploads),
+		{Name: "ingest", Figures: ingestFigures(), Run: b.ingest},
 		part("capacity", capacityFigures(), b.capacity),
 		part("saturation", saturationFigures(), b.saturation),
 		part("neighbours", neighbourFigures(), b.neighbours),
@@ -152,7 +153,7 @@ func (b *benchmark) capacity(ctx context.Context, n *rig.Node) error {
 	t := figure.Table{Title: "Capacity of a node, in verifications a minute",
 		Head: []string{"predicted", "limited by", "after verifications", "found by a ramp", "error"},
 		Note: "By 'gatehouse capacity' after a light load, and by 'gatehouse loadtest ramp' on the same node. The load generator runs on the same " +
-			"machine; its\nCPU time is about a hundredth of the node'b."}
+			"machine; its\nCPU time is about a hundredth of the node's."}
 	t.Add(fmt.Sprintf("%.1f", foretold.PerMinute), string(foretold.Limit), fmt.Sprintf("%.0f", foretold.Measured),
 		fmt.Sprintf("%.1f", found.Most), fmt.Sprintf("%.1f %%", wrong))
 	b.Table(t)
