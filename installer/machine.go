@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// minMemory is the least a node needs: a verification takes 373 MB (docs/reference/measurements.md), and the
-	// smallest server runs two at a time.
+	// minMemory is the least a node needs: a verification takes about 400 MB (docs/reference/measurements.md), and
+	// the smallest server runs two at a time.
 	minMemory = 2 << 30
-	// goodMemory fits a million enrolled people (4.2 GB, docs/reference/measurements.md) and the system.
+	// goodMemory fits a million enrolled people (docs/operations/sizing.md) and the system.
 	goodMemory = 8 << 30
 	// oldestKernel is the kernel of RHEL 8, the oldest widely used distribution with a recent enough C
 	// library.

@@ -47,7 +47,7 @@ because they keep the old keys until they are back and unsealed.
 Rotate the keys if a server or a copy of its data may have been compromised. Also add
 new passphrases or shares and remove the old ones, because the old ones can still
 decrypt older copies of the data. For the audit logs' signing keys, use
-'audit rotate-key'; for the cluster's CA, use 'cluster rotate-authority'.
+'audit rotate-key'; for the nodes' CA, use 'cluster rotate-authority'.
 
 Exit codes: 0 the rotation has started (with --wait: has completed); 1 the waiting was
 interrupted.

@@ -41,7 +41,7 @@ opened. The provider must send the person's groups in the claim named by --claim
 Without --scope the node requests openid, profile, email, and also groups if the provider
 lists that scope. Keycloak refuses a listed scope that the client lacks: pass --scope
 profile. AD FS needs --scope allatclaims and --form-post. The manual has a recipe for
-Keycloak, AD FS and Entra ID (docs/operations/users.md#single-sign-on).
+Keycloak, AD FS and Entra ID (docs/reference/identity-providers.md).
 
 The node connects to the provider only when somebody signs in. The provider's address
 must be in a network that the node may connect to ('gatehouse help run',

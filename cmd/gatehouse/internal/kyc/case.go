@@ -198,7 +198,7 @@ Example:
 		Name: "case reopen", Args: "CASE", Online: true, Summary: "reopen a decided case",
 		Manual: `
 Returns the session to review and the case to its queue. For a session that the rules
-have approved, give its id with cas_ in place of ses_. Only compliance can reopen a
+have decided, give its id with cas_ in place of ses_. Only compliance can reopen a
 case that compliance decided.
 
 Example:

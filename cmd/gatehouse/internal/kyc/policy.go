@@ -162,8 +162,9 @@ func activatePolicyCommand(kind string) cli.Command {
 Checks the file and makes it the ` + kind +
 			" for every decision from now on. If the settings\nrequire four-eyes approval, the change waits for a second approver ('" +
 			kind + ` approve').
-A change of settings always needs a second approver if it loosens four_eyes or excludes
-an active screening list. With --version, an earlier version is reactivated instead.
+A change of settings always needs a second approver if it loosens four_eyes, excludes
+an active screening list, or changes where a connector's data goes or what it gets.
+With --version, an earlier version is reactivated instead.
 
 Example:
   gatehouse ` + kind + ` activate bank.yaml`,

@@ -57,7 +57,8 @@ Example:
 		Name: "webhook change", Args: "WEBHOOK URL [--event EVENT…] [--kind KIND…]", Online: true, Summary: "change a webhook's URL and events",
 		Manual: `
 Replaces the URL and all that the flags say. The secret stays the same. Events that are
-waiting go to the new URL. Without --event and --kind, all events are sent.
+waiting go to the new URL. Without --event, the default types of event are sent, and
+without --kind, those of every kind.
 
 Example:
   gatehouse webhook change whk_06c2t0e6o1qk5f3b2a1s9d8f7g https://branch.bank.example/v2/hooks`,
