@@ -128,7 +128,7 @@ func (m *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedE
 		}
 	}
 	var group sync.WaitGroup
-	for range min(2*m.Workers-1, (len(enrolled)-1)/decryptBatch) { // two for each core, because one may wait for a page of the state
+	for range min(m.Workers-1, (len(enrolled)-1)/decryptBatch) {
 		group.Go(work)
 	}
 	work()
