@@ -95,8 +95,8 @@ func inTurn[Server any](servers []Server, command string, do func(Server) error)
 // buildReleased builds the previous release's program. It must run in the root of the repository.
 func buildReleased(ctx context.Context, dir string) (program string, err error) {
 	const script = `mkdir -p "$2" && git archive "$1" | tar -x -C "$2"`
-	if err := process.Run(ctx, nil, "sh", "-c", script, "sh", earlier.Version4, dir); err != nil {
-		return "", fmt.Errorf("the sources of %s: %w", earlier.Version4, err)
+	if err := process.Run(ctx, nil, "sh", "-c", script, "sh", earlier.Previous, dir); err != nil {
+		return "", fmt.Errorf("the sources of %s: %w", earlier.Previous, err)
 	}
 	return earlier.Build(ctx, dir, filepath.Join("build", "assets"))
 }

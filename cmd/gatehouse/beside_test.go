@@ -53,6 +53,7 @@ func TestEverythingBesideTheRelease(t *testing.T) {
 	t.Parallel()
 	t.Run("0.2.0", func(t *testing.T) { beside(t, earlier.Version3, 3) })
 	t.Run("0.3.0", func(t *testing.T) { beside(t, earlier.Version4, 4) })
+	t.Run("0.4.0", func(t *testing.T) { beside(t, earlier.Version5, 5) })
 }
 
 // beside runs this build beside a release with the given command version.
@@ -86,6 +87,11 @@ func beside(t *testing.T, commit string, released uint32) {
 	}
 	if released >= 4 {
 		c.useVersion4(third)
+	}
+	if released >= 5 {
+		c.useVersion5(third)
+	}
+	if released == 4 {
 		// The earlier release could not compile rules that name a new signal.
 		rules := filepath.Join(t.TempDir(), "rules.yaml")
 		saved(t, rules, []byte(ownRules+"without: [document.ghost.failed]\n"))
@@ -105,6 +111,9 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.everyCommand(released)
 	if released >= 4 {
 		v.restOfVersion4()
+	}
+	if released >= 5 {
+		v.restOfVersion5()
 	}
 	v.newsWaits(released)
 	v.leave()
@@ -129,49 +138,18 @@ func beside(t *testing.T, commit string, released uint32) {
 	if released < 4 {
 		c.useVersion4(third)
 	}
-	c.manageBackups(third)
-	third.as(t, "admin", "cluster", "invite", "--no-vote").code0(t)
-	third.as(t, "admin", "cluster", "resize", "server-2", "--workers", "1").code0(t)
-	third.as(t, "office", "subject", "search", third.secretFile(t, "search", "nobody\n"), "--purpose", "support").code0(t)
+	if released < 5 {
+		c.useVersion5(third)
+	}
 	third.stop(t)
 	v = c.vote(third)
 	v.everyAction(released+1, commands.Version)
 	if released < 4 {
 		v.restOfVersion4()
 	}
-	v.done(state.NoCase, v.tenant, commands.Type_ENTER_IDENTITY, &commands.EnterIdentity{Session: "ses_none"})
-	v.done(state.NoCase, v.tenant, commands.Type_ASSIGN_CASE, &commands.AssignCase{Session: "ses_none"})
-	v.done(state.NoCase, v.tenant, commands.Type_NOTE_CASE, &commands.NoteCase{Session: "ses_none"})
-	v.done(state.NoCase, v.tenant, commands.Type_JUDGE_HITS, &commands.JudgeHits{Session: "ses_none"})
-	v.done(state.Malformed, v.tenant, commands.Type_CHANGE_CONNECTOR_SECRET, &commands.ChangeConnectorSecret{})
-	v.done(state.NoSession, v.tenant, commands.Type_CANCEL_SESSION, &commands.CancelSession{Session: "ses_none"})
-	v.done(state.NoSubject, v.tenant, commands.Type_UNLOCK_SUBJECT, &commands.UnlockSubject{Subject: "sub_none"})
-	v.done(state.NoClient, v.tenant, commands.Type_SET_BRANCH, &commands.SetBranch{})
-	v.done(state.Malformed, v.tenant, commands.Type_SET_TOKEN_ISSUER, &commands.SetTokenIssuer{Issuer: &commands.TokenIssuer{}})
-	v.done(state.Malformed, v.tenant, commands.Type_ENROL_TOKEN_CLIENT, &commands.EnrolTokenClient{})
-	v.done(state.NoClient, v.tenant, commands.Type_ROTATE_CLIENT_KEY, &commands.RotateClientKey{Client: "cli_none"})
-	v.done(state.NoSession, v.tenant, commands.Type_ISSUE_LINK, &commands.IssueLink{Session: "ses_none"})
-	v.done(state.NoSession, v.tenant, commands.Type_REDEEM_LINK, &commands.RedeemLink{Session: "ses_none"})
-	v.done(state.NoSession, v.tenant, commands.Type_CHANGE_TICKET, &commands.ChangeTicket{Session: "ses_none"})
-	v.done(state.NoSession, v.tenant, commands.Type_EXTEND_TICKET, &commands.ExtendTicket{Session: "ses_none"})
-	v.done(state.Malformed, "", commands.Type_NOTE_STANDBY, &commands.NoteStandby{})
-	v.done(state.Malformed, "", commands.Type_REMOVE_STANDBY, &commands.RemoveStandby{})
-	v.done(state.Malformed, "", commands.Type_FENCE, &commands.Fence{})
-	v.done(state.Malformed, "", commands.Type_RESERVE_LOGIN, &commands.ReserveLogin{})
-	v.done(state.Malformed, "", commands.Type_SETTLE_LOGIN, &commands.SettleLogin{})
-	v.done("", "", commands.Type_RESET_LOGINS, &commands.ResetLogins{})
-	v.done(state.Malformed, "", commands.Type_SET_TIER, &commands.SetTier{})
-	v.done(state.Malformed, "", commands.Type_MOVE_PICTURES, &commands.TierBatch{})
-	v.done(state.Malformed, "", commands.Type_SETTLE_TIER, &commands.TierBatch{})
-	v.done(state.Malformed, "", commands.Type_REPORT_TIER, &commands.TierReport{Lost: -1})
-	v.done(state.TenantKeyChanged, v.tenant, commands.Type_SET_TENANT_KEY, &commands.SetTenantKey{Key: []byte("key")})
-	v.done(state.TenantKeyChanged, v.tenant, commands.Type_NOTE_PROTECTED, &commands.NoteProtected{})
-	v.done(state.Malformed, v.tenant, commands.Type_SET_TARIFF, &commands.SetTariff{})
-	v.done(state.NoTenant, "", commands.Type_SUSPEND_TENANT, &commands.SuspendTenant{Tenant: "ten_none"})
-	v.done(state.Malformed, "", commands.Type_REQUEST_TENANT_ACTION, &commands.RequestTenantAction{})
-	v.done(state.NoTenant, "", commands.Type_SETTLE_TENANT_REQUEST, &commands.SettleTenantRequest{Tenant: "ten_none"})
-	v.done(state.NoTenant, "", commands.Type_RECORD_EXPORT, &commands.RecordExport{Tenant: "ten_none"})
-	v.done(state.NoSession, v.tenant, commands.Type_ADVANCE_CHALLENGE, &commands.AdvanceChallenge{Session: "ses_none"})
+	if released < 5 {
+		v.restOfVersion5()
+	}
 	v.done(state.NoChange, "", commands.Type_PERMIT_BACKUP, &commands.PermitBackup{})
 	v.done(state.Malformed, "", commands.Type_SET_API_AUTHORITY, &commands.SetAPIAuthority{})
 	v.done("", "", commands.Type_SET_SEAL_POLICY, &commands.SealPolicy{})
@@ -182,21 +160,6 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.done(state.NoUser, v.tenant, commands.Type_DELETE_USER, &commands.DeleteUser{})
 	v.done(state.NoPolicy, v.tenant, commands.Type_UNDO_RETENTION, &commands.UndoRetention{Version: 1000})
 	v.done("", v.tenant, commands.Type_ANNOUNCE_DUE, &commands.AnnounceDue{})
-	v.done(state.Malformed, "", commands.Type_BEGIN_IMPORT, &commands.BeginImport{})
-	v.done(state.NoImport, "", commands.Type_IMPORT_ROWS, &commands.ImportRows{})
-	v.done(state.NoImport, "", commands.Type_FINISH_IMPORT, &commands.FinishImport{})
-	v.done(state.NoImport, "", commands.Type_ABANDON_IMPORT, &commands.AbandonImport{})
-	v.done(state.NoSession, v.tenant, commands.Type_ATTEND, &commands.Attend{Session: "ses_none"})
-	v.done(state.Malformed, v.tenant, commands.Type_PROPOSE_TRUST, &commands.ProposeTrust{})
-	v.done(state.NoChange, v.tenant, commands.Type_SETTLE_TRUST, &commands.SettleTrust{})
-	v.done(state.Malformed, v.tenant, commands.Type_RECORD_TRIAL, &commands.RecordTrial{})
-	v.done(state.Malformed, v.tenant, commands.Type_CONTROL_RESCREENING, &commands.ControlRescreening{})
-	v.done(state.Malformed, v.tenant, commands.Type_ADVANCE_RESCREENING, &commands.AdvanceRescreening{})
-	v.done(state.Malformed, "", commands.Type_IMPORT_PACK, &commands.ImportPack{})
-	v.done(state.ModelsChanged, v.tenant, commands.Type_RECOMPUTE_TEMPLATES, &commands.RecomputeTemplates{})
-	v.done(state.Malformed, v.tenant, commands.Type_MONITOR_CUSTOMERS, &commands.MonitorCustomers{})
-	v.done(state.NoSession, v.tenant, commands.Type_END_MONITORING, &commands.EndMonitoring{})
-	v.done(state.WrongStage, "", commands.Type_CHANGE_MODELS, &commands.ChangeModels{Step: state.StepShadow})
 	newest, _ := came(6, commands.Version)
 	for _, t := range newest { // whatever their empty payloads lead to, the states must stay equal
 		if commands.IsClusterWide(t) {
@@ -293,8 +256,8 @@ func (c *three) useVersion4(s *served) {
 	do("admin", "keys", "rotate")
 }
 
-// manageBackups uses the commands for backups that version 5 brought.
-func (c *three) manageBackups(s *served) {
+// useVersion5 uses features of version 5 on a node, through the CLI.
+func (c *three) useVersion5(s *served) {
 	c.Helper()
 	do := func(args ...string) {
 		c.Helper()
@@ -306,6 +269,9 @@ func (c *three) manageBackups(s *served) {
 	do("info")
 	do("change-secret", "--secret-file", secret)
 	do("disable", "--second")
+	s.as(c.T, "admin", "cluster", "invite", "--no-vote").code0(c.T)
+	s.as(c.T, "admin", "cluster", "resize", "server-2", "--workers", "1").code0(c.T)
+	s.as(c.T, "office", "subject", "search", s.secretFile(c.T, "search", "nobody\n"), "--purpose", "support").code0(c.T)
 }
 
 // voter runs only Raft and the state of a stopped node, in this process. It proposes commands that no API
@@ -496,6 +462,59 @@ func (v *voter) restOfVersion4() {
 	v.done(state.OtherRenewal, "", commands.Type_REWRAP_SUBJECTS, &commands.RewrapSubjects{})
 	v.done(state.OtherRenewal, "", commands.Type_END_RENEWAL, &commands.EndRenewal{})
 	v.done(state.Malformed, "", commands.Type_RESEAL, &commands.Reseal{})
+}
+
+// restOfVersion5 proposes the commands of version 5 that useVersion5 leaves out.
+func (v *voter) restOfVersion5() {
+	v.Helper()
+	v.done(state.NoCase, v.tenant, commands.Type_ENTER_IDENTITY, &commands.EnterIdentity{Session: "ses_none"})
+	v.done(state.NoCase, v.tenant, commands.Type_ASSIGN_CASE, &commands.AssignCase{Session: "ses_none"})
+	v.done(state.NoCase, v.tenant, commands.Type_NOTE_CASE, &commands.NoteCase{Session: "ses_none"})
+	v.done(state.NoCase, v.tenant, commands.Type_JUDGE_HITS, &commands.JudgeHits{Session: "ses_none"})
+	v.done(state.Malformed, v.tenant, commands.Type_CHANGE_CONNECTOR_SECRET, &commands.ChangeConnectorSecret{})
+	v.done(state.NoSession, v.tenant, commands.Type_CANCEL_SESSION, &commands.CancelSession{Session: "ses_none"})
+	v.done(state.NoSubject, v.tenant, commands.Type_UNLOCK_SUBJECT, &commands.UnlockSubject{Subject: "sub_none"})
+	v.done(state.NoClient, v.tenant, commands.Type_SET_BRANCH, &commands.SetBranch{})
+	v.done(state.Malformed, v.tenant, commands.Type_SET_TOKEN_ISSUER, &commands.SetTokenIssuer{Issuer: &commands.TokenIssuer{}})
+	v.done(state.Malformed, v.tenant, commands.Type_ENROL_TOKEN_CLIENT, &commands.EnrolTokenClient{})
+	v.done(state.NoClient, v.tenant, commands.Type_ROTATE_CLIENT_KEY, &commands.RotateClientKey{Client: "cli_none"})
+	v.done(state.NoSession, v.tenant, commands.Type_ISSUE_LINK, &commands.IssueLink{Session: "ses_none"})
+	v.done(state.NoSession, v.tenant, commands.Type_REDEEM_LINK, &commands.RedeemLink{Session: "ses_none"})
+	v.done(state.NoSession, v.tenant, commands.Type_CHANGE_TICKET, &commands.ChangeTicket{Session: "ses_none"})
+	v.done(state.NoSession, v.tenant, commands.Type_EXTEND_TICKET, &commands.ExtendTicket{Session: "ses_none"})
+	v.done(state.Malformed, "", commands.Type_NOTE_STANDBY, &commands.NoteStandby{})
+	v.done(state.Malformed, "", commands.Type_REMOVE_STANDBY, &commands.RemoveStandby{})
+	v.done(state.Malformed, "", commands.Type_FENCE, &commands.Fence{})
+	v.done(state.Malformed, "", commands.Type_RESERVE_LOGIN, &commands.ReserveLogin{})
+	v.done(state.Malformed, "", commands.Type_SETTLE_LOGIN, &commands.SettleLogin{})
+	v.done("", "", commands.Type_RESET_LOGINS, &commands.ResetLogins{})
+	v.done(state.Malformed, "", commands.Type_SET_TIER, &commands.SetTier{})
+	v.done(state.Malformed, "", commands.Type_MOVE_PICTURES, &commands.TierBatch{})
+	v.done(state.Malformed, "", commands.Type_SETTLE_TIER, &commands.TierBatch{})
+	v.done(state.Malformed, "", commands.Type_REPORT_TIER, &commands.TierReport{Lost: -1})
+	v.done(state.TenantKeyChanged, v.tenant, commands.Type_SET_TENANT_KEY, &commands.SetTenantKey{Key: []byte("key")})
+	v.done(state.TenantKeyChanged, v.tenant, commands.Type_NOTE_PROTECTED, &commands.NoteProtected{})
+	v.done(state.Malformed, v.tenant, commands.Type_SET_TARIFF, &commands.SetTariff{})
+	v.done(state.NoTenant, "", commands.Type_SUSPEND_TENANT, &commands.SuspendTenant{Tenant: "ten_none"})
+	v.done(state.Malformed, "", commands.Type_REQUEST_TENANT_ACTION, &commands.RequestTenantAction{})
+	v.done(state.NoTenant, "", commands.Type_SETTLE_TENANT_REQUEST, &commands.SettleTenantRequest{Tenant: "ten_none"})
+	v.done(state.NoTenant, "", commands.Type_RECORD_EXPORT, &commands.RecordExport{Tenant: "ten_none"})
+	v.done(state.NoSession, v.tenant, commands.Type_ADVANCE_CHALLENGE, &commands.AdvanceChallenge{Session: "ses_none"})
+	v.done(state.Malformed, "", commands.Type_BEGIN_IMPORT, &commands.BeginImport{})
+	v.done(state.NoImport, "", commands.Type_IMPORT_ROWS, &commands.ImportRows{})
+	v.done(state.NoImport, "", commands.Type_FINISH_IMPORT, &commands.FinishImport{})
+	v.done(state.NoImport, "", commands.Type_ABANDON_IMPORT, &commands.AbandonImport{})
+	v.done(state.NoSession, v.tenant, commands.Type_ATTEND, &commands.Attend{Session: "ses_none"})
+	v.done(state.Malformed, v.tenant, commands.Type_PROPOSE_TRUST, &commands.ProposeTrust{})
+	v.done(state.NoChange, v.tenant, commands.Type_SETTLE_TRUST, &commands.SettleTrust{})
+	v.done(state.Malformed, v.tenant, commands.Type_RECORD_TRIAL, &commands.RecordTrial{})
+	v.done(state.Malformed, v.tenant, commands.Type_CONTROL_RESCREENING, &commands.ControlRescreening{})
+	v.done(state.Malformed, v.tenant, commands.Type_ADVANCE_RESCREENING, &commands.AdvanceRescreening{})
+	v.done(state.Malformed, "", commands.Type_IMPORT_PACK, &commands.ImportPack{})
+	v.done(state.ModelsChanged, v.tenant, commands.Type_RECOMPUTE_TEMPLATES, &commands.RecomputeTemplates{})
+	v.done(state.Malformed, v.tenant, commands.Type_MONITOR_CUSTOMERS, &commands.MonitorCustomers{})
+	v.done(state.NoSession, v.tenant, commands.Type_END_MONITORING, &commands.EndMonitoring{})
+	v.done(state.WrongStage, "", commands.Type_CHANGE_MODELS, &commands.ChangeModels{Step: state.StepShadow})
 }
 
 // logged checks that the log has each type and action of a range of versions after the given entry.

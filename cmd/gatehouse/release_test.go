@@ -255,7 +255,7 @@ func TestUpgradeOfANode(t *testing.T) {
 func TestUpgradeFromTheRelease(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	old := release(t, earlier.Version4)
+	old := release(t, earlier.Previous)
 	c := formThree(t, old)
 	version := func(program string) string {
 		var v struct{ Version string }

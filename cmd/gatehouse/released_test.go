@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/client"
 	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testwait"
 )
@@ -139,4 +141,38 @@ func TestDirectoryOfVersion5(t *testing.T) {
 		t.Errorf("the cluster has not taken over the tenant's pack: %+v", o)
 	}
 	other.stop(t)
+}
+
+// Release 0.5.0 has written this directory. It has a rated customer with an attachment, and a blocklist entry. Beside it
+// are the cluster's CA and what the release answered.
+func TestDirectoryOfVersion6(t *testing.T) {
+	t.Parallel()
+	s, in := unpackRelease(t, "testdata/directory.0.5.0.tar.gz")
+	s.start(t)
+	session := does[api.Sessions](t, s, "staff", "session", "list").Sessions[0]
+	was := one[map[string]any](t, string(readFile(t, in("result.json"))))
+	now := does[map[string]any](t, s, "staff", "session", "result", session.Id, "--purpose", "audit")
+	for member, value := range was { // later releases may add members
+		if !reflect.DeepEqual(now[member], value) {
+			t.Errorf("the result's %s is %v, it was %v", member, now[member], value)
+		}
+	}
+	staff, err := client.New(client.Config{Server: s.Address, CA: readFile(t, in("ca.pem")), Key: s.key(t, "staff")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c, err := staff.Customer(t.Context(), session.Subject, "audit"); err != nil || c.Risk != "high" || c.Attachments == nil || len(*c.Attachments) != 1 {
+		t.Errorf("the customer: %+v, %v", c, err)
+	}
+	type list struct{ Candidates []any }
+	search := func(picture string) struct{ Subjects, Blocklist list } {
+		return does[struct{ Subjects, Blocklist list }](t, s, "staff", "gallery", "search", picture, "--purpose", "audit")
+	}
+	if len(search(obama2).Subjects.Candidates) != 1 || len(search(biden).Blocklist.Candidates) != 1 {
+		t.Error("a face is not found")
+	}
+	if !does[struct{ Consistent bool }](t, s, "staff", "audit", "consistency", in("checkpoint")).Consistent {
+		t.Error("the log does not extend that of the release")
+	}
+	s.stop(t)
 }

@@ -16,9 +16,6 @@ const (
 	fieldKeys = fieldDir + "/keys"
 )
 
-// previous is the commit of the release before this one.
-const previous = earlier.Version5
-
 // buildForField builds one of the releases that 'make field' installs: the one before, this one, or the next.
 func buildForField(which string) error {
 	if os.Geteuid() != 0 {
@@ -66,7 +63,7 @@ func buildPrevious(dir string) error {
 	if err != nil {
 		return err
 	}
-	stamp, inputs := filepath.Join(dir, "built-from"), fmt.Sprintf("%s\n%s", previous, trusted)
+	stamp, inputs := filepath.Join(dir, "built-from"), fmt.Sprintf("%s\n%s", earlier.Previous, trusted)
 	if built, err := os.ReadFile(stamp); err == nil && string(built) == inputs {
 		return nil
 	}
@@ -76,7 +73,7 @@ func buildPrevious(dir string) error {
 		return err
 	}
 	const script = `git archive "$1" | tar -x -C "$2" && make -C "$2" release KEYS="$3" && mv "$2"/build/release/*.deb "$4"`
-	if err := call([]string{"ORT_DISABLE_TELEMETRY=1"}, "bash", "-o", "pipefail", "-c", script, "bash", previous, sources, keys, dir); err != nil {
+	if err := call([]string{"ORT_DISABLE_TELEMETRY=1"}, "bash", "-o", "pipefail", "-c", script, "bash", earlier.Previous, sources, keys, dir); err != nil {
 		return err
 	}
 	return errors.Join(os.WriteFile(stamp, []byte(inputs), 0o644), os.RemoveAll(sources))

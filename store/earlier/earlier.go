@@ -19,6 +19,9 @@ const (
 	Version5 = "a92ac2e" // 0.4.0
 )
 
+// Previous is the commit of the release before this one, from which upgrades are tried.
+const Previous = Version5
+
 // ExtractSource extracts a commit, or the given paths of it, into dir. The calling test must be in a package
 // two folders below the repository root.
 func ExtractSource(t testing.TB, commit, dir string, paths ...string) {
