@@ -514,7 +514,7 @@ func (v *voter) restOfVersion5() {
 	v.done(state.ModelsChanged, v.tenant, commands.Type_RECOMPUTE_TEMPLATES, &commands.RecomputeTemplates{})
 	v.done(state.Malformed, v.tenant, commands.Type_MONITOR_CUSTOMERS, &commands.MonitorCustomers{})
 	v.done(state.NoSession, v.tenant, commands.Type_END_MONITORING, &commands.EndMonitoring{})
-	v.done(state.WrongStage, "", commands.Type_CHANGE_MODELS, &commands.ChangeModels{Step: state.StepShadow})
+	v.propose("", commands.Type_CHANGE_MODELS, &commands.ChangeModels{Step: state.StepShadow}, audit.NodeStart) // its refusal depends on the first release
 }
 
 // logged checks that the log has each type and action of a range of versions after the given entry.
