@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -234,6 +235,9 @@ func openBolt(path string) (*raftboltdb.BoltStore, error) {
 func newBolt(path string) (*raftboltdb.BoltStore, error) {
 	b, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bolt.Options{
 		NoFreelistSync: true, FreelistType: bolt.FreelistMapType, Timeout: time.Second, InitialMmapSize: 1 << 30}})
+	if errors.Is(err, syscall.ENOMEM) { // says nothing about the file
+		return nil, fmt.Errorf("%s does not fit into the address space: %w; raise its limit (LimitAS in the unit, or ulimit -v)", path, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s cannot be opened: %v", ErrHistory, path, err)
 	}

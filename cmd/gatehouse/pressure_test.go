@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -61,6 +63,13 @@ func (s *served) term(t *testing.T) string {
 		t.Fatalf("the metrics have no term: %d %.200s", code, metrics)
 	}
 	return line
+}
+
+// A limit that is too low must not look like damaged data, for which an administrator would replace the node.
+func TestTooLittleAddressSpace(t *testing.T) {
+	t.Parallel()
+	const script = `ulimit -v 3500000 && exec "$0" run --data "$1" --listen 127.0.0.1:0`
+	run(t, exec.CommandContext(t.Context(), "sh", "-c", script, binary, filepath.Join(t.TempDir(), "data"))).refuses(t, 1, "limited to 3.3 GiB", "LimitAS")
 }
 
 // The kernel refuses the leader any more memory while it verifies. Unlike a kill, that runs the code behind each failed

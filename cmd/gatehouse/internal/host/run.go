@@ -190,7 +190,23 @@ type startupInfo struct {
 	DemoLink     string   `json:"demo_link,omitempty"`
 }
 
+// leastAddressSpace is in GiB. A node with one worker has started under a limit of 4.8, and failed under 4.3.
+const leastAddressSpace = 5
+
+// checkAddressSpace refuses a limit under which some allocation would fail later, with an error that hides its cause.
+func checkAddressSpace() error {
+	var limit syscall.Rlimit
+	if syscall.Getrlimit(syscall.RLIMIT_AS, &limit) != nil || limit.Cur >= leastAddressSpace<<30 {
+		return nil
+	}
+	return fmt.Errorf("the address space is limited to %.1f GiB, and a node needs at least %d; remove the limit (LimitAS in the unit, or ulimit -v), "+
+		"and limit the memory instead (MemoryMax)", float64(limit.Cur)/(1<<30), leastAddressSpace)
+}
+
 func (r *runFlags) run(ctx context.Context, c *cli.Call, _ []string) error {
+	if err := checkAddressSpace(); err != nil {
+		return err
+	}
 	r.call = c
 	reload := newReloader(r.file, r.flags)
 	where, err := r.loadSettings()
