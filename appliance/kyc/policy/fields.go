@@ -184,7 +184,8 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Help: "The console and the API then record a consent only with one of the versions above."},
 
 		{Section: "Integrations", Path: "webhooks", Label: "Fixed webhooks", Layout: Listed, Otherwise: "those that were added separately",
-			Help: "If you list webhooks here, every change of the settings turns these on and all others off. With no event ticked, it receives the default ones.",
+			Help: "If you list webhooks here, every change of the settings turns these on and all others off. " +
+				"With no event ticked, it receives the default ones.",
 			Inputs: []Input{{Key: "url", Label: "URL", Kind: Text}, {Key: "events", Label: "Events", Kind: Several, Choices: state.WebhookEventTypes()},
 				{Key: "kinds", Label: "Kinds", Kind: Several, Choices: state.WebhookKinds()}}},
 		{Path: "api/minimum_version", Label: "Minimum API version", Inputs: period(1, ""),

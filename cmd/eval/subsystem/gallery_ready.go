@@ -84,7 +84,8 @@ func (s *galleryRun) ready(ctx context.Context, rows int) error {
 		b.manager.Drop()
 	}
 	t := figure.Table{Title: fmt.Sprintf("Loading %d templates at a start", rows), Head: []string{"from", "s"},
-		Note: "The files were just written, and are read from the page cache as far as it has kept them. The state is read along with the snapshot, to verify that they match."}
+		Note: "The files were just written, and are read from the page cache as far as it has kept them. " +
+			"The state is read along with the snapshot, to verify that they match."}
 	t.Add(fmt.Sprintf("sealed templates, on %.1f cores", cores), fmt.Sprintf("%.2f", rebuild.Seconds()))
 	t.Add("snapshot, median of 3", fmt.Sprintf("%.2f", figure.Median(reads)))
 	t.Add("writing the snapshot", fmt.Sprintf("%.2f", save.Seconds()))
