@@ -183,9 +183,9 @@ func TestClusterFigures(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"figure cluster_writes_1_vs_etcd 0.99 ratio goal >= 0.9 met",
-		"figure cluster_writes_16_vs_etcd 0.99 ratio goal >= 1.1 missed",
-		"figure cluster_writes_64_vs_etcd 0.99 ratio goal >= 1.1 missed",
+		"figure cluster_writes_1_vs_etcd 0.99 ratio goal >= 1 missed",
+		"figure cluster_writes_16_vs_etcd 0.99 ratio goal >= 1 missed",
+		"figure cluster_writes_64_vs_etcd 0.99 ratio goal >= 1 missed",
 		"figure cluster_p99_64_vs_etcd 1.01 ratio goal <= 1 missed",
 		"figure cluster_writes_16_gatehouse 990 per_s goal - - info",
 		"figure cluster_writes_16_etcd 1000 per_s goal - - info",

@@ -55,7 +55,7 @@ func TestInBrowser(t *testing.T) {
 		b.Go(root + "/manual/operations/tenants.html")
 		b.Run(`void (navigator.clipboard.writeText = async (text) => { window.copied = text })`)
 		b.Click(".code button")
-		b.Until(`document.querySelector(".code button").textContent === "Copied" && /^gatehouse tenant quota .*\ngatehouse tenant usage$/.test(window.copied)`)
+		b.Until(`document.querySelector(".code button").textContent === "Copied" && /^gatehouse tenant quota .*percent 40$/.test(window.copied)`)
 	}
 	b.Go(server.URL + "/manual/search.html?q=%3Cimg+src%3Dx%3E+(%5B")
 	b.Until(`document.getElementById("count").textContent.startsWith("No section")`)
