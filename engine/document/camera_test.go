@@ -110,6 +110,28 @@ func TestFlatFillers(t *testing.T) {
 	}
 }
 
+// Faint fillers break a band. The characters after them still belong to the MRZ, which is not taken for a shorter format.
+func TestFaintFillers(t *testing.T) {
+	s := draw(t, mrz.TD3, 1, false)
+	p := s.Image.Resize(s.Image.Width, s.Image.Height)
+	for i, strip := range s.LineBoxes {
+		const pitch, paper, ink = 2.54 * 12, 245, 0.4 // pixels; a grey level; the share that remains
+		for x := range p.Width {
+			if k := int(math.Floor(float64(x-p.Width/2)/pitch)) + 22; k < 0 || k >= 44 || s.Lines[i][k] != '<' {
+				continue
+			}
+			for y := strip.Min.Y; y < strip.Max.Y; y++ {
+				for at := 3 * (y*p.Width + x); at < 3*(y*p.Width+x+1); at++ {
+					p.Pix[at] = byte(ink*float64(p.Pix[at]) + (1-ink)*paper)
+				}
+			}
+		}
+	}
+	if d := read(t, p); !d.Trusted || !slices.Equal(d.MRZ.Lines, s.Lines) {
+		t.Errorf("trusted %t, read %+v, want\n%s", d.Trusted, d.MRZ, strings.Join(s.Lines, "\n"))
+	}
+}
+
 // Stripes of sunlight and shade break the MRZ into pieces, of which one may have the length of a shorter format.
 func TestShadowsAcrossTheMRZ(t *testing.T) {
 	testtier.Full(t)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
 )
 
@@ -40,22 +41,34 @@ func (s *mrzSearch) plausibleBest() *candidate {
 	return s.best
 }
 
-// rereadWithoutInk rereads a partly hidden MRZ with coloured ink, such as a stamp, removed. It returns the
-// reading with fewer hidden characters.
-func (r *Reader) rereadWithoutInk(ctx context.Context, p *picture.Picture, wet *candidate) (*candidate, error) {
+// rereadHidden reads a partly hidden MRZ again, and returns the best reading. It removes coloured ink, such as a stamp. If an end of a
+// line is hidden, it also looks beyond the ends: faint fillers break a band, and its last few characters are then too short to be found.
+func (r *Reader) rereadHidden(ctx context.Context, p *picture.Picture, best *candidate) (*candidate, error) {
+	const longer = 1.25 // five characters at each end
 	s := r.newSearch(removeColouredInk(p), cropVariants[:1])
-	lines := slices.Clone(wet.lines)
-	if wet.flipped { // search.readStack reverses the lines again
+	lines := slices.Clone(best.lines)
+	if best.flipped { // search.readStack reverses the lines again
 		slices.Reverse(lines)
 	}
-	dried, err := s.readStack(ctx, lines, crop{flipped: wet.flipped, stretch: 1})
-	if err != nil || dried == nil {
-		return wet, err
+	for range 2 {
+		found, err := s.readStack(ctx, lines, crop{flipped: best.flipped, stretch: 1})
+		if err != nil {
+			return best, err
+		}
+		if found != nil {
+			if found = found.verifyGlyphs(s.p); found.gridFound && len(found.Hidden) < len(best.Hidden) {
+				best = found
+			}
+		}
+		if !slices.ContainsFunc(best.Hidden, func(h mrz.HiddenChar) bool { return h.Pos == 0 || h.Pos == best.Format.Length()-1 }) {
+			break
+		}
+		lines = slices.Clone(lines)
+		for i := range lines {
+			lines[i].long *= longer
+		}
 	}
-	if dried = dried.verifyGlyphs(s.p); dried.gridFound && len(dried.Hidden) < len(wet.Hidden) {
-		return dried, nil
-	}
-	return wet, nil
+	return best, nil
 }
 
 // removeColouredInk returns a copy of p with only the brightest channel of each pixel. Coloured ink is as

@@ -163,7 +163,7 @@ func (r *Reader) findMRZ(ctx context.Context, o *detections) (*candidate, error)
 		}
 	}
 	if s.best != nil && len(s.best.Hidden) > 0 {
-		best, err := r.rereadWithoutInk(ctx, p, s.best)
+		best, err := r.rereadHidden(ctx, p, s.best)
 		if len(best.Hidden) > 0 {
 			best = cmp.Or(s.best.unverified, best)
 		}
