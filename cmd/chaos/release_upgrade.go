@@ -10,14 +10,13 @@ import (
 func (t *trial) upgrade() {
 	load := &bank{name: "load"}
 	t.enrol(load, "")
-	create := load.admin("client create --name load --role operator --role auditor --out %s", load.profile("sender"))
-	sender := query[struct{ Client api.Client }](t, create).Client
+	t.run(load.admin("client create --name load --role operator --role auditor --out %s", load.profile("sender")))
 	t.remember("gatehouse tenant list")
 	t.record()
 	t.rollOut("release", t.key(load.profile("sender")), rollout{bundle: t.built("now/*.bundle"), commands: []string{"apply", "back", "apply"}})
 	t.compare()
 	t.remember(load.compliance("session list --state review --limit 200"))
-	t.refused(exitRefused, "finalise", load.admin("client rotate %s --out rotated.json", sender.Id))
+	t.refused(exitRefused, "finalise", load.admin("client create --name limited --role operator --branch 12 --own-branch"))
 }
 
 // finalise finalises the upgrade, and brings the package and the unit up to date.
