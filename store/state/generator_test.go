@@ -233,16 +233,19 @@ func (g *generator) restore() {
 	then, err := state.Open(g.backup, false)
 	must(g.t, err)
 	g.t.Cleanup(func() { then.Close() })
-	heldNow, erasedNow := g.protected()
+	heldNow, erasedNow, livingNow := g.protected()
 	now := g.s
 	g.adopt(then)
 	inherit(g.t, then, now)
 	must(g.t, now.Close())
 	g.backup, g.faces = "", nil
-	held, erased := g.protected()
+	held, erased, _ := g.protected()
 	for id := range held { // all sessions that the restored state has
 		if heldNow[id] && !held[id] || erasedNow[id] && !erased[id] {
 			g.violated("restore: %s was on hold or erased, and is no longer", id)
+		}
+		if livingNow[id] && erased[id] {
+			g.violated("restore: %s was erased, which nobody had asked for", id)
 		}
 	}
 	if g.unrepaired && !g.lenient {
@@ -251,9 +254,9 @@ func (g *generator) restore() {
 	g.newEpoch()
 }
 
-// protected reports, for each session, whether it is on hold and whether it is erased.
-func (g *generator) protected() (held, erased map[string]bool) {
-	held, erased = map[string]bool{}, map[string]bool{}
+// protected reports, for each session, whether it is on hold, whether it is erased, and whether its person is not even being erased.
+func (g *generator) protected() (held, erased, living map[string]bool) {
+	held, erased, living = map[string]bool{}, map[string]bool{}, map[string]bool{}
 	g.view(func(v *state.View) {
 		for _, id := range g.sessions {
 			if s, err := v.Session("ten_a", id); err == nil {
@@ -261,10 +264,12 @@ func (g *generator) protected() (held, erased map[string]bool) {
 				must(g.t, err)
 				_, err = v.Hold("ten_a", id)
 				held[id], erased[id] = err == nil, u.ErasedNs != 0
+				first, _ := v.Subject("ten_a", u.Person)
+				living[id] = !erased[id] && first.GetErasedNs() == 0
 			}
 		}
 	})
-	return held, erased
+	return held, erased, living
 }
 
 // windDown lifts all holds, erases everyone and lets ten years pass. Every state must allow

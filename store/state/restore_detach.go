@@ -65,3 +65,23 @@ func (m *restoreMerger) keepSuccessor(a *applier, now *command.Session) error {
 		CreatedBy: now.CreatedBy, CreatedNs: now.CreatedNs, ExpiresNs: now.ExpiresNs}
 	return errors.Join(err, caseErr, a.store(subjects, key(u.Tenant, u.Id), u), a.saveSession(s), a.raiseOnce(s.Id, alerts))
 }
+
+// mergeUnlinks undoes the links that were found wrong after the restore time. Otherwise the erasure of one of the two
+// people, which the restore repeats, would erase the other too.
+func (m *restoreMerger) mergeUnlinks() error {
+	return m.eachRestoredRow(links, func(k, _ []byte) error {
+		parts := splitKey(k, 3)
+		now, err := loadOptional[command.Subject](m.newestRows, subjects, key(parts[0], parts[2]))
+		if now == nil || now.Person == parts[1] {
+			return err
+		}
+		a := m.newApplier(parts[0])
+		first, err1 := load[command.Subject](a, subjects, key(parts[0], parts[1]))
+		u, err2 := load[command.Subject](a, subjects, key(parts[0], parts[2]))
+		if err := errors.Join(err1, err2); err != nil {
+			return corruptRowError(links, k, err)
+		}
+		m.report.add(subjectUnlinked, u.Tenant, u.Id, "The subject stays separate from "+first.Id+".")
+		return errors.Join(a.separate(u, first), m.flushWrites(&a.tx))
+	})
+}

@@ -77,7 +77,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 		h.dropDeletedTenants, h.reportCluster, h.reportSubjects, h.reportTokenIssuers,
 		h.mergeTrust, h.mergeClients, h.mergeTokenClients, h.dropTrustProposals, h.mergeMembers, h.mergeMeta, h.mergeTier,
 		h.mergeLogs, h.mergeUsers, h.mergeWebhooks, h.mergeProviders, h.keepTenantAdmins,
-		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeDetachments, h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,
+		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeUnlinks, h.mergeDetachments, h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,
 		h.reportPictures, h.reportLostRows,
 	} {
 		if err := do(); err != nil {

@@ -40,6 +40,7 @@ const (
 	subjectErased
 	subjectExpired
 	sessionDetached
+	subjectUnlinked
 	picturesDeleted
 	relationshipKept
 	notesKept
@@ -86,6 +87,7 @@ var reportKinds = [...]struct{ name, rest string }{
 	subjectErased:    {"subject_erased", "subjects stay erased"},
 	subjectExpired:   {"subject_deleted_by_retention", "subjects stay deleted by retention"},
 	sessionDetached:  {"session_detached", "sessions stay detached"},
+	subjectUnlinked:  {"subject_unlinked", "subjects stay unlinked"},
 	picturesDeleted:  {"pictures_deleted", "sessions may lack pictures"},
 	relationshipKept: {"relationship_kept", "relationships stay as they were set later"},
 	notesKept:        {"notes_kept", "customers keep later ratings, reviews or withdrawals of consent"},

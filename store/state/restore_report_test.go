@@ -12,7 +12,7 @@ import (
 	"gatehouse/store/testtier"
 )
 
-const erasureKinds = "session_detached subject_erased subject_deleted_by_retention blocklist_entry_removed "
+const erasureKinds = "session_detached subject_unlinked subject_erased subject_deleted_by_retention blocklist_entry_removed "
 
 const trustKinds = "trust_store_kept trust_change_gone "
 
@@ -22,7 +22,7 @@ var reportedAs = map[string]string{
 	"tenants": trustKinds + "tenant_kept keys_kept", "clients": "client_revoked client_kept", "credentials": "client_revoked client_kept",
 	"users": "user_kept keys_kept", "user_names": "user_kept", "logins": "signed_out", "providers": "identity_provider_kept identity_provider_gone",
 	"webhooks": "webhook_kept webhook_removed", "policies": "keys_kept", "retention": "retention_kept retention_gone", "lists": "list_kept",
-	"holds": "held_subject_erased hold_expired hold_kept", "members": "cluster_kept", "invitations": "cluster_kept",
+	"holds": "held_subject_erased hold_expired hold_kept subject_unlinked", "members": "cluster_kept", "invitations": "cluster_kept",
 	"heads": "audit_log_kept", "leaves": "audit_log_kept", "hashes": "audit_log_kept", "cosignatures": "audit_log_kept",
 	"openings": erasureKinds + "audit_log_kept",
 	"shards":   "keys_kept", "renewals": "keys_kept", "erasures": "keys_kept",
@@ -35,7 +35,7 @@ var reportedAs = map[string]string{
 	"applicants": erasureKinds, "metadata": erasureKinds, "jobs": erasureKinds, "cases": erasureKinds, "case_queue": erasureKinds, "case_claims": erasureKinds,
 	"desks": erasureKinds, "awaited": erasureKinds, "usages": erasureKinds, "judgements": erasureKinds, "identities": erasureKinds, "raised": erasureKinds,
 	"screening_history": erasureKinds, "statistics": erasureKinds, "meta/statistics_since": "cluster_kept",
-	"meta/reviews_since": "cluster_kept", "by_subject": "session_detached",
+	"meta/reviews_since": "cluster_kept", "by_subject": "session_detached", "links": "subject_unlinked",
 
 	"meta/tier": "cluster_kept", "meta/tier_usage": "", "meta/tier_report": "", "tiered": "", "tier_deletions": "",
 

@@ -59,14 +59,25 @@ func (a *applier) unlinkSubject(p *command.UnlinkSubject) error {
 	return a.unlink(u, a.Events[0])
 }
 
-// unlink makes a linked subject a person of its own. Nobody knows whom of the two a hold on the person, an active
-// relationship or a true match was meant for, so both keep it. e is the audit event.
+// unlink separates a linked subject, and tells the bank. e is the audit event.
 func (a *applier) unlink(u *command.Subject, e *command.Event) error {
 	first, err := load[command.Subject](a, subjects, key(a.Tenant, u.Person))
 	if err != nil {
 		return corruptRowError(subjects, key(a.Tenant, u.Person), err)
 	}
 	addFact(e, "from", first.Id)
+	a.noteCorrection(u, NoteUnlinked, first.Id)
+	a.noteCorrection(first, NoteUnlinked, u.Id)
+	return errors.Join(a.separate(u, first), a.notifyOfSubject(u.Id, EventUnlinked, nil))
+}
+
+// separate makes a linked subject a person of its own. Nobody knows whom of the two a hold on the person, an active
+// relationship or a true match was meant for, so both keep it.
+func (a *applier) separate(u, first *command.Subject) error {
+	t, err := a.loadTenant()
+	if err != nil {
+		return err
+	}
 	all, err := loadCasesOfPerson(a, a.Tenant, u.Id)
 	if err != nil {
 		return err
@@ -83,11 +94,13 @@ func (a *applier) unlink(u *command.Subject, e *command.Event) error {
 	if u.Person = ""; first.Relationship == RelationshipActive {
 		u.Relationship, u.RelationshipNs = first.Relationship, first.RelationshipNs
 	}
-	a.noteCorrection(u, NoteUnlinked, first.Id)
-	a.noteCorrection(first, NoteUnlinked, u.Id)
-	return errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.store(subjects, key(a.Tenant, first.Id), first),
+	err = errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.store(subjects, key(a.Tenant, first.Id), first),
 		a.splitHolds(first.Id, u.Id), a.shareJudgements(first.Id, u.Id), a.shareJudgements(u.Id, first.Id),
-		a.rescheduleDeletions(first), a.rescheduleDeletions(u), a.notifyOfSubject(u.Id, EventUnlinked, nil))
+		a.rescheduleDeletions(first), a.rescheduleDeletions(u))
+	if err != nil || t.Test != LoadTestTenant {
+		return err
+	}
+	return a.deleteUnusedSubject(a.Tenant, first.Id) // the link may have been all that kept it from the cleanup
 }
 
 // shareJudgements gives a person the judgements that were stored with another one while they were linked, if they have
