@@ -96,11 +96,13 @@ func (r *Result) evaluateLatency(all *recorder, over int) {
 		v = CheckFailed
 	}
 	p95 := quantiles(all.filterDecided(all.recordsBetween(p.from, p.end)), totalLatency)(95) / 1000
-	if over >= 0 && p95 > latencyBudget {
-		v = CheckFailed
+	promised := "" // only a node under overload limits the waiting time
+	if over >= 0 {
+		if promised = fmt.Sprintf(" (promised: %.0f s)", latencyBudget); p95 > latencyBudget {
+			v = CheckFailed
+		}
 	}
-	r.addFinding(what, v, "p95 was %.1f s (promised: %.0f s); p99 was %.1f s, and later, under the same load, %.1f s.",
-		p95, latencyBudget, before/1000, after/1000)
+	r.addFinding(what, v, "p95 was %.1f s%s; p99 was %.1f s, and later, under the same load, %.1f s.", p95, promised, before/1000, after/1000)
 }
 
 // evaluateMemory compares the last quarter of the test with the second, by which time every worker has seen

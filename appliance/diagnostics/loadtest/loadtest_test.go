@@ -147,6 +147,9 @@ func TestSlowServerIsNotFlattered(t *testing.T) {
 		if r.verdict("accepted work keeps its time") != CheckFailed || r.Passed() {
 			t.Errorf("waits that grow are judged %+v", r.Findings)
 		}
+		if strings.Contains(r.Text(), "promised") {
+			t.Errorf("a steady load is not judged by the promise for overload:\n%s", r.Text())
+		}
 	})
 }
 
