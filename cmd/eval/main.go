@@ -58,7 +58,7 @@ func commands() []command {
 		{"scale", "start a node with a million sessions, join another to it, restore it; an hour and 35 GB", service.Scale},
 		{"console", "decide cases in a browser, by keys alone; a queue of 100,000", service.Console},
 		{"clients", "verify with generated clients of other languages; try the API's schema", service.Clients},
-		{"gallery", "search for faces beside FAISS, and load them at a start; takes 7 GB of disk", subsystem.Gallery},
+		{"gallery", "search for faces beside FAISS, and load them at a start; takes 7 GB of disk, or 20 with --long", subsystem.Gallery},
 		{"cluster", "commit writes on three nodes, beside etcd; takes 1 GB of disk", subsystem.Cluster},
 		{"audit", "fill an audit log, and search, export and verify it", subsystem.Audit},
 		{"keys", "replace the keys of 200,000 people", subsystem.Keys},
@@ -91,8 +91,8 @@ func targets() []target {
 		{name: "eval-clients", commands: []string{"clients"}, unpublished: true},
 		{name: "bench", commands: []string{"speed", "service", "console", "keys", "tiers"}},
 		{name: "bench-console", commands: []string{"console"}},
-		{name: "bench-gallery", commands: []string{"gallery"}},
-		{name: "bench-audit", commands: []string{"audit"}},
+		{name: "bench-gallery", commands: []string{"gallery --long"}},
+		{name: "bench-audit", commands: []string{"audit --long"}},
 		{name: "bench-cluster", commands: []string{"cluster"}, prepare: "-C cmd/eval/peers build -o ../../../" + subsystem.EtcdProgram},
 		{name: "bench-scale", commands: []string{"scale"}},
 		{name: "bench-spike", commands: []string{"spike"}},
@@ -227,6 +227,9 @@ func (c command) measure(ctx context.Context, o options, out, errOut io.Writer) 
 // plots then follow from that file.
 func updateDocs(r *figure.Report, page, command string) error {
 	hardware, now := fmt.Sprintf("%d cores of %s", runtime.NumCPU(), rig.CPUModel()), time.Now()
+	if runtime.NumCPU() == 1 {
+		hardware = "1 core of " + rig.CPUModel()
+	}
 	if err := r.UpdatePage(page, command, hardware, now); err != nil {
 		return err
 	}
@@ -261,7 +264,7 @@ func (o *options) flags() *flag.FlagSet {
 	fs.StringVar(&o.Release, "release", "", "an earlier release's program, a `FILE`, to compare CPU time with (decisions)")
 	fs.StringVar(&o.Failures, "failures", "", "save the pictures and results of wrong decisions in `DIR` (chips, decisions), or of all pictures (camera)")
 	fs.BoolVar(&o.Native, "native", false, "let both engines use all of the CPU's instructions instead of AVX2 alone (gallery)")
-	fs.BoolVar(&o.Long, "long", false, "other dimensions at 1,000,000 rows too (gallery); 10,000,000 events (audit)")
+	fs.BoolVar(&o.Long, "long", false, "10,000,000 faces too (gallery); 10,000,000 events (audit)")
 	fs.DurationVar(&o.Duration, "duration", 0, "send the load for this `TIME` instead of five minutes (spike) or two hours (soak)")
 	fs.Float64Var(&o.Rate, "rate", 0, "a normal load of `N` verifications a minute instead of one derived from the node's capacity (spike, soak)")
 	fs.BoolVar(&o.Keep, "keep", false, "leave the data directories for the next run, which adds what they lack (scale)")

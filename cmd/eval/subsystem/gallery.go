@@ -51,8 +51,11 @@ func Gallery(ctx context.Context, r *figure.Report, o rig.Options) error {
 		return fmt.Errorf("%w: --rows %d; %d to %d are possible", figure.ErrUsage, o.Rows, leastRows, gallery.MaxRows)
 	}
 	largest := sizes[len(sizes)-1]
+	if o.Long && o.Rows == 0 {
+		sizes = append(sizes, gallery.MaxRows)
+	}
 	parts, err := figure.Choose([]figure.Part{
-		{Name: "exact", Run: func(ctx context.Context) error { return s.compareSizes(ctx, sizes, o.Long) }},
+		{Name: "exact", Run: func(ctx context.Context) error { return s.compareSizes(ctx, sizes) }},
 		{Name: "ready", Figures: readyFigures(largest), Run: func(ctx context.Context) error { return s.ready(ctx, largest) }},
 	}, o.Only)
 	if err != nil {
@@ -79,8 +82,8 @@ func reportOthers(r *figure.Report, name string, share float64) {
 }
 
 // compareSizes compares galleries of each size. Other dimensions than the default pack's take minutes for each million,
-// so they are left out above 100,000 rows unless long is set.
-func (s *galleryRun) compareSizes(ctx context.Context, sizes []int, long bool) error {
+// so they are left out above 100,000 rows.
+func (s *galleryRun) compareSizes(ctx context.Context, sizes []int) error {
 	dir, err := s.TempDir()
 	if err != nil {
 		return err
@@ -93,7 +96,7 @@ func (s *galleryRun) compareSizes(ctx context.Context, sizes []int, long bool) e
 	s.python, s.log = python, filepath.Join(dir, "faiss.log")
 	for _, rows := range sizes {
 		for _, dimension := range []int{rig.Dimension, 512, 128} {
-			if dimension != rig.Dimension && rows > 100_000 && !long {
+			if dimension != rig.Dimension && rows > 100_000 {
 				continue
 			}
 			if err := s.exact(ctx, rows, dimension); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/rig"
+	"gatehouse/engine/gallery"
 )
 
 // contest is one way in which ours is compared with an engine.
@@ -39,7 +40,10 @@ const (
 
 // exactEngines returns the engines to compare with. If one can be queried in two ways, the faster is used:
 // FAISS's threads share probes, not rows, so on two cores it also gets two probes per call.
-func exactEngines(cores int) []exactEngine {
+func exactEngines(cores, rows int) []exactEngine {
+	if rows >= gallery.MaxRows { // the flat index would need 13 GB, and twice that while it grows
+		return nil
+	}
 	alone := []queryMode{{batch: 1, blas: blasDefault}}
 	overFlat, overSQ8 := 4.0, 2.5
 	if cores > 1 {
@@ -84,6 +88,9 @@ func (s *galleryRun) exact(ctx context.Context, rows, dimension int) error {
 	if s.kernel == avx2 {
 		t.Note += " Both engines are held to AVX2."
 	}
+	if rows >= gallery.MaxRows {
+		t.Note = "Measured in the same way, but without FAISS, whose flat index would need 13 GB of memory."
+	}
 	for cores := 1; cores <= mostCores; cores++ {
 		e := &exactRun{galleryRun: s, faceSet: f, cores: cores, table: t}
 		e.Declare(e.figures()...)
@@ -105,7 +112,10 @@ func (e *exactRun) name(what string) string { return exactName(what, e.rows, e.d
 func (e *exactRun) figures() []figure.Figure {
 	all := []figure.Figure{figure.Info(e.name("ms_p50"), "ms", 2), figure.Info(e.name("ms_p99"), "ms", 2),
 		figure.Info(e.name("qps"), "per_s", 0), figure.Info(e.name("qps16"), "per_s", 0), figure.Info(e.name("build_s"), "s", 2)}
-	for _, other := range exactEngines(e.cores) {
+	if e.rows == gallery.MaxRows && e.cores == mostCores {
+		all[1] = figure.Goal(e.name("ms_p99"), "ms", 2, "<", 250)
+	}
+	for _, other := range exactEngines(e.cores, e.rows) {
 		for _, c := range other.contests {
 			all = append(all, figure.Goal(e.name("over_"+c.name), "ratio", 2, ">=", c.goal))
 			if e.cores == 1 { // threads that wait for each other use CPU time too
@@ -158,7 +168,7 @@ func (e *exactRun) run(ctx context.Context) (err error) {
 	if err := e.measureOurs(ctx, at1, at10); err != nil {
 		return err
 	}
-	for _, other := range exactEngines(e.cores) {
+	for _, other := range exactEngines(e.cores, e.rows) {
 		if c == nil {
 			break
 		}
