@@ -98,6 +98,7 @@ func (m *MatchCalibration) SettingFMR(threshold float64) float64 {
 // GhostOrDefault returns the thresholds for ghost portraits. The default was measured with gatehouse-default-1: on
 // documents drawn with 102 London portraits, nearly every holder's ghost reaches it and no look-alike's. A small
 // ghost of the holder reaches 0.49 only, and another person's rarely does.
+// With gatehouse-default-2, holders scored at least 0.563, and the most similar others at most 0.542.
 func (m *MatchCalibration) GhostOrDefault() GhostThresholds {
 	if m.Ghost != nil {
 		return *m.Ghost
