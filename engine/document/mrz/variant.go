@@ -24,7 +24,8 @@ func (f Format) Tolerated(line, at int) Set {
 }
 
 // countUnexpected counts the characters that the grammar does not allow. Issuers choose their own letters for
-// the document code and the sex; irregular reports any other kind, and one that the recogniser was unsure of.
+// the document code and the sex; irregular reports any other kind, one that the recogniser was unsure of, and an F or P
+// where the other belongs: a fold or a speck makes one of the other, and no check digit covers these places.
 func (l *layout) countUnexpected(lines []string, alternatives [][]Probabilities) (n int, irregular bool) {
 	for i, line := range lines {
 		for k := range len(line) {
@@ -34,7 +35,8 @@ func (l *layout) countUnexpected(lines []string, alternatives [][]Probabilities)
 			}
 			n++
 			p := position{i, k}
-			if !(l.code.contains(p) || l.sex.contains(p)) || !letters.Has(c) || alternatives[i][k][c] < MinUnexpected {
+			damaged := line[k] == 'F' && l.grammar[i][k].Has(Index('P')) || line[k] == 'P' && l.grammar[i][k].Has(Index('F'))
+			if damaged || !(l.code.contains(p) || l.sex.contains(p)) || !letters.Has(c) || alternatives[i][k][c] < MinUnexpected {
 				irregular = true
 			}
 		}

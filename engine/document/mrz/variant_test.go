@@ -38,6 +38,20 @@ func TestUnexpectedCharacters(t *testing.T) {
 	}
 }
 
+// A fold across the bowl of a passport's P leaves a clear F, which is no code of the issuer's own.
+func TestDamagedLetterIsNotTrusted(t *testing.T) {
+	const first, second = "<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<", "L898902C36UTO7408122F1204159ZE184226B<<<<<10"
+	for _, c := range []struct {
+		code, sex string
+		trusted   bool
+	}{{"P", "F", true}, {"D", "F", true}, {"F", "F", false}, {"P", "P", false}} {
+		lines := []string{c.code + first, strings.Replace(second, "F", c.sex, 1)}
+		if r := mrz.Evaluate(mrz.TD3, lines, certain(lines, nil), 0, nil); !r.Valid || r.Trusted != c.trusted {
+			t.Errorf("code %s, sex %s: %+v", c.code, c.sex, r)
+		}
+	}
+}
+
 func TestSex(t *testing.T) {
 	const voter, mexican, other = "IDMEX1234567897<<0747116375842", "I<MEX1234567897<<<<<<<<<<<<<<<", "I<UTO1234567897<<<<<<<<<<<<<<<"
 	for _, c := range [][3]string{{voter, "H", "M"}, {voter, "M", "F"}, {mexican, "M", "M"}, {mexican, "H", "M"}, {other, "H", ""}, {other, "<", ""}} {
