@@ -97,6 +97,8 @@ type Config struct {
 	ProviderProxies egress.Proxies
 	// RaftSlack multiplies the times after which a leader counts as lost. Only tests set it, which share their cores.
 	RaftSlack int
+	// PrecheckTimeout limits an upload's wait for its check. Only tests set it, whose results must not depend on the load.
+	PrecheckTimeout time.Duration
 	// EgressDialer connects to webhooks, connectors and identity providers. Only tests set it.
 	EgressDialer egress.Dialer
 	Log          *slog.Logger

@@ -334,7 +334,8 @@ func (n *Node) openKYC() error {
 func (n *Node) kycConfig() kyc.Config {
 	return kyc.Config{Store: n.records, Engine: n.engine, Models: n.models, Verifier: n.verifier, Policies: n.policies,
 		Galleries: n.faces, Screening: n.screening, Jobs: n.jobs, Rollout: n.rollout, Nodes: kycNodes{n.members, n}, Metrics: n.metrics,
-		Attempts: n.Attempts, Connectors: n.connectors, PackStatuses: n.packStatuses, CaptureURL: n.linkBase(), Fatal: n.fail}
+		Attempts: n.Attempts, Connectors: n.connectors, PackStatuses: n.packStatuses, CaptureURL: n.linkBase(), Fatal: n.fail,
+		PrecheckTimeout: n.PrecheckTimeout}
 }
 
 // openOperations creates the audit log, the staff's accounts, and the services that keep the data and its keys safe.

@@ -74,6 +74,7 @@ func Open(t testing.TB, options ...Option) *Node {
 		Data: n.Data, Listen: "127.0.0.1:0", Version: "test", Engine: models.Engine, Builtin: models.Builtin,
 		Font:            func(name string) ([]byte, error) { return enginetest.ReadAsset("fonts/" + name) },
 		AcceptSpecimens: true, // tests have no other documents
+		PrecheckTimeout: time.Hour,
 		Reserve:         1 << 20, Now: n.Clock.now, Log: slog.New(slog.NewJSONHandler(n.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}
 	for _, o := range options {

@@ -3,28 +3,26 @@
 package kyc
 
 import (
+	"time"
+
 	"gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/review/approval"
-	"gatehouse/appliance/kyc/screening/batch"
-	"gatehouse/appliance/kyc/verification/analysis"
-	"gatehouse/appliance/kyc/verification/connector"
-
-	"gatehouse/appliance/kyc/faces"
-
 	"gatehouse/appliance/kyc/capture/liveness"
+	"gatehouse/appliance/kyc/customers"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/policy/trust"
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/review/approval"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/screening/batch"
 	"gatehouse/appliance/kyc/verification"
+	"gatehouse/appliance/kyc/verification/analysis"
+	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/kyc/verification/measurement"
-
-	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/verification/records"
-
-	"gatehouse/appliance/kyc/customers"
-	"gatehouse/appliance/kyc/policy/trust"
-	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/engine"
@@ -52,6 +50,8 @@ type Config struct {
 	Nodes      Nodes
 	Metrics    verification.Metrics
 	Attempts   verification.AttemptLimits
+	// PrecheckTimeout replaces the default limit on an upload's wait for its check.
+	PrecheckTimeout time.Duration
 	// CaptureURL is the address at which customers reach this cluster, without /capture. It may be empty.
 	CaptureURL string
 	// PackStatuses returns the packs that each member has loaded.
@@ -93,7 +93,8 @@ func New(c Config) (Services, *verification.Pipeline) {
 	galleries, reviews := faces.New(c.Store, c.Galleries, c.Models, pictures), review.New(c.Store, c.Screening, c.Policies, c.Galleries)
 	reviews.SameFace = galleries.SameFace
 	sessions := session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
-		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics, Trust: anchors})
+		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics, Trust: anchors,
+		PrecheckTimeout: c.PrecheckTimeout})
 	return Services{
 		Sessions:   sessions,
 		Capture:    capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, BaseURL: c.CaptureURL}),

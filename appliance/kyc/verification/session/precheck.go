@@ -38,7 +38,7 @@ func (s *Service) precheck(ctx context.Context, row *command.Session, size int64
 			s.store.Log.Error("cannot precheck an uploaded picture", "session", row.Id, "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
 		}
 	}()
-	ctx, cancel := context.WithTimeout(ctx, precheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.precheckTimeout)
 	defer cancel()
 	start := time.Now()
 	verifier, err := s.activeVerifier(ctx, row.Tenant)

@@ -6,6 +6,7 @@
 package session
 
 import (
+	"cmp"
 	"sync/atomic"
 	"time"
 
@@ -48,6 +49,8 @@ type Config struct {
 	Pipeline  *verification.Pipeline
 	Nodes     Nodes
 	Metrics   verification.Metrics
+	// PrecheckTimeout replaces the default limit on an upload's wait for its check.
+	PrecheckTimeout time.Duration
 }
 
 // Service manages sessions. It is safe for concurrent use.
@@ -65,12 +68,15 @@ type Service struct {
 	nodes     Nodes
 	metrics   verification.Metrics
 	prechecks atomic.Int32 // running checks of arriving pictures
+
+	precheckTimeout time.Duration
 }
 
 // New returns a service.
 func New(c Config) *Service {
 	return &Service{store: c.Store, engine: c.Engine, models: c.Models, verifier: c.Verifier, policies: c.Policies, galleries: c.Galleries,
-		allHits: c.Screening, jobs: c.Jobs, pipeline: c.Pipeline, nodes: c.Nodes, metrics: c.Metrics, trust: c.Trust}
+		allHits: c.Screening, jobs: c.Jobs, pipeline: c.Pipeline, nodes: c.Nodes, metrics: c.Metrics, trust: c.Trust,
+		precheckTimeout: cmp.Or(c.PrecheckTimeout, precheckTimeout)}
 }
 
 // NewIdempotency returns the idempotency record for a request, or nil if it has no key.

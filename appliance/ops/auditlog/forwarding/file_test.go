@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"gatehouse/store/testwait"
 )
@@ -80,16 +79,19 @@ func TestFileIsRotatedWhileItIsWritten(t *testing.T) {
 	h.logs.add(tenant, 20_000)
 	h.begin()
 	var text strings.Builder
-	for done := false; !done; {
-		done = h.Status()[0].Sent == 20_000
-		if os.Rename(path, path+".1") == nil {
+	rotations := 0
+	testwait.For(t, "all events in a file", func() bool {
+		done := h.Status()[0].Sent == 20_000
+		// The rotations must end, because each repeats a batch for as long as the disk is slower than they are.
+		if (rotations < 30 || done) && os.Rename(path, path+".1") == nil {
+			rotations++
 			b, err := os.ReadFile(path + ".1")
 			must(t, err)
 			must(t, os.Remove(path+".1"))
 			text.Write(b[:bytes.LastIndexByte(b, '\n')+1])
 		}
-		time.Sleep(time.Millisecond)
-	}
+		return done
+	})
 	next, want := 0, h.logs.want(tenant)
 	place := map[string]int{}
 	for i, w := range want {
