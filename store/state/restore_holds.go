@@ -3,6 +3,7 @@ package state
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -33,12 +34,33 @@ func (m *restoreMerger) mergeHolds() error {
 			}
 			placed = placed || err == nil
 		}
-		if !placed {
-			m.report.add(holdGone, now.Tenant, now.Object,
-				"This is under a legal hold, but was created later and is gone with its data. Keep the former disks or the backup.")
+		if placed {
+			return m.reportHeldSessions(now)
 		}
+		m.report.add(holdGone, now.Tenant, now.Object, "This is under a legal hold, but was created later and is gone with its data."+keepHeldData)
 		return nil
 	})
+}
+
+const keepHeldData = " Keep the former disks or the backup."
+
+// reportHeldSessions reports the sessions that a hold covers in the newest state, and that the restored state lacks
+// in whole or in part. They include those of subjects that were linked to the held person later.
+func (m *restoreMerger) reportHeldSessions(h *command.Hold) error {
+	for _, id := range append(sessionsOfPerson(m.newestRows, h.Tenant, h.Object), h.Object) {
+		now, err1 := loadOptional[command.Session](m.newestRows, sessions, key(h.Tenant, id))
+		then, err2 := loadOptional[command.Session](m.rows, sessions, key(h.Tenant, id))
+		switch err := errors.Join(err1, err2); {
+		case err != nil:
+			return err
+		case now == nil || now.State == Erased:
+		case then == nil:
+			m.report.add(holdGone, h.Tenant, id, "This session of "+now.Subject+" is under a legal hold, but was created later and is gone."+keepHeldData)
+		case slices.ContainsFunc(now.Evidence, func(e *command.Evidence) bool { return EvidenceIn(then, e.Slot).GetBlob() != e.Blob }):
+			m.report.add(holdGone, h.Tenant, id, "This session of "+now.Subject+" is under a legal hold, but its later pictures are gone."+keepHeldData)
+		}
+	}
+	return nil
 }
 
 // mergeRestoredHold keeps a hold of the restored state, unless it has expired or its person was erased since.
@@ -62,7 +84,7 @@ func (m *restoreMerger) mergeRestoredHold(k, v []byte) error {
 			how = "deleted by retention"
 		}
 		m.report.add(heldErased, then.Tenant, then.Object,
-			fmt.Sprintf("This was under a legal hold, but %s was %s after the hold ended, and cannot come back.", u.Id, how))
+			fmt.Sprintf("The person %s was %s after this legal hold had ended, and cannot come back.", u.Id, how))
 		a.cancelHoldDeadline(then)
 		a.del(holds, k)
 		return m.flushWrites(&a.tx)

@@ -127,6 +127,23 @@ func TestInheritKeepsATenantAdmin(t *testing.T) {
 	}
 }
 
+// An operator who is told only that a hold stays would wipe the last copy of what it covered.
+func TestInheritListsHeldSessionsThatAreGone(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	w.decidedAs("ses_1", state.Approved)
+	w.ok(w.create("ses_open", "sub_open", ""))
+	w.ok(w.hold("sub_ses_1", 0))
+	back := len(w.log)
+	w.returns("ses_linked", "sub_ses_1")
+	w.decidedAs("ses_free", state.Approved)
+	w.ok(w.evidence("ses_open", state.SlotSelfie, 1))
+	w.ok(w.hold("ses_open", 0))
+	got := slices.DeleteFunc(summary(inherit(t, replayed(t, w.log[:back]), w.s)), func(item string) bool { return !strings.HasPrefix(item, "hold_gone") })
+	if want := []string{"hold_gone ses_linked", "hold_gone ses_open"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
 func TestInheritKeepsHoldsOfBothTimes(t *testing.T) {
 	for _, version := range []uint32{4, 5} {
 		w := foundedAt(t, version)
