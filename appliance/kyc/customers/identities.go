@@ -28,9 +28,13 @@ func (s *Service) IdentitiesOf(r *Record) ([]Identity, error) {
 	all := []Identity{{Identity: r.Identity}}
 	for _, v := range visits {
 		i := slices.IndexFunc(all, func(o Identity) bool { return o.Name == v.Name && o.Birth == v.Birth })
-		if v.Name == "" && !v.withheld {
+		face := slices.IndexFunc(all, func(o Identity) bool { return slices.Contains(o.Sessions, v.FaceSession) })
+		switch {
+		case v.Name == "" && v.shown == state.Approved && face >= 0: // a re-authentication is of the person whose face it matched
+			i = face
+		case v.Name == "" && !v.withheld:
 			i = 0
-		} else if i < 0 {
+		case i < 0:
 			i, all = len(all), append(all, Identity{Identity: v.Identity})
 		}
 		if all[i].Sessions = append(all[i].Sessions, v.Id); v.withheld {

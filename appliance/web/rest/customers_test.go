@@ -268,11 +268,18 @@ func (b *bank) publishRules(text string) {
 func TestLinkIsUndone(t *testing.T) {
 	b := newBank(t)
 	first := b.verify("K-1", "obama", 7, "obama2", "approved")
+	again := b.teller.Decided(t, b.teller.VerifyKind(t, "reauthentication", "K-1", enginetest.Asset(t, "samples/obama.jpg"))).Text(t, "id")
 	second := b.verify("K-2", "obama", 101, "obama2", "review")
 	b.vote(b.officer, second.Id, "approved", "same_on_file").Want(t, 200)
 	b.list("", first.Subject)
+	for _, s := range []api.Session{first, second} {
+		all := *b.record(s.Subject).Identities
+		if len(all) != 2 || !slices.ContainsFunc(all, func(i api.CustomerIdentity) bool { return slices.Equal(i.Sessions, []string{first.Id, again}) }) {
+			t.Errorf("the %s re-authentication is not under the name of the first: %+v", b.state(again), all)
+		}
+	}
 	for _, s := range []api.Session{first, second} { // with another name and date of birth, the link may be wrong
-		if copied := b.dataCopy(s.Subject)["person.json"]; !strings.Contains(copied, s.Id) || !strings.Contains(copied, `"withheld_sessions": 1`) {
+		if copied := b.dataCopy(s.Subject)["person.json"]; !strings.Contains(copied, s.Id) || !strings.Contains(copied, `"withheld_sessions": `+map[string]string{first.Id: "1", second.Id: "2"}[s.Id]) {
 			t.Errorf("the data copy of %s: %s", s.Subject, copied)
 		}
 	}
