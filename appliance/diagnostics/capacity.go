@@ -56,9 +56,10 @@ const (
 	// commits is the number of state commits per verification: the session, two pictures, the submission and
 	// the result (appliance/DESIGN.md). Commits are batched under load, so the disk estimate is conservative.
 	commits = 5
-	// templateBytes is the memory per enrolled face, assumed if a node has too few to measure (make
-	// bench-gallery: 3,546).
-	templateBytes = 3546
+	// templateBytes is the memory per enrolled face, assumed if a node has too few to measure (make bench-gallery).
+	templateBytes = 400
+	// fewJobs is the number of verifications below which a node's own cost says little, because their kinds differ.
+	fewJobs = 20
 	// spareMemory is reserved for the system and for large pictures.
 	spareMemory = 1 << 30
 )
@@ -83,9 +84,8 @@ func ComputeCapacity(nodes []Node) (*Capacity, error) {
 	for _, n := range nodes {
 		s := n.Samples
 		cores += s["gatehouse_jobs_processors"]
-		// For a node without measurements, assume the cluster's average cost.
 		each := cpu / e.Measured
-		if done := s["gatehouse_jobs_measured"]; done > 0 {
+		if done := s["gatehouse_jobs_measured"]; done >= fewJobs {
 			each = s["gatehouse_jobs_cpu_seconds"] / done
 		}
 		own := 60 * s["gatehouse_jobs_processors"] / each

@@ -14,7 +14,7 @@ func server(changes map[string]float64) Node {
 		"gatehouse_jobs_measured": 1000, "gatehouse_jobs_cpu_seconds": 1000, "gatehouse_jobs_processors": 2,
 		"gatehouse_jobs_picture_bytes": 3.4e9, "gatehouse_jobs_peak": 30,
 		"gatehouse_state_commit_seconds_sum": 10, "gatehouse_state_commit_seconds_count": 5000, "gatehouse_host_network_bytes": 125e6,
-		"gatehouse_host_memory_available_bytes": 1<<30 + 3546e6,
+		"gatehouse_host_memory_available_bytes": 1<<30 + 400e6,
 	}
 	maps.Copy(s, changes)
 	return Node{"server", s}
@@ -31,6 +31,8 @@ func TestCapacity(t *testing.T) {
 		"three":    {[]Node{server(nil), server(nil), server(nil)}, 360, 240, CPUs},
 		"one of them idle so far": {[]Node{server(nil),
 			server(map[string]float64{"gatehouse_jobs_measured": 0, "gatehouse_jobs_cpu_seconds": 0, "gatehouse_jobs_picture_bytes": 0})}, 240, 120, CPUs},
+		"one of them has only compared a selfie": {[]Node{server(map[string]float64{"gatehouse_jobs_cpu_seconds": 1000.8}),
+			server(map[string]float64{"gatehouse_jobs_measured": 1, "gatehouse_jobs_cpu_seconds": 0.2})}, 239.9, 119.9, CPUs},
 		"a disk of 40 ms": {[]Node{server(nil), server(nil), server(map[string]float64{"gatehouse_state_commit_seconds_sum": 200})},
 			300, 240, Disk},
 		"a network of 5 MB/s": {[]Node{server(nil), server(map[string]float64{"gatehouse_host_network_bytes": 5e6})},

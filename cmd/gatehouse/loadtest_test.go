@@ -1,11 +1,14 @@
 package main_test
 
 import (
+	"encoding/json"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"gatehouse/appliance/api"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
@@ -48,6 +51,16 @@ func TestLoadTest(t *testing.T) {
 	}
 	if o := s.as(t, "load", "loadtest", "steady", "--monitor", s.profile("load")); o.code != 4 || !strings.Contains(o.stderr, "role monitor") {
 		t.Errorf("a monitor that sees nothing: %+v", o)
+	}
+	// A cluster that an earlier release has set up has no CA, so its profiles trust each node's own certificate.
+	var p api.Profile
+	if err := json.Unmarshal(readFile(t, s.profile("load")), &p); err != nil {
+		t.Fatal(err)
+	}
+	p.CA, p.Nodes = "", []api.ProfileNode{{Server: p.Server, Certificate: p.CA}}
+	old, _ := json.Marshal(p)
+	if err := os.WriteFile(s.profile("load"), old, 0o600); err != nil {
+		t.Fatal(err)
 	}
 	page := filepath.Join(t.TempDir(), "page.html")
 	o := s.as(t, "load", "loadtest", "steady", "--rate", "12", "--for", "30s", "--monitor", s.profile("admin"), "--html", page, "--json")

@@ -114,7 +114,7 @@ func (r *Result) evaluateMemory(all *recorder) {
 		return
 	}
 	if warm := len(all.filterDecided(all.recordsBetween(0, r.Seconds/4))) / len(r.Nodes); warm < minSamples/2 {
-		r.addFinding(what, Unknown, "each node had verified only %d people after a quarter of the test; let it run longer.", warm)
+		r.addFinding(what, Unknown, "the first quarter of the test had too few verifications (%d a node); let it run longer.", warm)
 		return
 	}
 	for _, n := range r.Nodes {

@@ -123,7 +123,7 @@ func (n *NodeFlags) Client() (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	config := p.config()
+	config := p.Config()
 	config.Version1, config.Version3 = n.Version1, n.Version3
 	node, err := client.New(config)
 	if err == nil {
@@ -203,9 +203,10 @@ func (p *Profile) withServers(servers string) Profile {
 	return one
 }
 
-func (p *Profile) Client() (*client.Client, error) { return client.New(p.config()) }
+func (p *Profile) Client() (*client.Client, error) { return client.New(p.Config()) }
 
-func (p *Profile) config() client.Config {
+// Config returns the settings of a client that may call, and therefore trusts, every known node.
+func (p *Profile) Config() client.Config {
 	all := p.withServers(p.servers())
 	return client.Config{Server: all.Server, CA: []byte(all.CA), Key: p.Key}
 }

@@ -82,7 +82,7 @@ func describeCapacity(e *diagnostics.Capacity) string {
 		fmt.Fprintf(t, "  %s\t%s\t%s\n", l.Resource, rate, l.Why)
 	}
 	_ = t.Flush() // writes to memory, so it cannot fail
-	w.Printf("\n  Busiest minute of the last 24 hours: %.0f, so %.0f %% was free.\n", e.Peak, 100*e.Headroom)
+	w.Printf("\n  Busiest minute of the last 24 hours, without tests: %.0f, so %.0f %% was free.\n", e.Peak, 100*e.Headroom)
 	if e.DiskFull != nil {
 		w.Printf("  The first disk will be full on %s.\n", e.DiskFull.Format("2006-01-02"))
 	} else {

@@ -37,7 +37,7 @@ func newLoadClients(ctx context.Context, c *cli.Call, servers []cli.Server) (cal
 		return nil, nil, err
 	}
 	var made []string
-	end = func() {
+	revoke := func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revokeTimeout)
 		defer cancel()
 		for _, id := range made {
@@ -48,7 +48,7 @@ func newLoadClients(ctx context.Context, c *cli.Call, servers []cli.Server) (cal
 	}
 	defer func() {
 		if err != nil {
-			end()
+			revoke()
 		}
 	}()
 	for range loadTestClients {
@@ -58,14 +58,14 @@ func newLoadClients(ctx context.Context, c *cli.Call, servers []cli.Server) (cal
 		}
 		made = append(made, one.Client.Id)
 		for _, s := range servers {
-			caller, err := client.New(client.Config{Server: s.Address, CA: []byte(p.CA), Key: cli.ValueOr(one.Key, ""), Once: true})
+			caller, err := client.New(client.Config{Server: s.Address, CA: p.Config().CA, Key: cli.ValueOr(one.Key, ""), Once: true})
 			if err != nil {
 				return nil, nil, err
 			}
 			callers = append(callers, caller)
 		}
 	}
-	return callers, end, nil
+	return callers, revoke, nil
 }
 
 // loadGenerator sends a load test's verifications, cycling through the people and clients.
