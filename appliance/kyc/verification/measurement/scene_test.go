@@ -77,6 +77,19 @@ func TestCardOnATable(t *testing.T) {
 	}
 }
 
+// The detector sees a small, sideways portrait faintly, and then sometimes upside down, so that its holder would be rejected.
+func TestFaintPortraitIsSearchedAgain(t *testing.T) {
+	testtier.Full(t)
+	e := enginetest.Cached(t)
+	front, back := drawWith(t, specimen.Options{Format: mrz.TD1, Seed: 8, Portrait: headOf(t, e, "obama")}).Sides()
+	r := verified(t, measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver(), measurement.Evidence{Selfie: photo(t, "obama2"),
+		Document:     onTable(t, specimen.Item{Picture: front, X: 800, Y: 600, Size: 560, Degrees: 281}),
+		DocumentBack: onTable(t, specimen.Item{Picture: back, X: 800, Y: 600, Size: 900})})
+	if r.Face.Portrait.Score < 0.95 || !r.Face.Comparison.Match {
+		t.Errorf("%s for %q: %+v", r.Decision, codeList(r), r.Face.Portrait)
+	}
+}
+
 // blot returns a picture with a soft-edged disc of a colour on it.
 func blot(p *picture.Picture, x, y, radius float64, colour [3]float64) *picture.Picture {
 	out := scaled(p, p.Width)

@@ -70,7 +70,8 @@ func (v *verification) addFacesIn(ctx context.Context, s *side, o *document.Outl
 	return nil
 }
 
-// addFaces adds the faces of a page that are not known yet, and do not lie in an outline that was searched.
+// addFaces adds the faces of a page that are not known yet, and do not lie in an outline that was searched. A face replaces a
+// doubtful one in the same place, which the detector may have seen upside down.
 func (v *verification) addFaces(ctx context.Context, s *side, page document.Page, quarters int, searched *document.Outline) error {
 	found, err := v.v.engine.Faces.DetectRotated(ctx, page.Picture, quarters)
 	if err != nil {
@@ -79,7 +80,8 @@ func (v *verification) addFaces(ctx context.Context, s *side, page document.Page
 	known := slices.Clone(s.faces)
 	for _, f := range found {
 		centre := f.Through(page.ToOriginal).Box.Centre()
-		if searched != nil && searched.Contains(centre) || slices.ContainsFunc(known, func(k *alignedFace) bool { return k.face.Box.Contains(centre) }) {
+		same := slices.IndexFunc(known, func(k *alignedFace) bool { return k.face.Box.Contains(centre) })
+		if searched != nil && searched.Contains(centre) || same >= 0 && known[same].face.Score >= min(f.Score, minFaceScore) {
 			continue
 		}
 		who, err := v.embed(ctx, page.Picture, f)
@@ -88,14 +90,15 @@ func (v *verification) addFaces(ctx context.Context, s *side, page document.Page
 		}
 		if who != nil {
 			who.face, who.page = who.face.Through(page.ToOriginal), page
-			s.faces = append(s.faces, who)
+			s.faces = append(slices.DeleteFunc(s.faces, func(k *alignedFace) bool { return same >= 0 && k == known[same] }), who)
 		}
 	}
 	return nil
 }
 
+// hasFaceIn reports whether an outline holds a face that the detector is sure of.
 func (s *side) hasFaceIn(o *document.Outline) bool {
-	return slices.ContainsFunc(s.faces, func(f *alignedFace) bool { return o.Contains(f.face.Box.Centre()) })
+	return slices.ContainsFunc(s.faces, func(f *alignedFace) bool { return f.face.Score >= minFaceScore && o.Contains(f.face.Box.Centre()) })
 }
 
 // holds reports whether a face is known to lie on the document.
