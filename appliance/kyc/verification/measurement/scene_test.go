@@ -77,11 +77,12 @@ func TestCardOnATable(t *testing.T) {
 	}
 }
 
-// The detector sees a small, sideways portrait faintly, and then sometimes upside down, so that its holder would be rejected.
-func TestFaintPortraitIsSearchedAgain(t *testing.T) {
+// The detector sometimes takes a small portrait upside down, so that its holder would be rejected. No packaged portrait
+// does that, so this one is printed upside down.
+func TestMisturnedPortraitIsSearchedAgain(t *testing.T) {
 	testtier.Full(t)
 	e := enginetest.Cached(t)
-	front, back := drawWith(t, specimen.Options{Format: mrz.TD1, Seed: 8, Portrait: headOf(t, e, "obama")}).Sides()
+	front, back := drawWith(t, specimen.Options{Format: mrz.TD1, Seed: 8, Portrait: headOf(t, e, "obama").Rotate(2)}).Sides()
 	r := verified(t, measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver(), measurement.Evidence{Selfie: photo(t, "obama2"),
 		Document:     onTable(t, specimen.Item{Picture: front, X: 800, Y: 600, Size: 560, Degrees: 281}),
 		DocumentBack: onTable(t, specimen.Item{Picture: back, X: 800, Y: 600, Size: 900})})

@@ -3,6 +3,7 @@ package measurement
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"gatehouse/engine/document"
@@ -42,7 +43,8 @@ func (v *verification) analyseSide(ctx context.Context, p *picture.Picture, d *d
 	if err := v.addFaces(ctx, s, document.Page{Picture: p, ToOriginal: picture.Identity()}, d.QuarterTurns(), searched); err != nil {
 		return nil, err
 	}
-	if own != nil && !skewed && !hasMRZOnBack(d) && !s.hasFaceIn(own) {
+	if own != nil && !skewed && !hasMRZOnBack(d) {
+		s.faces = slices.DeleteFunc(s.faces, func(f *alignedFace) bool { return f.isMisturnedIn(own) })
 		if err := v.addFacesIn(ctx, s, own, false); err != nil {
 			return nil, err
 		}
@@ -70,8 +72,7 @@ func (v *verification) addFacesIn(ctx context.Context, s *side, o *document.Outl
 	return nil
 }
 
-// addFaces adds the faces of a page that are not known yet, and do not lie in an outline that was searched. A face replaces a
-// doubtful one in the same place, which the detector may have seen upside down.
+// addFaces adds the faces of a page that are not known yet, and do not lie in an outline that was searched.
 func (v *verification) addFaces(ctx context.Context, s *side, page document.Page, quarters int, searched *document.Outline) error {
 	found, err := v.v.engine.Faces.DetectRotated(ctx, page.Picture, quarters)
 	if err != nil {
@@ -80,8 +81,7 @@ func (v *verification) addFaces(ctx context.Context, s *side, page document.Page
 	known := slices.Clone(s.faces)
 	for _, f := range found {
 		centre := f.Through(page.ToOriginal).Box.Centre()
-		same := slices.IndexFunc(known, func(k *alignedFace) bool { return k.face.Box.Contains(centre) })
-		if searched != nil && searched.Contains(centre) || same >= 0 && known[same].face.Score >= min(f.Score, minFaceScore) {
+		if searched != nil && searched.Contains(centre) || slices.ContainsFunc(known, func(k *alignedFace) bool { return k.face.Box.Contains(centre) }) {
 			continue
 		}
 		who, err := v.embed(ctx, page.Picture, f)
@@ -90,15 +90,22 @@ func (v *verification) addFaces(ctx context.Context, s *side, page document.Page
 		}
 		if who != nil {
 			who.face, who.page = who.face.Through(page.ToOriginal), page
-			s.faces = append(slices.DeleteFunc(s.faces, func(k *alignedFace) bool { return same >= 0 && k == known[same] }), who)
+			s.faces = append(s.faces, who)
 		}
 	}
 	return nil
 }
 
-// hasFaceIn reports whether an outline holds a face that the detector is sure of.
+// isMisturnedIn reports whether a face lies in an outline, is doubtful, and is not upright in it. The detector sometimes misses a
+// small portrait, and then finds it in a wrong rotation, in which it matches nobody.
+func (f *alignedFace) isMisturnedIn(o *document.Outline) bool {
+	eyes := f.face.Landmarks
+	turn := math.Atan2(eyes[1][1]-eyes[0][1], eyes[1][0]-eyes[0][0]) - math.Atan2(o[1][1]-o[0][1], o[1][0]-o[0][0])
+	return f.face.Score < minFaceScore && math.Abs(math.Remainder(turn, 2*math.Pi)) > math.Pi/4 && o.Contains(f.face.Box.Centre())
+}
+
 func (s *side) hasFaceIn(o *document.Outline) bool {
-	return slices.ContainsFunc(s.faces, func(f *alignedFace) bool { return f.face.Score >= minFaceScore && o.Contains(f.face.Box.Centre()) })
+	return slices.ContainsFunc(s.faces, func(f *alignedFace) bool { return o.Contains(f.face.Box.Centre()) })
 }
 
 // holds reports whether a face is known to lie on the document.
