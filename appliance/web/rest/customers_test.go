@@ -278,8 +278,8 @@ func TestLinkIsUndone(t *testing.T) {
 			t.Errorf("the %s re-authentication is not under the name of the first: %+v", b.state(again), all)
 		}
 	}
-	for _, s := range []api.Session{first, second} { // with another name and date of birth, the link may be wrong
-		if copied := b.dataCopy(s.Subject)["person.json"]; !strings.Contains(copied, s.Id) || !strings.Contains(copied, `"withheld_sessions": `+map[string]string{first.Id: "1", second.Id: "2"}[s.Id]) {
+	for withheld, s := range map[string]api.Session{"1": first, "2": second} { // with another name and date of birth, the link may be wrong
+		if copied := b.dataCopy(s.Subject)["person.json"]; !strings.Contains(copied, s.Id) || !strings.Contains(copied, `"withheld_sessions": `+withheld) {
 			t.Errorf("the data copy of %s: %s", s.Subject, copied)
 		}
 	}
