@@ -80,6 +80,7 @@ func speed(ctx context.Context, r *figure.Report, o rig.Options) error {
 // heap returns the heap in use, in MB.
 func heap() float64 {
 	runtime.GC()
+	runtime.GC() // A pool keeps an earlier index alive through one collection.
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return float64(m.HeapAlloc) / 1e6
