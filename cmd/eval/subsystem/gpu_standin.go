@@ -238,7 +238,8 @@ type observedModel struct {
 	name   string
 }
 
-func (m *observedModel) GPU(shape []int64, data []float32) ([]onnx.Output, error) {
+// Run implements onnx.LoadedModel.
+func (m *observedModel) Run(shape []int64, data []float32) ([]onnx.Output, error) {
 	d := m.device
 	time.Sleep(time.Duration(d.latency.Load()))
 	out, err := m.LoadedModel.Run(shape, data)
