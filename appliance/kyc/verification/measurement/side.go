@@ -44,7 +44,11 @@ func (v *verification) analyseSide(ctx context.Context, p *picture.Picture, d *d
 		return nil, err
 	}
 	if own != nil && !skewed && !hasMRZOnBack(d) {
-		s.faces = slices.DeleteFunc(s.faces, func(f *alignedFace) bool { return f.isMisturnedIn(own) })
+		// Doubtful faces are dropped only if the page is then searched again. Otherwise a smaller face would become the portrait.
+		all := s.faces
+		if s.faces = slices.DeleteFunc(slices.Clone(all), func(f *alignedFace) bool { return f.isMisturnedIn(own) }); s.hasFaceIn(own) {
+			s.faces = all
+		}
 		if err := v.addFacesIn(ctx, s, own, false); err != nil {
 			return nil, err
 		}
