@@ -56,7 +56,9 @@ func (m *restoreMerger) reportHeldSessions(h *command.Hold) error {
 		case now == nil || now.State == Erased:
 		case then == nil:
 			m.report.add(holdGone, h.Tenant, id, "This session of "+now.Subject+" is under a legal hold, but was created later and is gone."+keepHeldData)
-		case slices.ContainsFunc(now.Evidence, func(e *command.Evidence) bool { return EvidenceIn(then, e.Slot).GetBlob() != e.Blob }):
+		case slices.ContainsFunc(now.Evidence, func(e *command.Evidence) bool {
+			return !slices.ContainsFunc(then.Evidence, func(kept *command.Evidence) bool { return kept.Blob == e.Blob })
+		}):
 			m.report.add(holdGone, h.Tenant, id, "This session of "+now.Subject+" is under a legal hold, but its later pictures are gone."+keepHeldData)
 		}
 	}
