@@ -130,6 +130,8 @@ func (m *consoleRun) queue(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// The keyboard flow leaves one case claimed, which counts too once the claim has lapsed.
+	count := regexp.MustCompile(fmt.Sprintf(">(%d|%d) unassigned", m.cases, m.cases+1))
 	var took []float64
 	for range 20 * m.runs {
 		begin := time.Now()
@@ -138,7 +140,7 @@ func (m *consoleRun) queue(ctx context.Context) error {
 			return err
 		}
 		took = append(took, rig.Milliseconds(time.Since(begin)))
-		if !bytes.Contains(bytes.ReplaceAll(page, []byte(","), nil), fmt.Appendf(nil, ">%d unassigned", m.cases)) {
+		if !count.Match(bytes.ReplaceAll(page, []byte(","), nil)) {
 			return fmt.Errorf("the queue does not have %d cases: %.2000s", m.cases, page)
 		}
 	}
