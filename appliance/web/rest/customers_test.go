@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/egress"
+	"gatehouse/appliance/ops/reporting"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/testwait"
 )
@@ -302,6 +303,27 @@ func TestLinkIsUndone(t *testing.T) {
 	b.officer.Do(t, "DELETE", "/v1/subjects/"+first.Subject+"?reason=error", nil).Want(t, 200)
 	b.officer.Do(t, "GET", "/v1/holds/"+second.Subject, nil, forCompliance).Want(t, 200)
 	b.list("", second.Subject)
+}
+
+// While two customers are linked, the older one's re-authentication is compared with the newer one's face.
+func TestReauthenticationAfterALinkIsUndone(t *testing.T) {
+	b := newBank(t)
+	first := b.verify("K-1", "obama", 7, "obama2", "approved")
+	second := b.verify("K-2", "obama", 101, "obama2", "review")
+	b.vote(b.officer, second.Id, "approved", "same_on_file").Want(t, 200)
+	again := b.teller.Decided(t, b.teller.VerifyKind(t, "reauthentication", "K-1", enginetest.Asset(t, "samples/obama.jpg"))).Text(t, "id")
+	namedAfter := func(want string) {
+		t.Helper()
+		var r reporting.KYC
+		if b.officer.Do(t, "GET", "/v1/sessions/"+again+"/report", nil, forCompliance).Want(t, 200).JSON(t, &r); r.Customer.Source != want {
+			t.Errorf("the report has the identity of %q, want that of %s", r.Customer.Source, want)
+		}
+	}
+	namedAfter(second.Id)
+	b.post(b.officer, "/v1/subjects/"+second.Subject+"/unlink").Want(t, 200)
+	namedAfter(first.Id)
+	b.officer.Do(t, "DELETE", "/v1/subjects/"+second.Subject+"?reason=error", nil).Want(t, 200)
+	namedAfter(first.Id)
 }
 
 func TestRiskAndReview(t *testing.T) {

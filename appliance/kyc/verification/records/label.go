@@ -9,6 +9,7 @@ import (
 	"golang.org/x/text/language"
 
 	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
@@ -64,11 +65,8 @@ func (s *Store) Label(tenant, subject, session string) (Label, error) {
 		return Label{}, err
 	}
 	if asked, err := s.Session(tenant, session); err == nil && state.IsReauthentication(asked) { // it has the identity of the face on file
-		if from, err := s.Session(tenant, asked.FaceSession); err == nil {
-			if u, err = s.SubjectKey(tenant, from.Subject); err != nil {
-				return Label{}, err
-			}
-			session = from.Id
+		if session, u, err = s.faceOnFile(asked, u); err != nil {
+			return Label{}, err
 		}
 	}
 	sessions := []string{session}
@@ -78,6 +76,21 @@ func (s *Store) Label(tenant, subject, session string) (Label, error) {
 		}
 	}
 	return l, s.identify(&l, u, tenant, sessions)
+}
+
+// faceOnFile returns the session that a re-authentication was compared with, and its subject's key. If that session is gone,
+// or is another customer's since a link was undone, it returns no session and the subject's own key.
+func (s *Store) faceOnFile(r *command.Session, own *keys.Subject) (string, *keys.Subject, error) {
+	from, err := s.Session(r.Tenant, r.FaceSession)
+	if err != nil {
+		return "", own, nil
+	}
+	linked, err := state.Read(s.State, func(v *state.View) ([]string, error) { return v.LinkedSubjects(r.Tenant, r.Subject), nil })
+	if err != nil || from.Subject != r.Subject && !slices.Contains(linked, from.Subject) {
+		return "", own, err
+	}
+	u, err := s.SubjectKey(r.Tenant, from.Subject)
+	return from.Id, u, err
 }
 
 // identify gives l the identity of the first session that has one.
