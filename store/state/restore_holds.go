@@ -105,7 +105,7 @@ func (m *restoreMerger) mergeRestoredHold(k, v []byte) error {
 		return errors.Join(a.liftHold(u, then), m.flushWrites(&a.tx))
 	}
 	m.report.add(holdRestored, then.Tenant, then.Object, "The legal hold was lifted or shortened later, and is in force again "+describeHoldEnd(then)+".")
-	return nil
+	return m.reportHeldSessions(then)
 }
 
 // mergeNewestHold puts a hold from the newest state on a subject or session, unless that has a longer one. It

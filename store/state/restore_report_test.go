@@ -133,13 +133,17 @@ func TestInheritListsHeldSessionsThatAreGone(t *testing.T) {
 	w.decidedAs("ses_1", state.Approved)
 	w.ok(w.create("ses_open", "sub_open", ""))
 	w.ok(w.hold("sub_ses_1", 0))
+	w.decidedAs("ses_2", state.Approved)
+	w.ok(w.hold("sub_ses_2", 0))
 	back := len(w.log)
+	w.ok(w.lift("sub_ses_2"))
+	w.returns("ses_lifted", "sub_ses_2")
 	w.returns("ses_linked", "sub_ses_1")
 	w.decidedAs("ses_free", state.Approved)
 	w.ok(w.evidence("ses_open", state.SlotSelfie, 1))
 	w.ok(w.hold("ses_open", 0))
 	got := slices.DeleteFunc(summary(inherit(t, replayed(t, w.log[:back]), w.s)), func(item string) bool { return !strings.HasPrefix(item, "hold_gone") })
-	if want := []string{"hold_gone ses_linked", "hold_gone ses_open"}; !slices.Equal(got, want) {
+	if want := []string{"hold_gone ses_lifted", "hold_gone ses_linked", "hold_gone ses_open"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
