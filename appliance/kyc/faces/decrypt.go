@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync"
 	"sync/atomic"
 
@@ -106,7 +107,7 @@ type decryptedFaces struct {
 	errs     []error
 }
 
-// decryptTemplates is decryptTemplate for many faces, on all workers.
+// decryptTemplates is decryptTemplate for many faces, on all cores.
 func (m *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedEnrolment) decryptedFaces {
 	vectors, errs := make([][]float32, len(enrolled)), make([]error, len(enrolled))
 	var next atomic.Int64
@@ -128,7 +129,8 @@ func (m *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedE
 		}
 	}
 	var group sync.WaitGroup
-	for range min(m.Workers-1, (len(enrolled)-1)/decryptBatch) {
+	// A node has more Ps than cores, and at a cold start a worker waits for the disk half of the time.
+	for range min(runtime.GOMAXPROCS(0)-1, (len(enrolled)-1)/decryptBatch) {
 		group.Go(work)
 	}
 	work()
