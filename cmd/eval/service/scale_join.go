@@ -32,10 +32,10 @@ const (
 	joinWriters = 4
 	joinPause   = 100 * time.Millisecond
 	// joinBefore is how long the writers run before the new node joins. The first node must also have
-	// settled: after a start it reads its state once, some of it twice, at 100 MiB a second.
+	// settled: after a start it reads its state once, some of it twice, at 60 to 100 MiB a second.
 	joinBefore  = time.Minute
 	joinSettle  = 20 * time.Second
-	joinInspect = 80 << 20
+	joinInspect = 40 << 20
 )
 
 // join joins an empty node to the first one.
