@@ -55,7 +55,7 @@ func commands() []command {
 		{"service", "measure a node's times and capacity with 'gatehouse loadtest'", service.Run},
 		{"spike", "send a node ten times its normal load; five minutes", service.Spike},
 		{"soak", "keep a node at its rated load, and write its memory to build/soak.csv; two hours", service.Soak},
-		{"scale", "start a node with a million sessions, join another to it, restore it; an hour and 35 GB", service.Scale},
+		{"scale", "start a node with a million sessions, join another to it, restore it; 90 minutes and 35 GB", service.Scale},
 		{"console", "decide cases in a browser, by keys alone; a queue of 100,000", service.Console},
 		{"clients", "verify with generated clients of other languages; try the API's schema", service.Clients},
 		{"gallery", "search for faces beside FAISS, and load them at a start; takes 7 GB of disk, or 20 with --long", subsystem.Gallery},
