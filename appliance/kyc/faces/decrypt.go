@@ -129,7 +129,7 @@ func (m *Manager) decryptTemplates(t *modelGalleries, enrolled []state.NumberedE
 		}
 	}
 	var group sync.WaitGroup
-	// A node has more Ps than cores, and at a cold start a worker waits for the disk half of the time.
+	// A node sets GOMAXPROCS above its cores, so that others decrypt while one worker waits for the disk.
 	for range min(runtime.GOMAXPROCS(0)-1, (len(enrolled)-1)/decryptBatch) {
 		group.Go(work)
 	}

@@ -81,13 +81,16 @@ func (s *Store) Label(tenant, subject, session string) (Label, error) {
 // faceOnFile returns the session that a re-authentication was compared with, and its subject's key. If that session is gone,
 // or is another customer's since a link was undone, it returns no session and the subject's own key.
 func (s *Store) faceOnFile(r *command.Session, own *keys.Subject) (string, *keys.Subject, error) {
-	from, err := s.Session(r.Tenant, r.FaceSession)
-	if err != nil {
+	var linked []string
+	from, err := state.Read(s.State, func(v *state.View) (*command.Session, error) {
+		linked = append(v.LinkedSubjects(r.Tenant, r.Subject), r.Subject)
+		return v.Session(r.Tenant, r.FaceSession)
+	})
+	switch {
+	case errors.Is(err, state.ErrNotFound), err == nil && !slices.Contains(linked, from.Subject):
 		return "", own, nil
-	}
-	linked, err := state.Read(s.State, func(v *state.View) ([]string, error) { return v.LinkedSubjects(r.Tenant, r.Subject), nil })
-	if err != nil || from.Subject != r.Subject && !slices.Contains(linked, from.Subject) {
-		return "", own, err
+	case err != nil:
+		return "", nil, err
 	}
 	u, err := s.SubjectKey(r.Tenant, from.Subject)
 	return from.Id, u, err
