@@ -216,11 +216,11 @@ func (q *Query) bounds(log *state.Log, p *indexedSegment, below int64) (from, to
 
 // sizeAt returns the size of the log just before a time, clamped to the segment.
 func (p *indexedSegment) sizeAt(log *state.Log, at audit.Time) (int64, error) {
-	// The index narrows the search to a few hundred events.
-	from, to := p.index.Bounds(at, math.MaxInt64)
-	if from == to { // all events are earlier
+	if from, to := p.index.Bounds(at, math.MaxInt64); from == to { // all events are earlier
 		return p.to, nil
 	}
+	// The index narrows the search to the events around that time, and to none if all are later.
+	from, to := p.index.Bounds(at, at)
 	var failed error
 	n := sort.Search(int(min(to, p.to)-from), func(i int) bool {
 		b, err := log.Leaf(from + int64(i))
