@@ -129,7 +129,8 @@ func Refusal(r state.Refusal) error {
 			"the request ran into a defect of this release and was refused; nothing was changed").WithAdvice(
 			"tell your administrator: the alarm command_fault has the details").WithCause(RefusalError{r})
 	case state.OnHold:
-		return problem.New(problem.OnHold, "the person, or one of their sessions, is under a legal hold and must not be deleted")
+		return problem.New(problem.OnHold, "the person, or one of their sessions, is under a legal hold and must not be deleted").WithAdvice(
+			"lift the hold first; 'gatehouse hold list' shows all. A hold outlasts its end date on a cluster's first day, and for a day after a clock jump")
 	case state.NoHold:
 		return problem.New(problem.NotFound, "there is no hold on this person or session")
 	case state.TooManyHolds:
