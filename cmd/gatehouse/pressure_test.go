@@ -119,6 +119,34 @@ func TestOutOfMemory(t *testing.T) {
 	victim.stop(t)
 }
 
+// dialAtMost returns a dialer that waits while n of its connections are open.
+func dialAtMost(n int) func(context.Context, string, string) (net.Conn, error) {
+	open := make(chan struct{}, n)
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		select {
+		case open <- struct{}{}:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		if err != nil {
+			<-open
+			return nil, err
+		}
+		return countedConn{conn, sync.OnceFunc(func() { <-open })}, nil
+	}
+}
+
+type countedConn struct {
+	net.Conn
+	release func()
+}
+
+func (c countedConn) Close() error {
+	defer c.release()
+	return c.Conn.Close()
+}
+
 // For five seconds, the leader gets ten times the requests that a client may make, and ten times the verifications that two
 // cores can decide, while four addresses hold all of its connections. It refuses the excess, and stays in office.
 func TestFloodLeavesRaftAlive(t *testing.T) {
@@ -130,9 +158,11 @@ func TestFloodLeavesRaftAlive(t *testing.T) {
 	)
 	c := formThree(t, binary)
 	leader := c.nodes[0]
+	// Each waiting request dials. On a slow machine they would exceed their address's share, and be closed without an answer.
+	dial := dialAtMost(held / 4)
 	flooder := func(name string) *client.Client {
 		leader.enrol(t, name, "operator")
-		n, err := client.New(client.Config{Server: leader.Address, CA: readFile(t, leader.CA), Key: leader.key(t, name), Once: true})
+		n, err := client.New(client.Config{Server: leader.Address, CA: readFile(t, leader.CA), Key: leader.key(t, name), Once: true, Dial: dial})
 		if err != nil {
 			t.Fatal(err)
 		}
