@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/transparency-dev/merkle/proof"
@@ -221,6 +222,37 @@ func damagedSegment(t *testing.T, w *world, all [][]byte) {
 	same(t, w.s, all)
 }
 
+// checkedContext calls checked when its error is asked for.
+type checkedContext struct {
+	context.Context
+	checked func()
+}
+
+func (c checkedContext) Err() error {
+	c.checked()
+	return c.Context.Err()
+}
+
+// writeWhileLocked writes the first segment, and holds the state's lock from its first leaf on, as an Apply does that waits
+// to write the same file.
+func writeWhileLocked(t *testing.T, s *state.State) {
+	t.Helper()
+	locked, written := make(chan struct{}), make(chan struct{})
+	var holder sync.WaitGroup
+	defer holder.Wait()
+	defer close(written)
+	lock := sync.OnceFunc(func() {
+		holder.Go(func() { _ = s.View(func(*state.View) error { close(locked); <-written; return nil }) })
+		<-locked
+	})
+	must(t, s.Log("ten_a").WriteSegment(checkedContext{t.Context(), lock}, 0))
+	select {
+	case <-locked:
+	default:
+		t.Error("the lock was never taken")
+	}
+}
+
 // killedAtEachStep kills before the file exists, before any leaf is dropped, in between, and after the last.
 // Uncommitted work is replayed from the log.
 func killedAtEachStep(t *testing.T, w *world, all [][]byte) {
@@ -243,7 +275,7 @@ func killedAtEachStep(t *testing.T, w *world, all [][]byte) {
 		shows(t, s, all)
 	}
 	killed(t, "before anything")
-	must(t, w.s.Log("ten_a").WriteSegment(t.Context(), 0))
+	writeWhileLocked(t, w.s)
 	killed(t, "the file is there")
 	for n, until := 0, state.MaxLeavesPerSeal; until <= segment.Leaves; n, until = n+1, until+state.MaxLeavesPerSeal {
 		w.ok(w.seal("ten_a", until))

@@ -209,37 +209,33 @@ func (l *Log) CheckSegments() error {
 
 // WriteSegment durably writes the file of a full segment, locking the state only briefly. SEAL_SEGMENT may
 // follow it.
+//
+// It must not need the state's lock while it writes: Apply may hold that lock, and wait for its turn to write a segment.
 func (l *Log) WriteSegment(ctx context.Context, n int64) error {
-	var h LogHead
-	var root tlog.Hash
-	err := l.state.View(func(v *View) (err error) {
-		if h, err = v.Head(l.name); err != nil {
+	if err := l.state.Commit(); err != nil {
+		return err
+	}
+	return l.state.ViewCommitted(func(v *View) error {
+		h, err := v.Head(l.name)
+		if err != nil {
 			return err
 		}
 		if (n+1)<<segment.Height > h.Size || n < 0 {
 			return fmt.Errorf("%w: segment %d of %s is not full", ErrNotFound, n, h.Origin)
 		}
-		root, err = v.segmentRoot(l.name, n)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	var page [][]byte
-	var first int64
-	return l.state.segments.Write(h.Origin, n, root, func(seq int64) ([]byte, error) {
-		if seq < first || seq >= first+int64(len(page)) {
-			page, first = page[:0], seq
-			end := min(seq+scanBatchSize, (n+1)<<segment.Height)
-			err := l.Scan(ctx, seq, end, func(_ int64, leaf []byte) error {
-				page = append(page, append([]byte(nil), leaf...))
-				return nil
-			})
-			if err != nil {
+		root, err := v.segmentRoot(l.name, n)
+		if err != nil {
+			return err
+		}
+		return l.state.segments.Write(h.Origin, n, root, func(seq int64) ([]byte, error) {
+			if err := ctx.Err(); err != nil {
 				return nil, err
 			}
-		}
-		return page[seq-first], nil
+			if seq < h.Sealed {
+				return l.state.segments.Leaf(h.Origin, root, seq)
+			}
+			return v.leaf(l.name, seq)
+		})
 	})
 }
 
