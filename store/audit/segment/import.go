@@ -16,6 +16,9 @@ import (
 // is less than that again.
 const maxFile = 2 * Leaves * (16 << 10)
 
+// importName is the file that Import fills. Write leaves it alone; after a crash, the next Import replaces it.
+const importName = ".import" + tempSuffix
+
 // Import stores a segment file from another node after verifying all of it against root. Errors: ErrDamaged,
 // disk.ErrSync.
 func (s *Store) Import(origin string, n int64, root tlog.Hash, r io.Reader) error {
@@ -23,16 +26,16 @@ func (s *Store) Import(origin string, n int64, root tlog.Hash, r io.Reader) erro
 	if err != nil {
 		return err
 	}
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.importing.Lock()
+	defer s.importing.Unlock()
 	dir := filepath.Dir(path)
 	if err := disk.MkdirAll(dir); err != nil {
 		return err
 	}
-	if err := s.removeTempFiles(dir); err != nil {
+	temp := filepath.Join(dir, importName)
+	if err := s.files.remove(temp); err != nil && !os.IsNotExist(err) {
 		return err
 	}
-	temp := filepath.Join(dir, "."+filepath.Base(path)+tempSuffix)
 	if err := s.writeTempFile(temp, r); err != nil {
 		return errors.Join(fmt.Errorf("segment %d of %s: %w", n, origin, err), s.files.remove(temp))
 	}
@@ -48,6 +51,9 @@ func (s *Store) Import(origin string, n int64, root tlog.Hash, r io.Reader) erro
 	if err != nil {
 		return errors.Join(err, s.files.remove(temp))
 	}
+	// Apply waits for this lock with the state locked, so it is not held during the transfer.
+	s.writing.Lock()
+	defer s.writing.Unlock()
 	if err := s.files.rename(temp, path); err != nil {
 		return err
 	}

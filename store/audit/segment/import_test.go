@@ -59,3 +59,22 @@ func TestImport(t *testing.T) {
 		}
 	}
 }
+
+// TestWriteDuringImport checks that a stalled transfer does not hold up Write, which Apply calls with the state locked.
+func TestWriteDuringImport(t *testing.T) {
+	t.Parallel()
+	g, s := world(), store(t)
+	whole, err := os.ReadFile(put(t, store(t), 0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	from, peer := io.Pipe()
+	imported := make(chan error, 1)
+	go func() { imported <- errors.Join(s.Import(origin, 0, g.root(0), from), from.Close()) }()
+	_, err1 := peer.Write(whole[:100]) // returns once Import has read it
+	put(t, s, 1)
+	_, err2 := peer.Write(whole[100:])
+	if err := errors.Join(err1, err2, peer.Close(), <-imported, s.Verify(origin, g.root(0), 0), s.Verify(origin, g.root(1), 1)); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -40,6 +40,8 @@ type Store struct {
 	writing  sync.Mutex
 	verified map[segmentID]fileStamp // files that this store has written or verified
 
+	importing sync.Mutex // guards the files named importName; taken before writing
+
 	mu     sync.Mutex
 	closed bool
 	open   map[segmentID]*handle
