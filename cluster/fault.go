@@ -17,7 +17,7 @@ import (
 const (
 	faultPath = "/raft/fault"
 	// faultPollInterval is the pause between polls about a fault. The other nodes reach the entry within
-	// Raft's commit timeout of 50 ms.
+	// twice announceCommit.
 	faultPollInterval = 50 * time.Millisecond
 	// reinspectAfter limits how often a single-node cluster checks its whole state because of a fault, so
 	// that a client that repeats its request cannot keep the node busy.

@@ -34,6 +34,10 @@ const (
 	// (measured). See tuneElectionTimeouts for how they are used.
 	heartbeat = 500 * time.Millisecond
 	election  = 750 * time.Millisecond
+	// announceCommit is how long a leader without new entries waits before it tells the followers what is
+	// committed; Raft adds up to as much again. A write through a follower of a quiet cluster waits for this,
+	// so Raft's default of 50 ms would be most of its time. Less costs an idle cluster more CPU.
+	announceCommit = 10 * time.Millisecond
 	// maxBatch is the number of entries sent and applied together (Vault, Nomad: 64).
 	maxBatch = 64
 	// commitEvery is how often the state's open transaction is committed. A commit waits for the disk, and
@@ -195,7 +199,7 @@ func (n *Node) start(ctx context.Context, how StartMode) error {
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger = raft.ServerID(n.config.ID), log
 	c.HeartbeatTimeout, c.LeaderLeaseTimeout = n.config.heartbeat, n.config.heartbeat
-	c.ElectionTimeout = n.config.election
+	c.ElectionTimeout, c.CommitTimeout = n.config.election, announceCommit
 	c.MaxAppendEntries, c.BatchApplyCh = maxBatch, true
 	c.NoSnapshotRestoreOnStart, c.NoLegacyTelemetry = true, true
 	c.SnapshotThreshold, c.SnapshotInterval, c.TrailingLogs = snapshotAfter, snapshotEvery, trailing
