@@ -46,7 +46,7 @@ func run(ctx context.Context) error {
 	flag.IntVar(&s.kills, "kills", 200, "kill `N` times under load")
 	flag.Uint64Var(&s.seed, "seed", uint64(time.Now().UnixNano()), "`N` chooses the moments and the load")
 	flag.IntVar(&s.rounds, "rounds", 0, "three: at most `N` rounds (default 0: as many as there is time for)")
-	flag.IntVar(&s.minutes, "minutes", 20, "three: begin no round after `N` minutes")
+	flag.IntVar(&s.minutes, "minutes", 20, "three: repeat no fault after `N` minutes")
 	flag.StringVar(&s.nemesis, "nemesis", "", "three: only these `NAMES`, with commas")
 	flag.IntVar(&s.sessions, "sessions", 100_000, "standby: the cluster holds `N` sessions")
 	flag.IntVar(&s.visits, "visits", 1, "standby: each customer has `N` of the sessions, and only the first keeps pictures, which are slow to copy")

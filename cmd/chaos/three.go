@@ -43,7 +43,7 @@ func (s *settings) three(ctx context.Context, f *figures) error {
 		fmt.Printf("three: %s was left out: %v\n", skipped.Nemesis, skipped.Why)
 	}
 	threeFigures(r, f)
-	if s.doc != "" && err == nil {
+	if s.doc != "" && err == nil && ctx.Err() == nil {
 		err = replaceSection(s.doc, threeHeading, threeSection(r))
 	}
 	return err

@@ -47,9 +47,9 @@ type Config struct {
 	Tell     func(format string, args ...any)
 }
 
-// Run runs rounds until there are enough or the time is up. A cluster with a violation is preserved under
-// Dir, and the next round gets a new one. Errors: ErrNemesis, those of the test bed, or a cluster that cannot
-// be formed.
+// Run runs rounds until there are enough, or until the time is up and every nemesis has had its round. A cluster
+// with a violation is preserved under Dir, and the next round gets a new one. Errors: ErrNemesis, those of the
+// test bed, or a cluster that cannot be formed.
 func Run(ctx context.Context, c Config) (*Report, error) {
 	report := &Report{Seed: c.Seed, Began: time.Now()}
 	able, err := testbed.Probe(ctx, filepath.Join(c.Dir, "probe"))
@@ -71,7 +71,7 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 	end := time.Now().Add(c.Time)
 	more := func() bool {
 		n := len(report.Rounds)
-		return ctx.Err() == nil && time.Now().Before(end) && (c.Rounds == 0 || n < c.Rounds)
+		return ctx.Err() == nil && (time.Now().Before(end) || n < len(plan.all)) && (c.Rounds == 0 || n < c.Rounds)
 	}
 	for number, dir := 1, c.Dir; err == nil && more(); number++ {
 		c.Dir = filepath.Join(dir, fmt.Sprint("cluster-", number))
