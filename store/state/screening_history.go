@@ -11,6 +11,9 @@ import (
 const (
 	// sinceListHistory is the command version from which a list remembers its earlier contents.
 	sinceListHistory = 5
+	// sinceOrderedContent is the version from which new content is dated after all earlier content, whatever the
+	// proposers' clocks say.
+	sinceOrderedContent = 6
 	// maxEarlierContents bounds a list's row, which every screening reads. It is over half a year of daily changes.
 	maxEarlierContents = 200
 )
@@ -20,15 +23,19 @@ func ContentTime(v *command.ListVersion) int64 { return cmp.Or(v.GetContentNs(),
 
 // dateContent decides whether the imported version v goes back to older content than l has, and dates that content.
 // The proposer may have set v.Older from the entries. Publication dates overrule both that and the history.
-func dateContent(l *command.List, v *command.ListVersion) {
+func (a *applier) dateContent(l *command.List, v *command.ListVersion) {
 	v.ContentNs = v.ImportedNs
-	in := l.Active
+	in, known := l.Active, append(slices.Clone(l.Earlier), contentOf(l.Before))
+	if a.isVersionActive(sinceOrderedContent) {
+		for _, c := range append(known, contentOf(in)) {
+			v.ContentNs = max(v.ContentNs, c.Ns+1)
+		}
+	}
 	dated := in.GetPublishedNs() > 0 && v.PublishedNs > 0
 	if in == nil || dated && v.PublishedNs > in.PublishedNs {
 		v.Older = false
 		return
 	}
-	known := append(slices.Clone(l.Earlier), contentOf(l.Before))
 	for _, c := range known {
 		if bytes.Equal(c.Sum, v.Sum) {
 			v.ContentNs = min(v.ContentNs, c.Ns)

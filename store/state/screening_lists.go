@@ -84,7 +84,7 @@ func (a *applier) importList(p *command.ImportList) error {
 		v.Second = true
 	}
 	if a.isVersionActive(sinceListHistory) {
-		dateContent(l, v)
+		a.dateContent(l, v)
 	}
 	v.Subject, u.List = u.Id, l.Name
 	l.Waiting = v

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -249,6 +250,31 @@ func TestEarlierContentNeedsTwo(t *testing.T) {
 		w.ok(by("cli_other", w.activated("ofac-sdn", "lst_again_wednesday")))
 		if v := load("lst_forward", "thursday"); v.Second {
 			t.Errorf("version %d, forward again: %v", version, v)
+		}
+		w.sound()
+	}
+}
+
+// A clock that was ahead must neither make the next content look older, nor hide a return to the content that it dated.
+func TestContentKeepsItsOrderAfterAWrongClock(t *testing.T) {
+	for version, isOrdered := range map[uint32]bool{5: false, 6: true} {
+		w := foundedAt(t, version)
+		load := func(id, what string, ahead time.Duration) *command.ListVersion {
+			p := w.importOf("ofac-sdn", id, w.list("ofac-sdn").GetActive().GetId(), 100, what)
+			p.Version.PublishedNs = 0
+			c := w.command(command.Type_IMPORT_LIST, "ten_a", p)
+			c.ProposedAtNs += int64(ahead)
+			w.ok(c)
+			return w.list("ofac-sdn").Waiting
+		}
+		load("lst_1", "monday", time.Hour)
+		w.ok(w.activated("ofac-sdn", "lst_1"))
+		if v := load("lst_2", "tuesday", 0); v.Second == isOrdered {
+			t.Errorf("version %d, new content: %v", version, v)
+		}
+		w.ok(by("cli_other", w.activated("ofac-sdn", "lst_2")))
+		if v := load("lst_3", "monday", 0); v.Second != isOrdered {
+			t.Errorf("version %d, earlier content: %v", version, v)
 		}
 		w.sound()
 	}
