@@ -22,6 +22,9 @@ const (
 	// maxElectionTimeout caps the election timeout, which grows after failed elections. Storing term and vote
 	// takes eight sequential syncs, which a busy disk cannot do in the usual time.
 	maxElectionTimeout = 2 * time.Second
+	// deposedDelay is how long a leader that has lost its majority leaves the election to the others. It has the
+	// longest log, so it would often win again, although its link may be the cause.
+	deposedDelay = 3 * time.Second
 )
 
 // tuneElectionTimeouts keeps Raft's timeouts staggered until ctx is done.
@@ -29,6 +32,7 @@ func (n *Node) tuneElectionTimeouts(ctx context.Context) error {
 	tick := time.NewTicker(leaderCheckInterval)
 	defer tick.Stop()
 	var alone time.Time // start of the current period without a known leader
+	var led time.Time   // when this node was last seen to lead
 	for {
 		select {
 		case <-ctx.Done():
@@ -40,8 +44,13 @@ func (n *Node) tuneElectionTimeouts(ctx context.Context) error {
 			return err
 		}
 		c := n.raft.ReloadableConfig()
-		patience, again := n.config.heartbeat+late, n.config.election-staggerStep+late
 		address, _ := n.raft.LeaderWithID()
+		if n.raft.State() == raft.Leader {
+			led = time.Now()
+		} else if address == "" && time.Since(led) < deposedDelay {
+			late += deposedDelay
+		}
+		patience, again := n.config.heartbeat+late, n.config.election-staggerStep+late
 		switch {
 		case address != "":
 			alone = time.Time{}
