@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -172,7 +173,8 @@ func run(t *testing.T, c *exec.Cmd) outcome {
 func succeed(t *testing.T, args ...string) string {
 	t.Helper()
 	o := gatehouse(t, args...)
-	if o.code != 0 || o.stderr != "" {
+	progress := regexp.MustCompile(`(?m)^\w+: \d+/\d+\n`) // appears only on a slow machine
+	if o.code != 0 || progress.ReplaceAllString(o.stderr, "") != "" {
 		t.Fatalf("gatehouse %q: exit code %d, stderr %q", args, o.code, o.stderr)
 	}
 	return o.stdout

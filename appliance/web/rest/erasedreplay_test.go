@@ -35,7 +35,7 @@ func TestReplayAfterErasure(t *testing.T) {
 	id := made.Text(t, "id")
 	c.Put(t, id, "document_front", p.Document).Want(t, 200)
 	c.Put(t, id, "selfie", p.Selfie).Want(t, 200)
-	of := "/v1/cases/" + do("/v1/sessions/"+id+"/submit?wait=30s", nil).Text(t, "case")
+	of := "/v1/cases/" + c.Decided(t, do("/v1/sessions/"+id+"/submit?wait=30s", nil)).Text(t, "case")
 	do("/v1/faces/search", fieldsOf(t, nil, "session", id))
 	do("/v1/cases/next", nil)
 	do(of+"/release", nil)
