@@ -18,7 +18,8 @@ const (
 	maxEarlierContents = 200
 )
 
-// ContentTime returns when the entries of a version were first imported, in nanoseconds.
+// ContentTime returns when the entries of a version were first imported, in nanoseconds. It orders a list's contents,
+// so it can lie ahead if a clock did.
 func ContentTime(v *command.ListVersion) int64 { return cmp.Or(v.GetContentNs(), v.GetImportedNs()) }
 
 // dateContent decides whether the imported version v goes back to older content than l has, and dates that content.
