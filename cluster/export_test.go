@@ -1,10 +1,27 @@
 package cluster
 
 import (
+	"context"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"gatehouse/store/disk"
 )
+
+// OpenHanging is like Open. The node's log and vote hang from a call of shut until that of its result.
+func OpenHanging(ctx context.Context, c Config, how StartMode) (n *Node, shut func() (open func()), err error) {
+	if err := disk.MkdirAll(c.Dir); err != nil {
+		return nil, nil, err
+	}
+	log, err := openFiles(c, how)
+	if err != nil {
+		return nil, nil, err
+	}
+	h := &hanging{raftStore: log}
+	n, err = newNode(c, h).open(ctx, how)
+	return n, h.shut, err
+}
 
 // Stall sets the idle timeout of Raft streams.
 func (c *Config) Stall(d time.Duration) { c.stall = d }

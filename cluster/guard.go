@@ -78,7 +78,7 @@ func (t *guardedTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
 // also records the promise that the RPC implies, which the sender has on disk.
 func (t *guardedTransport) rejectIfUnsafe(rpc raft.RPC) bool {
 	had, _ := t.node.promises.lostPromise()
-	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(t.node.config.ID), Addr: []byte(t.node.config.ID)}
+	header := t.node.rpcHeader()
 	switch r := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
 		t.node.promises.record(string(r.ID), promise{r.Term, lastPosition(r)})

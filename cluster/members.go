@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -58,5 +60,33 @@ func (n *Node) TransferLeadership(ctx context.Context, id string) error {
 	if id == "" {
 		return n.awaitFuture(ctx, n.raft.LeadershipTransfer())
 	}
+	if n.StallDuration() > n.config.heartbeat {
+		return n.callElection(ctx, id)
+	}
 	return n.awaitFuture(ctx, n.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(id)))
+}
+
+// callElection makes a voter stand for election at once, and waits until that has deposed this node. Raft's own transfer
+// sends the same request, but only after its pending write, which a stalled disk may never complete. A voter that lags
+// loses, and the next election follows as if this node had died.
+func (n *Node) callElection(ctx context.Context, id string) error {
+	servers, err := n.Servers()
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: %w", ErrUnavailable, err)
+	case !n.IsLeader():
+		return ErrNotLeader
+	case id == n.config.ID || !slices.Contains(servers, Server{id, true}):
+		return fmt.Errorf("%w: node %s is not another voter", ErrUnavailable, id)
+	}
+	request := &raft.TimeoutNowRequest{RPCHeader: n.rpcHeader()}
+	if err := n.transport.TimeoutNow(raft.ServerID(id), raft.ServerAddress(id), request, &raft.TimeoutNowResponse{}); err != nil {
+		return fmt.Errorf("%w: asking node %s to stand for election: %w", ErrUnavailable, id, err)
+	}
+	for deadline := time.Now().Add(n.config.leaderTimeout); n.IsLeader(); {
+		if !n.sleep(ctx, retryPause) || !time.Now().Before(deadline) {
+			return fmt.Errorf("%w: node %s has not taken over", ErrUnavailable, id)
+		}
+	}
+	return nil
 }

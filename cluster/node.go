@@ -113,6 +113,7 @@ type Node struct {
 	undecided atomic.Uint64               // see UndecidedFault
 	inspected time.Time                   // time of the last checkStateIntegrity
 
+	transport         raft.Transport
 	snapshots         *snapshotStore
 	promises          *promiseStore
 	outgoingGreetings peerLocks
@@ -222,7 +223,8 @@ func (n *Node) start(ctx context.Context, how StartMode) error {
 	if !has && how == Restart {
 		return fmt.Errorf("%w: the log is empty", ErrHistory)
 	}
-	if n.raft, err = raft.NewRaft(c, n.fsm, cache, failStop, snapshots, n.newTransport(log)); err != nil {
+	n.transport = n.newTransport(log)
+	if n.raft, err = raft.NewRaft(c, n.fsm, cache, failStop, snapshots, n.transport); err != nil {
 		return err
 	}
 	close(n.started)

@@ -31,8 +31,9 @@ type threeNodes struct {
 	authority *pki.Authority
 	nodes     [3]*seat
 
-	network *network // nil for direct connections
-	hurried          // of its nodes
+	network  *network // nil for direct connections
+	hurried           // of its nodes
+	hangable bool     // its seats can hang
 
 	mu      sync.Mutex
 	address map[string]string
@@ -46,6 +47,7 @@ type seat struct {
 	port     *peer.Port
 	identity *peer.Identity
 	replaced func() // may be nil
+	hang     func() (resume func())
 }
 
 func (c *threeNodes) Address(node string) (string, error) {
@@ -128,7 +130,11 @@ func (c *threeNodes) open(t testing.TB, s *seat, how cluster.StartMode) {
 	config.Stall(c.stall)
 	config.Patience(c.patience)
 	config.RPC(c.rpc)
-	s.node, err = cluster.Open(t.Context(), config, how)
+	if c.hangable {
+		s.node, s.hang, err = cluster.OpenHanging(t.Context(), config, how)
+	} else {
+		s.node, err = cluster.Open(t.Context(), config, how)
+	}
 	must(t, err)
 	mux := http.NewServeMux()
 	s.node.RegisterHandlers(mux)
@@ -313,6 +319,40 @@ func TestTransfer(t *testing.T) {
 		t.Error("the same node leads")
 	}
 	c.propose(t, first)
+	c.same(t)
+}
+
+// Raft cannot transfer leadership while its write hangs. The others must serve meanwhile, and the node must follow afterwards.
+func TestTransferFromADiskThatHangs(t *testing.T) {
+	t.Parallel()
+	c := assemble(t, &threeNodes{hangable: true, hurried: hurried{patience: time.Minute}})
+	old := c.leader(t)
+	c.same(t)
+	resume := old.hang()
+	defer resume()
+	stuck := make(chan error, 1)
+	go func() {
+		_, err := old.node.Propose(t.Context(), kilobyte())
+		stuck <- err
+	}()
+	testwait.For(t, "the stall", func() bool { return old.node.StallDuration() > 2*time.Second })
+	for _, id := range []string{old.id, "nod_unknown"} {
+		if err := old.node.TransferLeadership(t.Context(), id); !errors.Is(err, cluster.ErrUnavailable) {
+			t.Errorf("a transfer to %s: %v", id, err)
+		}
+	}
+	rest := c.others(old)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	must(t, old.node.TransferLeadership(ctx, rest[0].id))
+	for _, s := range rest {
+		c.propose(t, s)
+	}
+	resume()
+	if err := <-stuck; !errors.Is(err, cluster.ErrUnavailable) {
+		t.Errorf("the write that hung: %v", err)
+	}
+	c.propose(t, old)
 	c.same(t)
 }
 

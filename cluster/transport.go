@@ -41,6 +41,11 @@ func (n *Node) newTransport(log *logger) raft.Transport {
 	}))
 }
 
+// rpcHeader returns the header of a Raft message that this node sends without the library.
+func (n *Node) rpcHeader() raft.RPCHeader {
+	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(n.config.ID), Addr: []byte(n.config.ID)}
+}
+
 // streamLayer implements raft.StreamLayer on the port's Raft channel. Raft addresses are node IDs.
 type streamLayer struct {
 	net.Listener
