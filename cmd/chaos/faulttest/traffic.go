@@ -16,8 +16,8 @@ const (
 	// outages.
 	writeEvery = 50 * time.Millisecond
 	// maxInFlight limits the writers' concurrent calls to one node, so that a hanging node does not block
-	// calls to the others. It lasts for nearly writeTime: writers that are all waiting to retry would not notice
-	// that an outage has ended.
+	// calls to the others. It is high enough to keep starting calls for nearly writeTime, because writers
+	// that are all waiting to retry would not notice that an outage has ended.
 	maxInFlight = 64
 	// writeTime is the writers' timeout.
 	writeTime = 10 * time.Second
