@@ -69,7 +69,7 @@ func loadClearance(r scanner, tenant, subject, sameAs string, delisted []*comman
 	if err != nil {
 		return nil, err
 	}
-	current := currentAlerts(history)
+	current := currentAlerts(r, history)
 	for _, h := range history {
 		// A later judgement settles an alert too: a case shows only the newest form of an entry.
 		j := prevailing(all, h.List, h.Entry)

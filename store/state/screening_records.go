@@ -14,6 +14,10 @@ import (
 // the state machine itself guards approvals with them.
 const sinceScreeningHistory = 5
 
+// sinceKeptAlerts is the version from which a withdrawal leaves the alert of a verification, although rescreening found
+// the same entry for that session.
+const sinceKeptAlerts = 6
+
 // Kinds of records in a screening history.
 const (
 	RecordAlert            = "alert"            // found by a verification, or for a typed name
@@ -75,9 +79,10 @@ func (a *applier) recordAlerts(subject, session string, alerts []*command.Screen
 	if err != nil {
 		return err
 	}
-	known := currentAlerts(history)
+	known := currentAlerts(a, history)
 	for _, h := range alerts {
-		if bytes.Equal(known[alertKey{session, h.List, h.Entry}].GetSum(), h.Sum) {
+		k := known[alertKey{session, h.List, h.Entry}]
+		if bytes.Equal(k.GetSum(), h.Sum) && (k.Kind == RecordAlert || !a.isVersionActive(sinceKeptAlerts)) {
 			continue
 		}
 		if err := a.appendRecord(newRecord(RecordAlert, subject, session, h)); err != nil {
@@ -105,15 +110,21 @@ func (a *applier) recordWithdrawal(h *command.Raised) error {
 
 type alertKey struct{ session, list, entry string }
 
-// currentAlerts returns the latest alert for each session and entry, unless it was withdrawn.
-func currentAlerts(history []*command.ScreeningRecord) map[alertKey]*command.ScreeningRecord {
-	all := map[alertKey]*command.ScreeningRecord{}
+// currentAlerts returns the latest alert for each session and entry, unless it was withdrawn. A verification's alert
+// outlasts the withdrawal of a later one, because its case still shows it.
+func currentAlerts(from reader, history []*command.ScreeningRecord) map[alertKey]*command.ScreeningRecord {
+	all, verified := map[alertKey]*command.ScreeningRecord{}, map[alertKey]*command.ScreeningRecord{}
 	for _, r := range history {
 		switch k := (alertKey{r.Session, r.List, r.Entry}); r.Kind {
-		case RecordAlert, RecordMonitoringAlert:
+		case RecordAlert:
+			all[k], verified[k] = r, r
+		case RecordMonitoringAlert:
 			all[k] = r
 		case RecordWithdrawn:
 			delete(all, k)
+			if verified[k] != nil && metaUint64(from, metaVersion) >= sinceKeptAlerts {
+				all[k] = verified[k]
+			}
 		}
 	}
 	return all

@@ -140,3 +140,37 @@ func TestScreenedAgainAfterPeopleDecided(t *testing.T) {
 	withdraw()
 	is(state.InReview)
 }
+
+// Rescreening and a verification can find the same entry for one session, in either order. Removing the entry withdraws
+// only the alert of the rescreening, so the customer cannot escape the other one by coming back.
+func TestWithdrawalKeepsTheVerificationsAlert(t *testing.T) {
+	for _, version := range []uint32{5, 6} {
+		for _, verifiedFirst := range []bool{true, false} {
+			w := tenantAt(t, version, "")
+			var entries []string
+			if verifiedFirst {
+				entries = []string{"7"}
+			}
+			w.ok(w.verified("ses_1", "sub_1", state.InReview, entries...))
+			w.ok(w.imported("un", "lst_1", "", 100, "monday"))
+			w.ok(w.activated("un", "lst_1"))
+			w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", Raised: raised("ses_1", "a")}))
+			w.ok(w.claim("ses_1", "anna"))
+			if !verifiedFirst {
+				w.ok(w.with(w.about(command.Type_ENTER_IDENTITY, "ses_1", "anna"), &command.EnterIdentity{Session: "ses_1",
+					Typed: []byte("typed"), Identity: []byte("sealed"), Alerts: hitsOf("", "7"),
+					Screened: &command.Screened{Versions: []string{"lst_1"}}}, "ses_1", ""))
+			}
+			w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", Withdrawn: raised("ses_1", "a")}))
+			again := w.verified("ses_2", "sub_1", state.Approved)
+			if version == 5 { // released behaviour, which a replayed log must keep
+				w.ok(again)
+				continue
+			}
+			w.refusedWith(again, state.ScreenAgain)
+			w.ok(w.judgement("ses_1", "anna", false, "sanctions", "7"))
+			w.ok(w.verified("ses_3", "sub_1", state.Approved))
+			w.sound()
+		}
+	}
+}
