@@ -68,7 +68,7 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 func (f *fsm) apply(entries []state.Entry) []*command.Answer {
 	answers := make([]*command.Answer, len(entries))
 	for !f.abandoned {
-		more, err := f.state.Apply(entries) // Apply skips entries that an earlier round applied
+		more, err := f.state.ApplyWithProgress(entries, f.writes.restartCommit) // it skips entries that an earlier round applied
 		for i, a := range more {
 			answers[i] = cmp.Or(answers[i], a)
 		}

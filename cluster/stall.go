@@ -39,11 +39,16 @@ func (t *writeTracker) sinceLogWrite() time.Duration { return time.Duration(t.no
 func (t *writeTracker) trackReplace(do func() error) error {
 	t.replacing.Store(true)
 	err := do()
+	t.restartCommit()
+	t.replacing.Store(false)
+	return err
+}
+
+// restartCommit times a pending commit from now, because it has only waited for work that is done.
+func (t *writeTracker) restartCommit() {
 	if began := t.commit.Load(); began != 0 {
 		t.commit.CompareAndSwap(began, t.now())
 	}
-	t.replacing.Store(false)
-	return err
 }
 
 func (t *writeTracker) longestPending() (d time.Duration) {
@@ -61,7 +66,7 @@ func (t *writeTracker) longestPending() (d time.Duration) {
 }
 
 // StallDuration returns the duration of the longest pending write of the log, vote or state, or 0 if there is
-// none. A state commit waits for entries being applied, so a hung Apply is detected too. It takes no lock.
+// none. A state commit waits for entries being applied, so one that hangs is detected too. It takes no lock.
 func (n *Node) StallDuration() time.Duration { return n.writes.longestPending() }
 
 // CheckSnapshots returns an error if the snapshots on disk are unreadable. A leader in that state has nothing

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/store/testwait"
 )
@@ -236,4 +237,23 @@ func TestASnapshotThatIsDue(t *testing.T) {
 		t.Errorf("after a snapshot %d", entries)
 	}
 	ok(t, n.Close())
+}
+
+// A node that catches up applies long batches, and a commit waits for each. That is no stall while entries advance.
+func TestApplyingEntriesIsNoStall(t *testing.T) {
+	t.Parallel()
+	n, _ := overHanging(t)
+	n.writes.origin = n.writes.origin.Add(-time.Hour)
+	n.writes.commit.Store(1)
+	if got := n.StallDuration(); got < time.Hour/2 {
+		t.Fatalf("before the entry, stalled for %v", got)
+	}
+	index, term := n.state.AppliedAt()
+	data, err := command.Encode(event("node.start"))
+	ok(t, err)
+	n.fsm.Apply(&raft.Log{Type: raft.LogCommand, Index: index + 1, Term: term, Data: data})
+	if got := n.StallDuration(); got == 0 || got > time.Hour/2 {
+		t.Errorf("after the entry, stalled for %v", got)
+	}
+	ok(t, n.store.Close())
 }

@@ -359,7 +359,13 @@ func (s *State) Close() error {
 //
 // If the rules fail on an entry, Apply stops and returns the answers so far and a *Fault. After any other
 // error (ErrUnusable, command.ErrUnknown) the process must exit.
-func (s *State) Apply(entries []Entry) (_ []*command.Answer, err error) {
+func (s *State) Apply(entries []Entry) ([]*command.Answer, error) {
+	return s.ApplyWithProgress(entries, func() {})
+}
+
+// ApplyWithProgress is like Apply, and calls advanced after each entry, so that a caller can tell a long batch from one
+// that hangs. The state is locked during that call.
+func (s *State) ApplyWithProgress(entries []Entry, advanced func()) (_ []*command.Answer, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer s.recoverBoltPanic(&err)()
@@ -379,6 +385,7 @@ func (s *State) Apply(entries []Entry) (_ []*command.Answer, err error) {
 			return nil, s.fail(fmt.Errorf("entry %d: %w", e.Index, err))
 		}
 		answers[i] = a
+		advanced()
 		if s.pending++; s.pending >= maxPending {
 			if err := s.commit(); err != nil {
 				return nil, err
