@@ -44,9 +44,10 @@ func (h *StartupHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer drainBody(http.NewResponseController(w), r, false)
-	p := problem.New(problem.Unavailable, "the node is waiting for the rest of its cluster: a majority of the voting nodes must be reachable")
-	p.Next = "the leader is changing: try again shortly"
+	p := problem.New(problem.Unavailable, "the node is starting, and has not caught up with its cluster yet")
+	p.Next = "use another node, or try again shortly"
 	if missing := h.unreachablePeers(); missing != "" {
+		p.Detail = "the node is waiting for the rest of its cluster: a majority of the voting nodes must be reachable"
 		p.Next = "this node cannot reach " + missing + ": start the missing nodes, or run 'gatehouse cluster status' on them"
 	}
 	if o := h.exclusionProblem(); o != nil {
