@@ -27,8 +27,8 @@ const (
 // because a disk that recovers within half a minute costs less than a restart, and because losing a second
 // node costs the quorum.
 //
-// A leader gets the same grace period if no other voter is known to respond from a fast disk: none could take
-// over, or, on storage that is slow for all, the election would take longer than the stall. It still exits
+// A leader gets the same grace period if the other voters that are known to respond are no majority, or none has a fast
+// disk: none could take over, or, on storage that is slow for all, the election would take longer than the stall. It still exits
 // eventually: its heartbeats would keep returning nodes from an election, and its knowledge of them may be
 // blocked by the same disk.
 //
@@ -59,7 +59,7 @@ func (w *Watchdog) watchStalls(ctx context.Context) {
 			if !late {
 				continue
 			}
-		case !late && w.config.FastPeers() == 0:
+		case !late && (w.config.Peers() <= w.config.Voters()/2 || w.config.FastPeers() == 0):
 			continue
 		default:
 			err := w.transfer(ctx, w.config.Successor())

@@ -52,6 +52,8 @@ type Config struct {
 	Leading func() bool
 	// Voters returns the number of voters, including this node. It must not block.
 	Voters func() int
+	// Peers returns the number of other voters that respond. It must not block.
+	Peers func() int
 	// FastPeers returns the number of other voters that respond and whose disk is neither slow nor stalled. It must
 	// not block.
 	FastPeers func() int

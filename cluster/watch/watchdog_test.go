@@ -20,7 +20,8 @@ type node struct {
 	mu        sync.Mutex
 	leads     bool
 	voters    int
-	others    int
+	others    int // voters that respond
+	slow      int // those of them with a slow disk
 	successor string
 	full      bool
 	latency   time.Duration
@@ -58,7 +59,8 @@ func (n *node) config() watch.Config {
 		Latency:   func() time.Duration { return get(n, &n.latency) },
 		Leading:   func() bool { return get(n, &n.leads) },
 		Voters:    func() int { return get(n, &n.voters) },
-		FastPeers: func() int { return get(n, &n.others) },
+		Peers:     func() int { return get(n, &n.others) },
+		FastPeers: func() int { return get(n, &n.others) - get(n, &n.slow) },
 		Successor: func() string { return get(n, &n.successor) },
 		Transfer: func(ctx context.Context, to string) error {
 			n.mu.Lock()
@@ -200,10 +202,14 @@ func TestADiskThatComesBackDuringTheHandOver(t *testing.T) {
 }
 
 func TestWhoHoldsUpNoWriteEndsLate(t *testing.T) {
-	alone := oneOfThree(true) // a leader with no reachable followers
-	alone.others, alone.successor = 0, ""
-	alone.transfer = func(context.Context, string) error { return errors.New("nobody") }
-	for name, n := range map[string]*node{"follower": oneOfThree(false), "leader whom nobody answers": alone} {
+	leader := func(others, slow int) *node {
+		n := oneOfThree(true)
+		n.others, n.slow = others, slow
+		n.transfer = func(context.Context, string) error { return errors.New("nobody") }
+		return n
+	}
+	for name, n := range map[string]*node{"follower": oneOfThree(false), "leader whom nobody answers": leader(0, 0),
+		"leader whose followers are no majority": leader(1, 0), "leader whose followers are slow": leader(2, 2)} {
 		t.Run(name, func(t *testing.T) {
 			watched(t, n, func(d *watch.Watchdog) {
 				n.stalls()
@@ -228,7 +234,7 @@ func TestOthersComeBackToALeaderThatHangs(t *testing.T) {
 	watched(t, n, func(*watch.Watchdog) {
 		n.stalls()
 		sleep(10 * time.Second)
-		n.set(func() { n.others = 1 })
+		n.set(func() { n.others, n.slow = 2, 1 })
 		sleep(time.Second)
 		if len(n.handed) != 1 {
 			t.Fatal("it did not hand over")
