@@ -277,6 +277,9 @@ func (c *threeNodes) alone(t *testing.T) {
 			t.Errorf("%s while it waits: %d %s", what, a.Status, a.Body)
 		}
 	}
+	if !n.Appliance().Members().Local().Starting {
+		t.Error("the node does not report that it is starting")
+	}
 	for _, other := range c.Nodes[1:] {
 		c.StartAgain(t, other)
 	}
@@ -284,5 +287,8 @@ func (c *threeNodes) alone(t *testing.T) {
 		one.Serving(t)
 	}
 	c.Steady(t, 3)
+	testwait.For(t, "all nodes to report that they serve", func() bool {
+		return !strings.Contains(string(n.Home.Admin.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).Body), `"starting"`)
+	})
 	op.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200)
 }

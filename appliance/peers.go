@@ -145,7 +145,7 @@ func (p *peerClient) Do(node string, r *http.Request) (*http.Response, error) {
 // localReport returns the status that the node reports to the other members.
 func (n *Node) localReport() membership.Report {
 	free, _ := n.disk.Space()
-	r := membership.Report{Free: free, Full: n.disk.Full(), Missing: -1}
+	r := membership.Report{Free: free, Full: n.disk.Full(), Missing: -1, Starting: !n.open.Load()}
 	if s := n.replica.Stats(); !s.LastPass.IsZero() || s.Missing > 0 {
 		r.Missing = s.Missing
 	}

@@ -3130,7 +3130,10 @@ type Member struct {
 	SeenAt      *time.Time `json:"seen_at,omitempty"`
 
 	// Sizing The capacity that a node runs with, and the configured one, which it has after a restart
-	Sizing    *Sizing `json:"sizing,omitempty"`
+	Sizing *Sizing `json:"sizing,omitempty"`
+
+	// Starting The node answers the other nodes, but serves no requests yet. Absent otherwise
+	Starting  *bool   `json:"starting,omitempty"`
 	StateHash *string `json:"state_hash,omitempty"`
 	Up        bool    `json:"up"`
 }

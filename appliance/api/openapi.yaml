@@ -5957,6 +5957,7 @@ components:
         state_hash: {type: string}
         lag: {type: integer, format: int64, description: Number of entries the node is behind}
         sealed: {type: boolean}
+        starting: {type: boolean, description: "The node answers the other nodes, but serves no requests yet. Absent otherwise"}
         jobs_waiting: {type: integer}
         jobs_running: {type: integer}
         sizing: {$ref: "#/components/schemas/Sizing"}

@@ -38,6 +38,7 @@ type Member struct {
 	Release string // as last reported
 
 	Leads, Votes, Up, Draining, Sealed bool
+	Starting                           bool // it serves no requests yet
 	Inference                          bool // it never votes or leads
 
 	Behind, Missing, Jobs int      // entries behind, pictures missing (-1: unknown), verifications in progress
@@ -55,7 +56,7 @@ func (m *Member) unavailableReason() string {
 		return "does not answer: start it first"
 	case m.Sealed:
 		return "is sealed: run 'gatehouse unseal' there first, with --file, --hsm, --passphrase-file FILE or --share-file FILE"
-	case m.Behind > maxLag || m.Missing > 0:
+	case m.Starting || m.Behind > maxLag || m.Missing > 0:
 		return "is still catching up: try again shortly"
 	}
 	return ""

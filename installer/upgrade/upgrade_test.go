@@ -355,6 +355,7 @@ func TestWhatIsRefused(t *testing.T) {
 	}{
 		"another is away":       {func(c *cluster) { c.nodes[0].Up = false }, upgrade.ErrNotNow, "one does not answer"},
 		"another is sealed":     {func(c *cluster) { c.nodes[0].Sealed = true }, upgrade.ErrNotNow, "gatehouse unseal"},
+		"another is starting":   {func(c *cluster) { c.nodes[0].Starting = true }, upgrade.ErrNotNow, "catching up"},
 		"another lacks much":    {func(c *cluster) { c.nodes[0].Missing = 1 }, upgrade.ErrNotNow, "catching up"},
 		"another is maintained": {func(c *cluster) { c.nodes[0].Draining = true }, upgrade.ErrNotNow, "cluster drain one --undo"},
 		"finalised since":       {func(c *cluster) { c.active = 5 }, upgrade.ErrFinalised, newer},

@@ -106,6 +106,8 @@ func memberHealth(m *membership.MemberStatus) (state string, well bool) {
 		return "disk stalled", false
 	case len(r.Alarms) > 0:
 		return "alarm: " + string(r.Alarms[0]), false
+	case r.Starting:
+		return "starting", false
 	case m.Draining:
 		return "takes no verifications", true
 	}

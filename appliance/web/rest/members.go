@@ -74,7 +74,7 @@ func memberResponse(m *membership.MemberStatus) api.Member {
 	r := &m.Report
 	out.SeenAt, out.Release, out.AppliedIndex, out.StateHash, out.Lag = &seen, opt.Of(r.Release), new(int64(r.Applied)), opt.Of(r.Hash), new(int64(m.Lag))
 	out.Sealed, out.JobsWaiting, out.JobsRunning, out.DiskFreeBytes, out.DiskFull = &r.Sealed, &r.Waiting, &r.Running, new(int64(r.Free)), &r.Full
-	out.Missing, out.ClockSkewMs = &r.Missing, new(m.Skew.Milliseconds())
+	out.Missing, out.ClockSkewMs, out.Starting = &r.Missing, new(m.Skew.Milliseconds()), opt.Of(m.Up && r.Starting)
 	if r.Sizing != nil {
 		out.Sizing = sizingResponse(r.Sizing)
 	}

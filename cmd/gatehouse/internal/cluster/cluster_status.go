@@ -85,7 +85,7 @@ func clusterExitCode(s *api.Cluster) int {
 // progress.
 func isSteady(s *api.Cluster) bool {
 	for _, m := range s.Members {
-		if !m.Up || m.Role == api.MemberRoleJoining || cli.ValueOr(m.Missing, 0) > 0 || cli.ValueOr(m.Lag, 0) > 1000 {
+		if !m.Up || m.Role == api.MemberRoleJoining || cli.ValueOr(m.Starting, false) || cli.ValueOr(m.Missing, 0) > 0 || cli.ValueOr(m.Lag, 0) > 1000 {
 			return false
 		}
 	}
@@ -186,6 +186,9 @@ func formatDiskFree(m *api.Member) string {
 
 func formatProblems(m *api.Member) string {
 	var all []string
+	if cli.ValueOr(m.Starting, false) {
+		all = append(all, "starting")
+	}
 	if cli.ValueOr(m.Sealed, false) {
 		all = append(all, "sealed")
 	}

@@ -101,7 +101,7 @@ func (n *upgradeCluster) convertStatus(c *api.Cluster, err error) (*upgrade.Clus
 	for _, m := range c.Members {
 		of := upgrade.Member{Name: cli.NodeName(&m), Release: cli.ValueOr(m.Release, ""), Leads: m.Role == api.MemberRoleLeader,
 			Votes: m.Role == api.MemberRoleLeader || m.Role == api.MemberRoleVoter, Inference: m.Role == api.MemberRoleInference,
-			Up: m.Up, Draining: m.Draining, Sealed: cli.ValueOr(m.Sealed, false),
+			Up: m.Up, Draining: m.Draining, Sealed: cli.ValueOr(m.Sealed, false), Starting: cli.ValueOr(m.Starting, false),
 			Behind: int(cli.ValueOr(m.Lag, 0)), Missing: cli.ValueOr(m.Missing, 0), Jobs: cli.ValueOr(m.JobsRunning, 0) + cli.ValueOr(m.JobsWaiting, 0)}
 		for _, a := range c.Advice {
 			if mentionsNode(a, of.Name) {
