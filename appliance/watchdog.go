@@ -55,6 +55,17 @@ func (n *Node) reachableVoters() []string {
 	return slices.DeleteFunc(n.voters(), func(id string) bool { return id == n.proposer.Node || !n.members.IsUp(id) })
 }
 
+// countPeers returns the number of other voters that respond. The polls wait for a stalled disk, so they may not have seen
+// a node come back.
+func (n *Node) countPeers() (count int) {
+	for _, id := range n.voters() {
+		if id != n.proposer.Node && (n.members.IsUp(id) || n.raft.HasReturned(id)) {
+			count++
+		}
+	}
+	return count
+}
+
 // pickSuccessor returns a healthy voter that could take over as leader, or "".
 func (n *Node) pickSuccessor() string {
 	for _, id := range n.reachableVoters() {

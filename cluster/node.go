@@ -119,6 +119,7 @@ type Node struct {
 	outgoingGreetings peerLocks
 	incomingGreetings peerLocks
 	copied            atomic.Pointer[DuplicateNode]
+	returned          sync.Map // the IDs for which HasReturned is true
 
 	reads        coalescer // batches local calls to Read
 	confirms     coalescer // batches leadership checks on the leader, for all nodes' reads
@@ -227,6 +228,7 @@ func (n *Node) start(ctx context.Context, how StartMode) error {
 	if n.raft, err = raft.NewRaft(c, n.fsm, cache, failStop, snapshots, n.transport); err != nil {
 		return err
 	}
+	n.raft.RegisterObserver(raft.NewObserver(nil, false, n.noteHeartbeat))
 	close(n.started)
 	if !has && how == Bootstrap {
 		err := n.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: c.LocalID, Address: raft.ServerAddress(c.LocalID)}}}).Error()

@@ -356,6 +356,39 @@ func TestTransferFromADiskThatHangs(t *testing.T) {
 	c.same(t)
 }
 
+// A leader whose disk hangs sees a follower come back, and can then hand over to a majority.
+func TestAFollowerReturnsToADiskThatHangs(t *testing.T) {
+	t.Parallel()
+	c := assemble(t, &threeNodes{hangable: true, hurried: hurried{patience: time.Minute}})
+	old := c.leader(t)
+	c.same(t)
+	rest := c.others(old)
+	restart := func() {
+		c.open(t, rest[0], cluster.Restart)
+		testwait.For(t, "the follower's return", func() bool { return old.node.HasReturned(rest[0].id) })
+	}
+	crash := func() {
+		rest[0].crash(t)
+		rest[0].port = nil
+		testwait.For(t, "the follower's absence", func() bool { return !old.node.HasReturned(rest[0].id) })
+	}
+	crash()
+	resume := old.hang()
+	defer resume()
+	var stuck sync.WaitGroup
+	stuck.Go(func() { _, _ = old.node.Propose(t.Context(), kilobyte()) })
+	testwait.For(t, "the stall", func() bool { return old.node.StallDuration() > 2*time.Second })
+	restart()
+	crash()
+	restart()
+	must(t, old.node.TransferLeadership(t.Context(), rest[1].id))
+	c.propose(t, rest[1])
+	resume()
+	stuck.Wait()
+	c.propose(t, old)
+	c.same(t)
+}
+
 // A node that lacks compacted entries receives a snapshot.
 func TestTheStateIsSent(t *testing.T) {
 	t.Parallel()
