@@ -66,7 +66,7 @@ func (t *writeTracker) longestPending() (d time.Duration) {
 }
 
 // StallDuration returns the duration of the longest pending write of the log, vote or state, or 0 if there is
-// none. A state commit waits for entries being applied, so one that hangs is detected too. It takes no lock.
+// none. A state commit waits for entries being applied, so an entry that hangs is detected too. It takes no lock.
 func (n *Node) StallDuration() time.Duration { return n.writes.longestPending() }
 
 // HasReturned reports whether a node answers this leader's heartbeats again after it missed some. Heartbeats need no
