@@ -1,7 +1,8 @@
 // Command tests serves 'make test' and 'make test-full'.
 //
 //	go test -json ... | tests report FILE   show progress and failures, keep the events in FILE, and count the tests
-//	tests times FILE                        print the slowest packages and tests of that run
+//	go test -exec 'tests meter FILE' ...    append the CPU time of each test to FILE
+//	tests times FILE                        print the costliest packages and tests in that file
 //	tests full DIR...                       print the arguments for go test that select what -short leaves out
 package main
 
@@ -32,12 +33,18 @@ func run(args []string) error {
 	case len(args) == 2 && args[0] == "times":
 		f, err := os.Open(args[1])
 		if err != nil {
-			return fmt.Errorf("%w; run make test first", err)
+			return err
 		}
 		defer f.Close()
-		return printTimes(os.Stdout, f)
+		root, err := os.Getwd()
+		if err != nil {
+			return err
+		}
+		return printTimes(os.Stdout, f, root)
+	case len(args) >= 3 && args[0] == "meter":
+		return meter(args[1], args[2:])
 	case len(args) >= 2 && args[0] == "full":
 		return printFullTier(os.Stdout, args[1:])
 	}
-	return errors.New("usage: tests report FILE | times FILE | full DIR [DIR ...]")
+	return errors.New("usage: tests report FILE | meter FILE BINARY [FLAG ...] | times FILE | full DIR [DIR ...]")
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,7 +16,6 @@ var errFailed = errors.New("tests failed")
 // event is a line of go test -json. Test is empty if it is about the package.
 type event struct {
 	Action, Package, Test, Output string
-	Elapsed                       float64 // seconds
 }
 
 // isResult reports whether the event ends a test or a package.
@@ -125,28 +123,4 @@ func (r *reporter) endPackage(p *packageRun, e event) {
 			r.failed = append(r.failed, e.Package)
 		}
 	}
-}
-
-// slowest is how many packages and tests printTimes lists.
-const slowest = 30
-
-// printTimes prints the packages and the tests of a run that took longest.
-func printTimes(w io.Writer, events io.Reader) error {
-	var packages, tests []event
-	err := readEvents(events, func(e event) {
-		switch {
-		case e.isResult() && e.Test == "":
-			packages = append(packages, e)
-		case e.isResult() && !strings.Contains(e.Test, "/"):
-			tests = append(tests, e)
-		}
-	})
-	for _, list := range [][]event{packages, tests} {
-		slices.SortStableFunc(list, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
-		for _, e := range list[:min(slowest, len(list))] {
-			fmt.Fprintf(w, "%6.1f s  %s\n", e.Elapsed, strings.TrimSpace(e.Package+" "+e.Test))
-		}
-		fmt.Fprintln(w)
-	}
-	return err
 }

@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // module writes a module whose packages each have one test file, and returns its directory.
@@ -61,15 +64,23 @@ func TestRunThatIsCutOffFails(t *testing.T) {
 	}
 }
 
+func TestCostGoesToTheRunningTest(t *testing.T) {
+	const output = "\x16=== RUN   TestA\n=== PAUSE TestA\n=== RUN   TestB\n=== RUN   TestB/part\n=== CONT  TestA\nPASS\n"
+	var spent cost
+	costs := attribute(strings.NewReader(output), func() cost {
+		spent = cost{spent.CPU + 1, spent.Wall + 2}
+		return spent
+	})
+	assert.Equal(t, map[string]cost{"": {1, 2}, "TestA": {2, 4}, "TestB": {1, 2}}, costs, "costs by test")
+}
+
 func TestTimes(t *testing.T) {
+	const metered = `{"Dir":"/m/a","Tests":{"TestWaiting":{"CPU":1,"Wall":9},"TestComputing":{"CPU":3,"Wall":2}}}`
 	var out strings.Builder
-	err := printTimes(&out, strings.NewReader(`{"Action":"pass","Package":"a","Test":"TestQuick","Elapsed":1}
-		{"Action":"pass","Package":"a","Test":"TestSlow/part","Elapsed":2}
-		{"Action":"fail","Package":"a","Test":"TestSlow","Elapsed":3}
-		{"Action":"fail","Package":"a","Elapsed":4}`))
-	if want := "   4.0 s  a\n\n   3.0 s  a TestSlow\n   1.0 s  a TestQuick\n\n"; err != nil || out.String() != want {
-		t.Errorf("%q, %v", &out, err)
-	}
+	require.NoError(t, printTimes(&out, strings.NewReader(metered), "/m"))
+	assert.Contains(t, out.String(), "   4.0 s   11.0 s  a\n")
+	assert.Contains(t, out.String(), "   3.0 s    2.0 s  a TestComputing\n   1.0 s    9.0 s  a TestWaiting\n")
+	assert.Contains(t, out.String(), "\n4 s of CPU time in all")
 }
 
 func TestFullTierFollowsHelpers(t *testing.T) {
