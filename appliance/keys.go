@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/offline"
+	"gatehouse/cluster/watch"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
 )
@@ -150,6 +151,16 @@ func (n *Node) unsealAtStart(ctx context.Context) {
 		defer cancel()
 		n.hsmSlots.Step(ctx)
 	}
+}
+
+// checkKeyFiles raises an alarm about a lost key file while the running node can still replace it.
+func (n *Node) checkKeyFiles(ctx context.Context) {
+	n.goLive.LocateKeyFiles(ctx)
+	var problem string
+	if err := n.seal.VerifyKeyFiles(); err != nil {
+		problem = err.Error()
+	}
+	n.setAlarm(watch.KeyFileFailing, problem)
 }
 
 func (n *Node) hsmLoginFile() string { return filepath.Join(n.Data, datadir.HSMLoginFile) }

@@ -60,7 +60,7 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("model packs", n.models.Run),
 		task.Loop("HSM slots", n.hsmSlots.Run),
 		task.Periodic("API certificate", task.Schedule{On: task.EveryNode, Every: renewEvery}, n.keepCertificate),
-		task.Periodic("key files", task.Schedule{On: task.EveryNode, Every: healthCheckInterval}, n.goLive.LocateKeyFiles),
+		task.Periodic("key files", task.Schedule{On: task.EveryNode, Every: healthCheckInterval}, n.checkKeyFiles),
 		task.Loop("emergency access", func(ctx context.Context) { offline.ServeEmergency(ctx, n.Data, n.Log, n.issueEmergency) }),
 		task.Loop("tenant keys", n.tenantKeys.Run),
 		task.Loop("galleries", n.faces.Run),

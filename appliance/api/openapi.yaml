@@ -431,7 +431,7 @@ paths:
       x-audit: seal.slot.remove
       x-client: RemoveSlot
       tags: [administration]
-      summary: Remove a slot, except the last one
+      summary: Remove a slot, except the last one that opens
       parameters: [{name: slot, in: path, required: true, schema: {type: string, maxLength: 64}}]
       responses:
         "200": {description: Removed, content: {application/json: {schema: {$ref: "#/components/schemas/Seal"}}}}

@@ -48,6 +48,7 @@ const (
 	FenceInvalid       Kind = "fence_invalid"
 	TierFailing        Kind = "tier_failing"
 	HSMFailing         Kind = "hsm_failing"
+	KeyFileFailing     Kind = "key_file_failing"
 
 	CanaryRolledBack     Kind = "canary_rolled_back"
 	RecomputationStalled Kind = "recomputation_stalled"
@@ -75,7 +76,7 @@ func AnomalyKinds() []Kind {
 // Kinds returns all kinds of alarm that a node raises about itself.
 func Kinds() []Kind {
 	return []Kind{Stalled, SlowDisk, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
-		ZoneMajority, SlowLink, HSMFailing,
+		ZoneMajority, SlowLink, HSMFailing, KeyFileFailing,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		StandbyLate, FenceInvalid,
 		TierFailing, QueueLong,
@@ -150,6 +151,8 @@ func (k Kind) Description() string {
 	case ListOutdated:
 		return "The content of a screening list is older than is usual for its publisher, so the imported files may be an old copy. People listed " +
 			"since then are not found. Customers are decided as before."
+	case KeyFileFailing:
+		return "A key file is missing, or does not open its slot. An unsealed node keeps serving, but it may stay sealed after a restart."
 	case HSMFailing:
 		return "The node cannot use its HSM. An unsealed node keeps serving, but it may stay sealed after a restart, and erasures do not " +
 			"become final on it."
@@ -269,6 +272,8 @@ func (k Kind) Advice() string {
 		return "Import the publisher's latest files every day, also if nothing has changed: 'gatehouse lists import'. 'gatehouse lists status' shows each list."
 	case ListOutdated:
 		return "Check that the download still fetches the publisher's latest files, then import and activate them. 'gatehouse lists status' shows each list."
+	case KeyFileFailing:
+		return "Do not restart the node. Put the file back, or run 'gatehouse seal add file --path PATH' there and 'gatehouse seal remove' for the lost slot."
 	case HSMFailing:
 		return "Do what the alarm's detail says; 'gatehouse seal status' shows it too. The node continues by itself once the HSM works."
 	case ErasureLate:

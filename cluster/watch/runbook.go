@@ -18,6 +18,8 @@ func (k Kind) Runbook() string {
 		return "docs/runbook.md#a-link-between-nodes-is-slow"
 	case Copied, VoteWithheld:
 		return "docs/runbook.md#a-data-directory-was-copied-or-restored"
+	case KeyFileFailing:
+		return "docs/runbook.md#a-key-file-a-passphrase-or-shares-are-lost"
 	case BackupLate:
 		return "docs/runbook.md#the-backup-is-missing-or-fails"
 	case StandbyLate:

@@ -25,7 +25,7 @@ func TestGoldenClusterSlot(t *testing.T) {
 		must(t, h.NextEpoch("ten_a", wrapped, "sub_a", true))
 		_, _, err = h.AddShamir(2, 2)
 		must(t, err)
-		must(t, h.RemoveSlot(h.slot.ID))
+		must(t, h.RemoveSlot(t.Context(), h.slot.ID, nil))
 		must(t, os.RemoveAll(slotsDir))
 		must(t, os.CopyFS(slotsDir, os.DirFS(h.dir)))
 		must(t, os.WriteFile(filepath.Join(slotsDir, "shares.txt"), []byte(strings.Join(shares, "\n")+"\n"), 0o644))

@@ -23,7 +23,7 @@ var (
 	ErrNoSlot          = errors.New("there is no slot of this kind: unseal the node in another way")
 
 	// Errors about slots.
-	ErrLastSlot = errors.New("is the only slot: add another one first")
+	ErrLastSlot = errors.New("no other slot of its own would unseal the node")
 	ErrShares   = errors.New("needs 2 ≤ threshold ≤ shares ≤ 255")
 	ErrLimit    = errors.New("is over its limit")
 

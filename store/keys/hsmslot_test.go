@@ -15,7 +15,8 @@ func (h *home) useHSM(t *testing.T, m keys.HSMKey) keys.Slot {
 	t.Helper()
 	slot, _, err := h.Add(t.Context(), m)
 	must(t, err)
-	must(t, h.RemoveSlot(h.slot.ID))
+	want(t, "the HSM is away", h.RemoveSlot(t.Context(), h.slot.ID, nil), keys.ErrLastSlot)
+	must(t, h.RemoveSlot(t.Context(), h.slot.ID, m.Token))
 	return slot
 }
 
@@ -64,7 +65,7 @@ func TestHSMKeyFollowsTheRootKey(t *testing.T) {
 
 	_, _, err = h.Add(t.Context(), keys.Shares{Threshold: 2, Count: 2})
 	must(t, err)
-	must(t, h.RemoveSlot(slot.ID))
+	must(t, h.RemoveSlot(t.Context(), slot.ID, nil))
 	if h.refresh(t, m.Token); token.Keys() != 0 {
 		t.Fatal("the removed slot's key is left")
 	}

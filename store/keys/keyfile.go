@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"unicode/utf8"
+
+	"golang.org/x/sys/unix"
 )
 
 // maxKeyFile is the maximum size of a key file: one line of text.
@@ -144,4 +147,53 @@ func (f *sealFile) openKeyFileSlot(s *storedSlot, o *openedSlot) error {
 		return fmt.Errorf("%s: %w", s.Path, err)
 	}
 	return nil
+}
+
+// VerifyKeyFiles checks that every key file would unseal the store now. Otherwise a lost one would show only at the next start.
+func (s *Store) VerifyKeyFiles() error {
+	for _, sl := range s.seal.Load().slotsOfKind(File) {
+		if err := s.verifyKeyFile(sl.ID); err != nil && !errors.Is(err, ErrNoSlot) { // a slot may be removed meanwhile
+			return fmt.Errorf("slot %s: %w", sl.ID, err)
+		}
+	}
+	return nil
+}
+
+// verifyKeyFile tries the key file of a slot. It takes no lock, because the file's medium may hang; if the secret was
+// replaced meanwhile, it tries again.
+func (s *Store) verifyKeyFile(id string) error {
+	var o openedSlot
+	defer o.wipe()
+	for {
+		f := s.seal.Load()
+		sl := f.find(id)
+		if sl == nil {
+			return ErrNoSlot
+		}
+		if err := f.openKeyFileSlot(sl, &o); err == nil || s.seal.Load() == f {
+			return err
+		}
+	}
+}
+
+// deleteKeyFile deletes the file at the slot's path only if its content names this slot. After a loss, the same path may
+// hold the key of another slot, or of another node.
+func (s *storedSlot) deleteKeyFile() error {
+	f, err := os.OpenFile(s.Path, os.O_RDONLY|unix.O_NONBLOCK, 0) // not readFile, which refuses a file that others can read
+	if err != nil {
+		return nil // Nothing shows that the file is this slot's.
+	}
+	defer f.Close()
+	data := make([]byte, maxKeyFile)
+	defer clear(data)
+	n, _ := io.ReadFull(f, data)
+	content, err := parseShare(filePrefix, string(data[:n]))
+	if err != nil {
+		return nil
+	}
+	defer clear(content.secret[:])
+	if formatSlotID(content.slot) != s.ID {
+		return nil
+	}
+	return os.Remove(s.Path)
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -255,37 +254,4 @@ func (s *Store) addSlot(n storedSlot, secret *key) (Slot, error) {
 	}
 	s.seal.Store(&next)
 	return n.info(), nil
-}
-
-// RemoveSlot removes a slot and deletes its key file, if any. The slot's secret still opens any earlier copy
-// of seal.json. A managed HSM key is destroyed by the next RefreshHSMSlots.
-func (s *Store) RemoveSlot(id string) error {
-	s.change.Lock()
-	defer s.change.Unlock()
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	if s.page == nil {
-		return ErrSealed
-	}
-	next := *s.seal.Load()
-	old := next.find(id)
-	switch {
-	case old == nil:
-		return fmt.Errorf("slot %.32q %w", id, ErrNoSlot)
-	case len(next.Slots) == 1:
-		return fmt.Errorf("slot %s %w", id, ErrLastSlot)
-	}
-	next.Slots = slices.DeleteFunc(slices.Clone(next.Slots), func(s storedSlot) bool { return s.ID == id })
-	next.retire(old.info().HSMKey)
-	if err := next.write(s.dir); err != nil {
-		return err
-	}
-	s.seal.Store(&next)
-	if old.Kind != File {
-		return nil
-	}
-	if err := os.Remove(old.Path); err != nil && !os.IsNotExist(err) {
-		return fmt.Errorf("slot %s was removed, but its key file could not be deleted: %w", id, err)
-	}
-	return nil
 }

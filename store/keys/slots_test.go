@@ -97,7 +97,7 @@ func TestSharesThatDoNotFit(t *testing.T) {
 		must(t, err)
 		_, others, err := h.AddShamir(2, 2)
 		must(t, err)
-		must(t, h.RemoveSlot(h.Status().Slots[2].ID))
+		must(t, h.RemoveSlot(t.Context(), h.Status().Slots[2].ID, nil))
 		h.restart(t)
 		try := func(text string) (int, error) {
 			given, _, err := h.UnsealShare(ctx, text)
@@ -234,13 +234,13 @@ func (h *home) add(t testing.TB) error {
 	if _, err := h.AddKeyFile(h.keyFile); err != nil {
 		return err
 	}
-	return h.RemoveSlot(h.slot.ID)
+	return h.RemoveSlot(t.Context(), h.slot.ID, nil)
 }
 
 func TestSlotsComeAndGo(t *testing.T) {
 	h := create(t)
-	want(t, "the only slot", h.RemoveSlot(h.slot.ID), keys.ErrLastSlot)
-	want(t, "no slot", h.RemoveSlot("slt_none"), keys.ErrNoSlot)
+	want(t, "the only slot", h.RemoveSlot(t.Context(), h.slot.ID, nil), keys.ErrLastSlot)
+	want(t, "no slot", h.RemoveSlot(t.Context(), "slt_none", nil), keys.ErrNoSlot)
 	_, err := h.AddKeyFile(h.keyFile)
 	want(t, "a file that is there", err, keys.ErrExists)
 	for _, path := range []string{"/\xff", "/" + strings.Repeat("p", 4096)} {
@@ -254,7 +254,7 @@ func TestSlotsComeAndGo(t *testing.T) {
 
 	second, shares, err := h.AddShamir(2, 2)
 	must(t, err)
-	must(t, h.RemoveSlot(h.slot.ID))
+	must(t, h.RemoveSlot(t.Context(), h.slot.ID, nil))
 	if _, err := os.Stat(h.keyFile); !os.IsNotExist(err) {
 		t.Errorf("the removed slot's file: %v", err)
 	}
@@ -262,7 +262,7 @@ func TestSlotsComeAndGo(t *testing.T) {
 	if all := h.Status().Slots; len(all) != 1 || all[0] != second {
 		t.Errorf("%+v; want %+v", all, second)
 	}
-	want(t, "sealed", h.RemoveSlot(second.ID), keys.ErrSealed)
+	want(t, "sealed", h.RemoveSlot(t.Context(), second.ID, nil), keys.ErrSealed)
 	file := filepath.Join(t.TempDir(), "late")
 	_, err = h.AddKeyFile(file)
 	want(t, "sealed", err, keys.ErrSealed)

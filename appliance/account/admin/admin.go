@@ -49,6 +49,8 @@ type Config struct {
 		AddClusterSlot(ctx context.Context, slot []byte) error
 		RemoveClusterSlot(ctx context.Context, id string) error
 	}
+	// FailingSlots names the nodes that report a key file or an HSM which would not unseal them.
+	FailingSlots func() ([]string, error)
 	// Finalise raises the active version.
 	Finalise func(context.Context, access.Caller) (uint32, error)
 	// Opened is called after unsealing, Closing before sealing, and Closed after sealing.

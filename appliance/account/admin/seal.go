@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -91,7 +92,7 @@ func (s *Service) sealProblem(err error) *problem.Problem {
 	case errors.Is(err, keys.ErrNotSealed):
 		return problem.New(problem.NotSealed, "%s is not sealed", node)
 	case errors.Is(err, keys.ErrLastSlot):
-		return problem.New(problem.LastOne, "cannot remove the only slot")
+		return problem.New(problem.LastOne, "the slot cannot be removed: %v", err)
 	case errors.Is(err, keys.ErrWeakPassphrase):
 		return problem.New(problem.BadValue, "%v", keys.ErrWeakPassphrase).WithField("passphrase")
 	case errors.Is(err, keys.ErrShares):
@@ -170,7 +171,7 @@ func (s *Service) addSlot(ctx context.Context, c access.Caller, m keys.Method, a
 	return slot, texts, s.recordOutcome(ctx, c, err, audit.SealSlotAdd, slot.ID, facts)
 }
 
-// RemoveSlot removes a key slot. The last slot cannot be removed.
+// RemoveSlot removes a key slot. The last one that opens a node cannot be removed.
 func (s *Service) RemoveSlot(ctx context.Context, c access.Caller, slot string) error {
 	others := s.Keys.Status()
 	i := slices.IndexFunc(others.Slots, func(have keys.Slot) bool { return have.ID == slot })
@@ -187,6 +188,9 @@ func (s *Service) RemoveSlot(ctx context.Context, c access.Caller, slot string) 
 		if err := s.refuseIfHSMRequired("the cluster's only shares cannot be removed before others are added"); err != nil {
 			return err
 		}
+		if err := s.requireOwnSlots(ctx, slot); err != nil {
+			return err
+		}
 	}
 	facts := map[string]string{"step": "begun"}
 	if err := s.recordSystemEvent(ctx, c, audit.SealSlotRemove, "slot", slot, audit.OK, facts); err != nil {
@@ -196,7 +200,28 @@ func (s *Service) RemoveSlot(ctx context.Context, c access.Caller, slot string) 
 	if gone.Cluster {
 		return s.recordOutcome(ctx, c, s.Distributor.RemoveClusterSlot(ctx, slot), audit.SealSlotRemove, slot, facts)
 	}
-	return s.recordOutcome(ctx, c, s.Keys.RemoveSlot(slot), audit.SealSlotRemove, slot, facts)
+	return s.recordOutcome(ctx, c, s.Keys.RemoveSlot(ctx, slot, s.token()), audit.SealSlotRemove, slot, facts)
+}
+
+// requireOwnSlots refuses to remove the cluster's last shares while they may be all that unseals a node.
+func (s *Service) requireOwnSlots(ctx context.Context, shares string) error {
+	if _, err := s.Keys.SpareSlot(ctx, shares, s.token()); err != nil {
+		return s.sealProblem(err)
+	}
+	nodes, err := s.FailingSlots()
+	if len(nodes) > 0 {
+		return problem.New(problem.LastOne, "the cluster's only shares cannot be removed while a key file or the HSM fails on %s", strings.Join(nodes, ", ")).
+			WithAdvice("repair that, or add other shares first with 'gatehouse seal add shamir --cluster'")
+	}
+	return err
+}
+
+// token returns the node's HSM, or nil if it has none.
+func (s *Service) token() keys.Token {
+	if s.HSM == nil {
+		return nil
+	}
+	return s.HSM
 }
 
 // isPathError reports whether err was caused by the path rather than the disk.

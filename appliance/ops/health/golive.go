@@ -143,6 +143,8 @@ func (g *GoLive) checkNodes(l *checklist, o *membership.Overview) {
 	const hsm = "gatehouse seal policy --require-hsm"
 	hasHSM := slices.ContainsFunc(o.Members, func(m membership.MemberStatus) bool { return m.Report.Setup.Has(keys.HSM) })
 	l.add("unseal_secrets", "A copied disk is useless, and people can unseal every node",
+		onNodes(o, true, "have a key file that is missing or does not open its slot", "gatehouse seal add file --path PATH",
+			func(r *membership.Report) bool { return slices.Contains(r.Alarms, watch.KeyFileFailing) }),
 		onNodes(o, true, "have no shares or passphrase", "gatehouse seal add shamir --cluster --threshold 2 --shares 3",
 			func(r *membership.Report) bool { return !r.Setup.Has(keys.Shamir) && !r.Setup.Has(keys.Passphrase) }),
 		onNodes(o, true, "have a key file, which undoes the HSM", hsm, func(r *membership.Report) bool { return hasHSM && r.Setup.Has(keys.File) }),

@@ -141,6 +141,20 @@ func (s *Service) Overview() (*Overview, error) {
 	return o, nil
 }
 
+// FailingSlots names the members whose last report has an alarm about a key file or the HSM.
+func (s *Service) FailingSlots() (names []string, err error) {
+	o, err := s.Overview()
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range o.Members {
+		if slices.Contains(m.Report.Alarms, alarm.KeyFileFailing) || slices.Contains(m.Report.Alarms, alarm.HSMFailing) {
+			names = append(names, m.Label())
+		}
+	}
+	return names, nil
+}
+
 func (s *Service) memberStatus(k Member, newest uint64) MemberStatus {
 	if k.Node == s.Node {
 		m := MemberStatus{Member: k, Up: true, Seen: s.Now(), Report: s.buildReport()}

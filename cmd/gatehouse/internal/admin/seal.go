@@ -77,7 +77,8 @@ Example:
 		Manual: `
 Removes a slot, so that its key file, passphrase or shares no longer unseal the node.
 The cluster's shares are removed from all nodes. 'seal status' prints the slots' ids. A
-node's last slot of its own cannot be removed.
+node must keep a slot of its own that opens: key files and the HSM are tried first.
+A file is deleted only if it holds the removed slot's key.
 
 Example:
   gatehouse seal remove 2f6c0d1e9a3b4c57`,
