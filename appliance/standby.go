@@ -100,7 +100,7 @@ func newStandbyHandler(s *offline.Standby, version string) http.Handler {
 		case err != nil || !strings.EqualFold(scheme, "Bearer"):
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			http.Error(w, "the metrics need an API key of the cluster", http.StatusUnauthorized)
-		case !slices.ContainsFunc(access.RolesFor("getMetrics"), func(r access.Role) bool { return slices.Contains(client.Roles, string(r)) }):
+		case !slices.ContainsFunc(access.RouteOf("getMetrics").Roles, func(r access.Role) bool { return slices.Contains(client.Roles, string(r)) }):
 			http.Error(w, "the metrics need the role monitor", http.StatusForbidden)
 		case !s.IsPlatformTenant(client.Tenant):
 			http.Error(w, "only the tenant that runs the cluster sees a standby's metrics", http.StatusForbidden)

@@ -3,7 +3,6 @@ package appliance_test
 import (
 	"bytes"
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/keyrotation"
-	"gatehouse/appliance/web/console"
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/command"
@@ -20,16 +18,6 @@ import (
 	"gatehouse/store/state"
 	"gatehouse/store/testwait"
 )
-
-func TestOperationsWhileSuspendedExist(t *testing.T) {
-	t.Parallel()
-	routes := append(access.Routes(), console.Routes()...)
-	for _, name := range access.OperationsWhileSuspended() {
-		if !slices.ContainsFunc(routes, func(r access.Route) bool { return r.Operation == name }) {
-			t.Errorf("there is no operation %s", name)
-		}
-	}
-}
 
 // A tenant is suspended, resumed and deleted, and the other tenant loses nothing by it.
 func TestTenantLife(t *testing.T) {
@@ -58,6 +46,9 @@ func TestTenantLife(t *testing.T) {
 	op.Do(t, "POST", "/v1/sessions/"+filled+"/submit", nil).Refused(t, "tenant-suspended")
 	bank.Admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Refused(t, "tenant-suspended")
 	checkLinkIsSuspended(t, n, link)
+	for _, records := range []string{"/v1/customers", "/v1/customers/csv", "/v1/subjects/" + kept + "/record"} {
+		office.Do(t, "GET", records, nil, "Purpose: audit").Want(t, 200)
+	}
 	anna.Do(t, "DELETE", path+"/suspension", nil).Want(t, 200)
 	op.Do(t, "POST", "/v1/sessions/"+filled+"/submit", nil)
 	if a := op.Do(t, "GET", "/v1/sessions/"+filled+"?wait=30s", nil).Want(t, 200); a.Text(t, "state") == "collecting" {

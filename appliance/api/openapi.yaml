@@ -81,6 +81,10 @@ tags:
 # Every operation says who may call it and what it records. 'make generate' writes the server's
 # table of routes from these fields:
 #   x-roles   a caller needs one of these roles; an empty list means that no credential is needed
+#   x-while   whether it works while the caller's tenant is suspended, and while it is locked. A suspension may last for
+#             years, in which a tenant must still find, disclose, retain and erase its records, be audited, and control
+#             who does that; it takes on no new work. A locked tenant can do only the part of that which decrypts nothing.
+#             The platform administrators' tenant is never suspended, and its lock does not stop their work
 #   x-audit   the audit action that a successful call records, if any
 #   x-traits  special treatment by the server: sealed, local, bulk, probe (see access.Trait)
 #   x-four-eyes  when a second person must approve, for the manual's page of roles
@@ -96,6 +100,7 @@ paths:
     get:
       operationId: livez
       x-roles: []
+      x-while: {suspended: true, locked: true}
       x-traits: [sealed, local]
       tags: [operation]
       summary: Liveness check
@@ -110,6 +115,7 @@ paths:
     get:
       operationId: readyz
       x-roles: [monitor, platform_admin]
+      x-while: {suspended: true, locked: true}
       x-traits: [local, probe]
       tags: [operation]
       summary: Readiness check
@@ -137,6 +143,7 @@ paths:
     get:
       operationId: getMetrics
       x-roles: [monitor, platform_admin]
+      x-while: {suspended: true, locked: true}
       x-traits: [local]
       tags: [operation]
       summary: Prometheus metrics
@@ -156,6 +163,7 @@ paths:
     get:
       operationId: getDescription
       x-roles: [platform_admin, tenant_admin, operator, reviewer, compliance, auditor, monitor]
+      x-while: {suspended: true, locked: true}
       x-traits: [local]
       tags: [operation]
       summary: This description
@@ -170,6 +178,7 @@ paths:
     get:
       operationId: getDocumentation
       x-roles: [platform_admin, tenant_admin, operator, reviewer, compliance, auditor, monitor]
+      x-while: {suspended: true, locked: true}
       x-traits: [local]
       tags: [operation]
       summary: This description as an HTML page
@@ -184,6 +193,7 @@ paths:
     get:
       operationId: getStatus
       x-roles: [monitor, platform_admin, tenant_admin, auditor]
+      x-while: {suspended: true, locked: true}
       x-traits: [local]
       x-client: Status
       tags: [operation]
@@ -204,6 +214,7 @@ paths:
     get:
       operationId: getCapturePins
       x-roles: [operator, tenant_admin, platform_admin]
+      x-while: {suspended: true, locked: true}
       x-traits: [sealed, local]
       x-client: CapturePins
       tags: [operation]
@@ -224,6 +235,7 @@ paths:
     get:
       operationId: getSupport
       x-roles: [platform_admin]
+      x-while: {suspended: true, locked: true}
       x-traits: [sealed, local]
       x-client: Support
       tags: [operation]
@@ -244,6 +256,7 @@ paths:
     get:
       operationId: checkGoLive
       x-roles: [platform_admin, tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-client: GoLive
       tags: [administration]
       summary: What is left to do before the first real customer
@@ -260,6 +273,7 @@ paths:
     post:
       operationId: setup
       x-roles: []
+      x-while: {suspended: true, locked: true}
       x-audit: setup.complete
       x-client: Setup
       x-handler: [own-key]
@@ -292,6 +306,7 @@ paths:
     get:
       operationId: getSealStatus
       x-roles: [platform_admin, monitor]
+      x-while: {suspended: true, locked: true}
       x-traits: [sealed, local]
       x-client: SealStatus
       tags: [administration]
@@ -309,6 +324,7 @@ paths:
     post:
       operationId: sealNode
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: seal.seal
       x-client: Seal
       tags: [administration]
@@ -327,6 +343,7 @@ paths:
     post:
       operationId: unsealNode
       x-roles: [platform_admin]
+      x-while: {suspended: true, locked: true}
       x-audit: seal.unseal
       x-traits: [sealed, local]
       x-client: {name: Unseal, note: "It is never retried automatically, because every wrong attempt is counted."}
@@ -355,6 +372,7 @@ paths:
     post:
       operationId: resetHSMLogins
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: seal.hsm.reset
       x-client: ResetHSMLogins
       x-traits: [sealed]
@@ -374,6 +392,7 @@ paths:
     put:
       operationId: setSealPolicy
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: seal.policy
       x-client: SetSealPolicy
       tags: [administration]
@@ -402,6 +421,7 @@ paths:
     post:
       operationId: addSlot
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: seal.slot.add
       x-client: AddSlot
       tags: [administration]
@@ -428,6 +448,7 @@ paths:
     delete:
       operationId: removeSlot
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: seal.slot.remove
       x-client: RemoveSlot
       tags: [administration]
@@ -447,6 +468,7 @@ paths:
     get:
       operationId: getCluster
       x-roles: [platform_admin, monitor]
+      x-while: {suspended: true, locked: true}
       x-traits: [local]
       x-client: Cluster
       tags: [administration]
@@ -464,6 +486,7 @@ paths:
     post:
       operationId: inviteNode
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: node.member.invite
       x-client: Invite
       tags: [administration]
@@ -493,6 +516,7 @@ paths:
     post:
       operationId: transferLeadership
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: node.transfer
       x-client: Transfer
       tags: [administration]
@@ -519,6 +543,7 @@ paths:
     post:
       operationId: rotateAuthority
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: key.rotate
       x-client: RotateAuthority
       x-handler: [own-body]
@@ -542,6 +567,7 @@ paths:
     get:
       operationId: getClusterCA
       x-roles: [platform_admin, tenant_admin, operator, reviewer, compliance, auditor, monitor]
+      x-while: {suspended: true, locked: true}
       x-traits: [local]
       x-client: ClusterCA
       tags: [administration]
@@ -556,6 +582,7 @@ paths:
     post:
       operationId: changeClusterCA
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: key.rotate
       x-client: ChangeClusterCA
       tags: [administration]
@@ -584,6 +611,7 @@ paths:
     post:
       operationId: finaliseVersion
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: cluster.finalise
       x-client: Finalise
       x-handler: [own-body]
@@ -602,6 +630,7 @@ paths:
     get:
       operationId: getKeys
       x-roles: [platform_admin, monitor]
+      x-while: {suspended: false, locked: true}
       x-client: Keys
       tags: [administration]
       summary: Show how old the keys are, and how many are still to be replaced
@@ -618,6 +647,7 @@ paths:
     post:
       operationId: rotateKeys
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: key.rotate
       x-client: RotateKeys
       x-handler: [own-body]
@@ -640,6 +670,7 @@ paths:
     get:
       operationId: getModels
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-client: Models
       tags: [models]
       summary: Model packs in use, and the progress of a migration
@@ -657,6 +688,7 @@ paths:
     post:
       operationId: importModels
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: model.import
       x-traits: [bulk]
       tags: [models]
@@ -691,6 +723,7 @@ paths:
     post:
       operationId: shadowModels
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: model.shadow
       x-client: ShadowModels
       x-handler: [own-key]
@@ -722,6 +755,7 @@ paths:
     post:
       operationId: canaryModels
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-handler: [own-key]
       x-four-eyes: always
       x-audit: model.canary
@@ -756,6 +790,7 @@ paths:
     get:
       operationId: getModelDryRun
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-client: ModelDryRun
       tags: [models]
       summary: What a promotion would change for each tenant
@@ -774,6 +809,7 @@ paths:
     post:
       operationId: promoteModels
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-handler: [own-key]
       x-four-eyes: always
       x-audit: model.activate
@@ -806,6 +842,7 @@ paths:
     post:
       operationId: withdrawModels
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: model.withdraw
       x-client: WithdrawModels
       x-handler: [own-key]
@@ -837,6 +874,7 @@ paths:
     post:
       operationId: rollBackModels
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: model.rollback
       x-client: RollBackModels
       x-handler: [own-key]
@@ -869,6 +907,7 @@ paths:
     post:
       operationId: retireModels
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: model.retire
       x-client: RetireModels
       x-handler: [own-key]
@@ -902,6 +941,7 @@ paths:
     get:
       operationId: getBackup
       x-roles: [platform_admin, monitor]
+      x-while: {suspended: true, locked: true}
       x-traits: [local]
       x-client: Backup
       tags: [administration]
@@ -919,6 +959,7 @@ paths:
       x-client: {name: EnableBackup, long: true}
       x-four-eyes: for a new target or secret, if a tenant has `changes.second_person`
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: backup.create
       tags: [administration]
       summary: Back up the cluster into two folders or stores that every node can write to
@@ -944,6 +985,7 @@ paths:
     delete:
       operationId: disableBackup
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: backup.disable
       x-client: {name: DisableBackup, args: [second], note: "If second is set, it stops only the second backup."}
       tags: [administration]
@@ -964,6 +1006,7 @@ paths:
     post:
       operationId: runBackup
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: backup.create
       x-handler: [own-body]
       x-client: {name: RunBackup, note: "If the response has Running set, poll Backup until Running is false."}
@@ -985,6 +1028,7 @@ paths:
     delete:
       operationId: removeStandby
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: backup.standby
       x-client: RemoveStandby
       tags: [administration]
@@ -1004,6 +1048,7 @@ paths:
     put:
       operationId: approveBackupChange
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: config.approve
       x-client: ApproveBackupChange
       x-handler: [own-body]
@@ -1024,6 +1069,7 @@ paths:
     delete:
       operationId: rejectBackupChange
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: config.reject
       x-client: RejectBackupChange
       tags: [administration]
@@ -1044,6 +1090,7 @@ paths:
       x-client: {name: ChangeBackupSecret, args: [body.secret], long: true}
       x-four-eyes: for a new target or secret, if a tenant has `changes.second_person`
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: key.rotate
       tags: [administration]
       summary: Give the backups a new recovery secret
@@ -1069,6 +1116,7 @@ paths:
     get:
       operationId: getTier
       x-roles: [platform_admin, monitor]
+      x-while: {suspended: false, locked: true}
       x-client: Tier
       tags: [administration]
       summary: Show what the storage tier holds, and whether it works
@@ -1083,6 +1131,7 @@ paths:
     put:
       operationId: enableTier
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tier.change
       x-client: {name: EnableTier, long: true}
       tags: [administration]
@@ -1109,6 +1158,7 @@ paths:
     delete:
       operationId: disableTier
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tier.change
       x-client: {name: DisableTier, note: "The cluster then brings its pictures back to the nodes."}
       tags: [administration]
@@ -1129,6 +1179,7 @@ paths:
     get:
       operationId: listBackupArchives
       x-roles: [platform_admin]
+      x-while: {suspended: true, locked: true}
       x-traits: [local]
       x-client: {name: BackupArchives, long: true}
       tags: [administration]
@@ -1146,6 +1197,7 @@ paths:
     put:
       operationId: resizeMember
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: node.resize
       x-client: ResizeMember
       tags: [administration]
@@ -1175,6 +1227,7 @@ paths:
     put:
       operationId: changeMember
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: node.member.change
       x-client: ChangeMember
       tags: [administration]
@@ -1199,6 +1252,7 @@ paths:
     delete:
       operationId: removeMember
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: node.member.remove
       x-client: RemoveMember
       tags: [administration]
@@ -1217,6 +1271,7 @@ paths:
     get:
       operationId: listTenantExports
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-client: TenantExports
       tags: [administration]
       summary: The exports of a tenant, also of a deleted one
@@ -1233,6 +1288,7 @@ paths:
     get:
       operationId: downloadTenantExport
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tenant.export
       tags: [administration]
       summary: Download everything of a tenant, once its export is approved
@@ -1258,6 +1314,7 @@ paths:
     put:
       operationId: confirmTenantExport
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tenant.export.receive
       x-client: ConfirmTenantExport
       tags: [administration]
@@ -1284,6 +1341,7 @@ paths:
     get:
       operationId: listTenantErasures
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: access.audit
       tags: [administration]
       summary: The people who were erased since an export
@@ -1306,6 +1364,7 @@ paths:
     get:
       operationId: listTenants
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-client: Tenants
       tags: [administration]
       summary: All tenants
@@ -1319,6 +1378,7 @@ paths:
     post:
       operationId: createTenant
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tenant.create
       x-client: CreateTenant
       x-handler: [own-key]
@@ -1347,6 +1407,7 @@ paths:
     put:
       operationId: suspendTenant
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tenant.suspend
       x-client: SuspendTenant
       tags: [administration]
@@ -1366,6 +1427,7 @@ paths:
     delete:
       operationId: resumeTenant
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tenant.resume
       x-client: ResumeTenant
       tags: [administration]
@@ -1386,6 +1448,7 @@ paths:
     post:
       operationId: requestTenantAction
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-four-eyes: always
       x-audit: tenant.request
       x-client: RequestTenantAction
@@ -1418,6 +1481,7 @@ paths:
     post:
       operationId: approveTenantAction
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tenant.request.approve
       x-client: ApproveTenantAction
       tags: [administration]
@@ -1449,6 +1513,7 @@ paths:
     get:
       operationId: getTenantCertificate
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-client: TenantCertificate
       tags: [administration]
       summary: What has become of a deleted tenant's data
@@ -1468,6 +1533,7 @@ paths:
     put:
       operationId: setQuota
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tenant.change
       x-client: SetQuota
       tags: [administration]
@@ -1495,6 +1561,7 @@ paths:
     get:
       operationId: listTenantKeys
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-client: TenantKeys
       tags: [administration]
       summary: The tenants that have a key in the HSM, and their state on each node
@@ -1510,6 +1577,7 @@ paths:
     put:
       operationId: setTenantKey
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tenant.key
       x-client: SetTenantKey
       tags: [administration]
@@ -1537,6 +1605,7 @@ paths:
     delete:
       operationId: removeTenantKey
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tenant.key
       x-client: RemoveTenantKey
       tags: [administration]
@@ -1556,6 +1625,7 @@ paths:
     get:
       operationId: getUsage
       x-roles: [tenant_admin, monitor]
+      x-while: {suspended: true, locked: true}
       x-client: Usage
       tags: [administration]
       summary: What the tenant uses, and its limits
@@ -1571,6 +1641,7 @@ paths:
     get:
       operationId: listTenantImports
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-client: TenantImports
       tags: [administration]
       summary: The unfinished imports of tenants
@@ -1586,6 +1657,7 @@ paths:
     put:
       operationId: importTenant
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tenant.import.begin
       x-traits: [bulk]
       tags: [administration]
@@ -1618,6 +1690,7 @@ paths:
     delete:
       operationId: abandonTenantImport
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: tenant.import.abandon
       tags: [administration]
       summary: Abandon an unfinished import, and delete what it has added
@@ -1635,6 +1708,7 @@ paths:
     get:
       operationId: listClients
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: true}
       x-client: {name: Clients, args: [cursor]}
       tags: [administration]
       summary: List the API clients
@@ -1651,6 +1725,7 @@ paths:
     post:
       operationId: createClient
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: client.create
       x-client: CreateClient
       x-handler: [own-key]
@@ -1680,6 +1755,7 @@ paths:
     get:
       operationId: getTokenIssuer
       x-roles: [tenant_admin, auditor]
+      x-while: {suspended: true, locked: false}
       x-client: TokenIssuer
       tags: [administration]
       summary: The issuer whose OAuth2 access tokens the tenant accepts
@@ -1693,6 +1769,7 @@ paths:
     put:
       operationId: setTokenIssuer
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: tenant.change
       x-client: SetTokenIssuer
       tags: [administration]
@@ -1723,6 +1800,7 @@ paths:
     delete:
       operationId: removeTokenIssuer
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: tenant.change
       x-client: RemoveTokenIssuer
       tags: [administration]
@@ -1742,6 +1820,7 @@ paths:
     post:
       operationId: rotateClientKey
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: client.rotate
       x-client: RotateClientKey
       tags: [administration]
@@ -1772,6 +1851,7 @@ paths:
     delete:
       operationId: endClientOverlap
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: client.rotate
       x-client: EndClientOverlap
       tags: [administration]
@@ -1791,6 +1871,7 @@ paths:
     delete:
       operationId: revokeClient
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: true}
       x-audit: client.revoke
       x-client: RevokeClient
       tags: [administration]
@@ -1810,6 +1891,7 @@ paths:
     put:
       operationId: setClientLimits
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: true}
       x-audit: client.branch
       x-client: SetClientLimits
       tags: [administration]
@@ -1838,6 +1920,7 @@ paths:
     put:
       operationId: setBranch
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: client.branch
       x-client: {name: SetBranch, args: [client, body.branch], note: "The empty label removes the branch."}
       tags: [administration]
@@ -1867,6 +1950,7 @@ paths:
     get:
       operationId: getStatistics
       x-roles: [operator, reviewer, compliance, auditor, tenant_admin, monitor]
+      x-while: {suspended: false, locked: false}
       tags: [reports]
       summary: Figures of the tenant's verifications, by time and branch
       description: |
@@ -1897,6 +1981,7 @@ paths:
     get:
       operationId: listUsers
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-client: {name: Users, args: [cursor]}
       tags: [administration]
       summary: List the people who sign in
@@ -1913,6 +1998,7 @@ paths:
     post:
       operationId: inviteUser
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: user.create
       x-client: {name: InviteUser, note: "The response has the invitation link, which is shown only once."}
       tags: [administration]
@@ -1944,6 +2030,7 @@ paths:
     put:
       operationId: setUserBranch
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: user.change
       x-client: SetUserBranch
       tags: [administration]
@@ -1971,6 +2058,7 @@ paths:
     put:
       operationId: changeUser
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: user.change
       x-client: ChangeUser
       tags: [administration]
@@ -1996,6 +2084,7 @@ paths:
     delete:
       operationId: disableUser
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: user.disable
       x-client: DisableUser
       tags: [administration]
@@ -2017,6 +2106,7 @@ paths:
     post:
       operationId: deleteUser
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: user.delete
       x-four-eyes: always
       x-client: DeleteUser
@@ -2049,6 +2139,7 @@ paths:
     post:
       operationId: resetUser
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: user.reset
       x-client: {name: ResetUser, note: "The response has a link for setting new credentials, which is shown only once."}
       tags: [administration]
@@ -2072,6 +2163,7 @@ paths:
     delete:
       operationId: signOutUser
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: auth.signout
       x-client: SignOutUser
       tags: [administration]
@@ -2090,6 +2182,7 @@ paths:
     post:
       operationId: checkProvider
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: tenant.provider.test
       x-client: CheckProvider
       tags: [administration]
@@ -2121,6 +2214,7 @@ paths:
     get:
       operationId: getProvider
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-client: Provider
       tags: [administration]
       summary: The identity provider that signs in the tenant's staff
@@ -2135,6 +2229,7 @@ paths:
     put:
       operationId: setProvider
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: tenant.change
       x-client: SetProvider
       tags: [administration]
@@ -2164,6 +2259,7 @@ paths:
     delete:
       operationId: removeProvider
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: tenant.change
       x-client: RemoveProvider
       tags: [administration]
@@ -2182,6 +2278,7 @@ paths:
     get:
       operationId: listWebhooks
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-client: Webhooks
       tags: [webhooks]
       summary: The tenant's webhooks, and how far each is behind
@@ -2195,6 +2292,7 @@ paths:
     post:
       operationId: addWebhook
       x-roles: [tenant_admin]
+      x-while: {suspended: false, locked: false}
       x-audit: webhook.change
       x-handler: [own-key]
       x-client: {name: AddWebhook, note: "The response has its secret, which is shown only once."}
@@ -2228,6 +2326,7 @@ paths:
     put:
       operationId: changeWebhook
       x-roles: [tenant_admin]
+      x-while: {suspended: false, locked: false}
       x-audit: webhook.change
       x-client: ChangeWebhook
       tags: [webhooks]
@@ -2253,6 +2352,7 @@ paths:
     delete:
       operationId: removeWebhook
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: webhook.change
       x-client: RemoveWebhook
       tags: [webhooks]
@@ -2271,6 +2371,7 @@ paths:
     post:
       operationId: addWebhookSecret
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: webhook.change
       x-client: AddWebhookSecret
       tags: [webhooks]
@@ -2292,6 +2393,7 @@ paths:
     delete:
       operationId: dropWebhookSecret
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-audit: webhook.change
       x-client: DropWebhookSecret
       tags: [webhooks]
@@ -2311,6 +2413,7 @@ paths:
     post:
       operationId: testWebhook
       x-roles: [tenant_admin]
+      x-while: {suspended: false, locked: false}
       x-audit: webhook.test
       x-client: TestWebhook
       tags: [webhooks]
@@ -2334,6 +2437,7 @@ paths:
     get:
       operationId: webhookDeliveries
       x-roles: [tenant_admin]
+      x-while: {suspended: true, locked: false}
       x-client: WebhookDeliveries
       tags: [webhooks]
       summary: The last attempts, and events that were abandoned
@@ -2353,6 +2457,7 @@ paths:
     post:
       operationId: resendWebhook
       x-roles: [tenant_admin]
+      x-while: {suspended: false, locked: false}
       x-audit: webhook.replay
       x-handler: [own-key]
       tags: [webhooks]
@@ -2380,6 +2485,7 @@ paths:
     get:
       operationId: listConnectors
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: true, locked: false}
       x-client: Connectors
       tags: [connectors]
       summary: The tenant's connectors, and their recent failures
@@ -2395,6 +2501,7 @@ paths:
     post:
       operationId: addConnectorSecret
       x-roles: [tenant_admin]
+      x-while: {suspended: false, locked: false}
       x-audit: connector.change
       x-client: AddConnectorSecret
       tags: [connectors]
@@ -2424,6 +2531,7 @@ paths:
     post:
       operationId: testConnector
       x-roles: [tenant_admin]
+      x-while: {suspended: false, locked: false}
       x-audit: connector.test
       x-client: TestConnector
       x-handler: [large-body]
@@ -2454,6 +2562,7 @@ paths:
     delete:
       operationId: dropConnectorSecret
       x-roles: [tenant_admin]
+      x-while: {suspended: false, locked: false}
       x-audit: connector.change
       x-client: DropConnectorSecret
       tags: [connectors]
@@ -2473,6 +2582,7 @@ paths:
     get:
       operationId: getRules
       x-roles: [auditor, tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       tags: [policy]
       summary: Show the tenant's decision rules
       parameters:
@@ -2488,6 +2598,7 @@ paths:
     post:
       operationId: changeRules
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-handler: [large-body]
       x-four-eyes: if the setting `changes.second_person` is on
       x-audit: rules.activate
@@ -2524,6 +2635,7 @@ paths:
     post:
       operationId: tryRules
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: rules.test
       x-handler: [large-body]
       tags: [policy]
@@ -2557,6 +2669,7 @@ paths:
     post:
       operationId: undoRules
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-four-eyes: if the setting `changes.second_person` is on
       x-audit: rules.rollback
       tags: [policy]
@@ -2587,6 +2700,7 @@ paths:
     post:
       operationId: approveRules
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: rules.approve
       tags: [policy]
       summary: Approve or reject the change that waits for a second person
@@ -2619,6 +2733,7 @@ paths:
     get:
       operationId: getSettings
       x-roles: [auditor, tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       tags: [policy]
       summary: Show the tenant's settings
       parameters:
@@ -2634,6 +2749,7 @@ paths:
     post:
       operationId: changeSettings
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-handler: [large-body]
       x-four-eyes: if `changes.second_person` is on, or the change loosens `four_eyes`, leaves out an active list, or adds, removes or redirects a connector or changes what it is sent
       x-audit: config.activate
@@ -2670,6 +2786,7 @@ paths:
     post:
       operationId: trySettings
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: rules.test
       x-handler: [large-body]
       tags: [policy]
@@ -2703,6 +2820,7 @@ paths:
     post:
       operationId: undoSettings
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-four-eyes: like a change of the settings
       x-audit: config.rollback
       tags: [policy]
@@ -2733,6 +2851,7 @@ paths:
     post:
       operationId: approveSettings
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: config.approve
       tags: [policy]
       summary: Approve or reject the change that waits for a second person
@@ -2765,6 +2884,7 @@ paths:
     get:
       operationId: listSessions
       x-roles: [operator, reviewer, compliance]
+      x-while: {suspended: true, locked: true}
       x-client: {name: Sessions, args: [cursor, limit], note: "A limit of 0 selects the node's default."}
       tags: [sessions]
       summary: Sessions, oldest first
@@ -2794,6 +2914,7 @@ paths:
     post:
       operationId: createSession
       x-roles: [operator]
+      x-while: {suspended: false, locked: false}
       x-audit: session.create
       x-traits: [bulk]
       x-handler: [own-key]
@@ -2836,6 +2957,7 @@ paths:
     get:
       operationId: getSession
       x-roles: [operator, reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       tags: [sessions]
       summary: State, signals and decision
       description: |
@@ -2869,6 +2991,7 @@ paths:
     put:
       operationId: putEvidence
       x-roles: [operator]
+      x-while: {suspended: false, locked: false}
       x-audit: session.evidence.add
       x-traits: [bulk]
       tags: [sessions]
@@ -2914,6 +3037,7 @@ paths:
     get:
       operationId: getEvidence
       x-roles: [reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: access.evidence
       tags: [sessions]
       summary: Download a picture
@@ -2948,6 +3072,7 @@ paths:
     post:
       operationId: issueCaptureLink
       x-roles: [operator]
+      x-while: {suspended: false, locked: false}
       x-audit: session.link.issue
       x-client: IssueCaptureLink
       x-handler: [own-key]
@@ -2981,6 +3106,7 @@ paths:
     post:
       operationId: recordConsent
       x-roles: [operator]
+      x-while: {suspended: false, locked: false}
       x-audit: consent.record
       x-client: RecordConsent
       x-handler: [own-key]
@@ -3014,6 +3140,7 @@ paths:
     put:
       operationId: putChip
       x-roles: [operator]
+      x-while: {suspended: false, locked: false}
       x-audit: session.evidence.add
       x-traits: [bulk]
       tags: [sessions]
@@ -3046,6 +3173,7 @@ paths:
     get:
       operationId: getChip
       x-roles: [reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: access.evidence
       tags: [sessions]
       summary: Download the data of the document's chip
@@ -3070,6 +3198,7 @@ paths:
     put:
       operationId: attendSession
       x-roles: [operator]
+      x-while: {suspended: false, locked: false}
       x-audit: liveness.attend
       x-client: AttendSession
       tags: [sessions]
@@ -3092,6 +3221,7 @@ paths:
     post:
       operationId: submitSession
       x-roles: [operator]
+      x-while: {suspended: false, locked: false}
       x-audit: session.submit
       x-handler: [own-body]
       tags: [sessions]
@@ -3119,6 +3249,7 @@ paths:
     post:
       operationId: cancelSession
       x-roles: [operator]
+      x-while: {suspended: false, locked: false}
       x-audit: session.cancel
       x-client: CancelSession
       tags: [sessions]
@@ -3142,6 +3273,7 @@ paths:
     get:
       operationId: streamSession
       x-roles: [operator, reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       tags: [sessions]
       summary: Progress, as server-sent events
       description: |
@@ -3163,6 +3295,7 @@ paths:
     get:
       operationId: getSessionReport
       x-roles: [reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: access.report
       tags: [reports]
       summary: The KYC report of a session
@@ -3192,6 +3325,7 @@ paths:
     get:
       operationId: getResult
       x-roles: [operator, reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: access.result
       x-client: Result
       tags: [sessions]
@@ -3214,6 +3348,7 @@ paths:
     post:
       operationId: verify
       x-roles: [operator]
+      x-while: {suspended: false, locked: false}
       x-audit: session.submit
       x-traits: [bulk]
       tags: [sessions]
@@ -3262,6 +3397,7 @@ paths:
     post:
       operationId: compareFaces
       x-roles: [operator]
+      x-while: {suspended: false, locked: false}
       x-audit: face.compare
       tags: [capabilities]
       summary: Compare the faces in two pictures
@@ -3290,6 +3426,7 @@ paths:
     post:
       operationId: searchFaces
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: face.search
       tags: [galleries]
       summary: Search for a face among all enrolled faces
@@ -3337,6 +3474,7 @@ paths:
     post:
       operationId: readDocument
       x-roles: [operator]
+      x-while: {suspended: false, locked: false}
       x-audit: document.read
       tags: [capabilities]
       summary: Read a document's machine-readable zone
@@ -3366,6 +3504,7 @@ paths:
     post:
       operationId: searchSubjects
       x-roles: [compliance, reviewer]
+      x-while: {suspended: true, locked: false}
       x-audit: access.names
       x-client: {name: SearchSubjects, args: [body.text, Purpose]}
       tags: [subjects]
@@ -3395,6 +3534,7 @@ paths:
     get:
       operationId: getSubject
       x-roles: [compliance, reviewer]
+      x-while: {suspended: true, locked: false}
       x-audit: access.subject
       x-client: Subject
       tags: [subjects]
@@ -3412,6 +3552,7 @@ paths:
     delete:
       operationId: eraseSubject
       x-roles: [compliance]
+      x-while: {suspended: true, locked: true}
       x-audit: subject.erase.restrict
       x-client: EraseSubject
       tags: [subjects]
@@ -3439,6 +3580,7 @@ paths:
     get:
       operationId: listCustomers
       x-roles: [reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: access.names
       x-client: {name: Customers, args: [Purpose, status, risk, pep, true_match, due, cursor, limit]}
       tags: [customers]
@@ -3472,6 +3614,7 @@ paths:
     get:
       operationId: exportCustomers
       x-roles: [reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: subject.list.export
       tags: [customers]
       summary: Export a list of customers
@@ -3501,6 +3644,7 @@ paths:
     get:
       operationId: getCustomer
       x-roles: [reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: access.subject
       x-client: Customer
       tags: [customers]
@@ -3524,6 +3668,7 @@ paths:
     post:
       operationId: rateCustomer
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: subject.rate
       x-client: RateCustomer
       tags: [customers]
@@ -3556,6 +3701,7 @@ paths:
     post:
       operationId: reviewCustomer
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: subject.review
       x-client: ReviewCustomer
       tags: [customers]
@@ -3588,6 +3734,7 @@ paths:
     post:
       operationId: withdrawConsent
       x-roles: [operator, compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: consent.withdraw
       x-client: WithdrawConsent
       tags: [customers]
@@ -3612,6 +3759,7 @@ paths:
     post:
       operationId: unlinkSubject
       x-roles: [compliance]
+      x-while: {suspended: true, locked: true}
       x-audit: subject.unlink
       x-client: UnlinkSubject
       tags: [customers]
@@ -3635,6 +3783,7 @@ paths:
     post:
       operationId: detachSession
       x-roles: [operator, reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: session.detach
       x-four-eyes: always
       x-client: DetachSession
@@ -3669,6 +3818,7 @@ paths:
     post:
       operationId: addAttachment
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: session.attach
       x-traits: [bulk]
       tags: [customers]
@@ -3701,6 +3851,7 @@ paths:
     get:
       operationId: getAttachment
       x-roles: [reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: access.evidence
       tags: [customers]
       summary: Download an attachment
@@ -3721,6 +3872,7 @@ paths:
     delete:
       operationId: removeAttachment
       x-roles: [compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: session.attach
       x-client: RemoveAttachment
       tags: [customers]
@@ -3742,6 +3894,7 @@ paths:
     post:
       operationId: unlockSubject
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: subject.unlock
       x-client: UnlockSubject
       tags: [sessions]
@@ -3761,6 +3914,7 @@ paths:
     put:
       operationId: setRelationship
       x-roles: [operator, compliance]
+      x-while: {suspended: true, locked: true}
       x-audit: subject.relationship
       x-client: SetRelationship
       tags: [retention]
@@ -3793,6 +3947,7 @@ paths:
     get:
       operationId: getScreeningHistory
       x-roles: [compliance, reviewer]
+      x-while: {suspended: true, locked: false}
       x-audit: access.subject
       x-client: ScreeningHistory
       tags: [subjects]
@@ -3813,6 +3968,7 @@ paths:
     get:
       operationId: getSubjectReport
       x-roles: [reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: access.report
       tags: [reports]
       summary: The KYC report of a customer
@@ -3842,6 +3998,7 @@ paths:
     get:
       operationId: exportSubject
       x-roles: [compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: subject.export
       tags: [subjects]
       summary: A copy of a person's data, for the person
@@ -3864,6 +4021,7 @@ paths:
     get:
       operationId: getTrust
       x-roles: [tenant_admin, compliance, auditor]
+      x-while: {suspended: false, locked: false}
       x-client: Trust
       tags: [policy]
       summary: The trust store, with what its pending change would add and remove
@@ -3877,6 +4035,7 @@ paths:
     post:
       operationId: changeTrust
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-four-eyes: always
       x-audit: trust.propose
       x-traits: [bulk]
@@ -3910,6 +4069,7 @@ paths:
     post:
       operationId: approveTrust
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: trust.approve
       x-client: ApproveTrust
       tags: [policy]
@@ -3939,6 +4099,7 @@ paths:
     get:
       operationId: getTariff
       x-roles: [auditor, tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-client: Tariff
       tags: [policy]
       summary: The prices from which costs are estimated
@@ -3953,6 +4114,7 @@ paths:
     put:
       operationId: setTariff
       x-roles: [tenant_admin]
+      x-while: {suspended: false, locked: false}
       x-audit: config.tariff
       x-client: SetTariff
       tags: [policy]
@@ -3979,6 +4141,7 @@ paths:
     get:
       operationId: getRetention
       x-roles: [auditor, tenant_admin, compliance]
+      x-while: {suspended: true, locked: true}
       x-client: Retention
       tags: [retention]
       summary: How long data is kept
@@ -3993,6 +4156,7 @@ paths:
     put:
       operationId: setRetention
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: true, locked: true}
       x-four-eyes: when the periods are first set, and whenever one is shortened
       x-audit: config.propose
       x-client: SetRetention
@@ -4023,6 +4187,7 @@ paths:
     post:
       operationId: approveRetention
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: true, locked: true}
       x-audit: config.approve
       x-client: ApproveRetention
       tags: [retention]
@@ -4051,6 +4216,7 @@ paths:
     post:
       operationId: withdrawRetention
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: true, locked: true}
       x-audit: config.reject
       x-client: WithdrawRetention
       tags: [retention]
@@ -4070,6 +4236,7 @@ paths:
     post:
       operationId: undoRetention
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: true, locked: true}
       x-four-eyes: whenever a period is shortened
       x-audit: config.propose
       x-client: UndoRetention
@@ -4103,6 +4270,7 @@ paths:
     get:
       operationId: previewRetention
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: true, locked: true}
       tags: [retention]
       summary: What would be deleted
       description: |
@@ -4127,6 +4295,7 @@ paths:
     get:
       operationId: listHolds
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: true, locked: true}
       x-client: {name: Holds, args: [cursor]}
       tags: [retention]
       summary: Legal holds
@@ -4146,6 +4315,7 @@ paths:
     get:
       operationId: getHold
       x-roles: [compliance]
+      x-while: {suspended: true, locked: true}
       x-audit: access.subject
       x-client: Hold
       tags: [retention]
@@ -4163,6 +4333,7 @@ paths:
     put:
       operationId: setHold
       x-roles: [compliance]
+      x-while: {suspended: true, locked: true}
       x-audit: retention.hold.set
       x-client: SetHold
       tags: [retention]
@@ -4192,6 +4363,7 @@ paths:
     delete:
       operationId: clearHold
       x-roles: [compliance]
+      x-while: {suspended: true, locked: true}
       x-audit: retention.hold.clear
       x-client: ClearHold
       tags: [retention]
@@ -4212,6 +4384,7 @@ paths:
     get:
       operationId: getErasureCertificate
       x-roles: [compliance, auditor]
+      x-while: {suspended: true, locked: true}
       x-client: ErasureCertificate
       tags: [subjects]
       summary: What has become of an erased person's data
@@ -4232,6 +4405,7 @@ paths:
     get:
       operationId: listBlocked
       x-roles: [reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       x-client: {name: Blocklist, args: [cursor, limit], note: "A limit of 0 selects the node's default."}
       tags: [galleries]
       summary: Entries of the blocklist, oldest first
@@ -4249,6 +4423,7 @@ paths:
     post:
       operationId: addBlocked
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: blocklist.add
       tags: [galleries]
       summary: Add a face to the blocklist
@@ -4286,6 +4461,7 @@ paths:
     get:
       operationId: getBlocked
       x-roles: [reviewer, compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: access.subject
       x-client: Blocked
       tags: [galleries]
@@ -4302,6 +4478,7 @@ paths:
     delete:
       operationId: removeBlocked
       x-roles: [compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: blocklist.remove
       x-client: RemoveBlocked
       tags: [galleries]
@@ -4324,6 +4501,7 @@ paths:
     get:
       operationId: listCases
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-client: {name: Cases, args: [desk, mine, cursor, limit], note: "An empty desk selects the node's default queue."}
       tags: [cases]
       summary: Open cases of a queue, the most urgent first
@@ -4348,6 +4526,7 @@ paths:
     post:
       operationId: claimNextCase
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: review.claim
       x-handler: [own-key]
       x-client: {name: NextCase, args: [key, desk], note: "An empty desk selects the node's default queue."}
@@ -4375,6 +4554,7 @@ paths:
     get:
       operationId: getCase
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: access.case
       x-client: Case
       tags: [cases]
@@ -4394,6 +4574,7 @@ paths:
     post:
       operationId: claimCase
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: review.claim
       x-client: ClaimCase
       x-handler: [own-key]
@@ -4418,6 +4599,7 @@ paths:
     post:
       operationId: releaseCase
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: review.release
       x-client: ReleaseCase
       x-handler: [own-key]
@@ -4440,6 +4622,7 @@ paths:
     post:
       operationId: decideCase
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-client: DecideCase
       x-four-eyes: if a reason of the case demands it, such as a face on the blocklist, and to approve a true match
       x-audit: review.decide
@@ -4474,6 +4657,7 @@ paths:
     post:
       operationId: escalateCase
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: review.escalate
       x-client: EscalateCase
       tags: [cases]
@@ -4503,6 +4687,7 @@ paths:
     post:
       operationId: reopenCase
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: review.open
       x-client: ReopenCase
       tags: [cases]
@@ -4534,6 +4719,7 @@ paths:
     post:
       operationId: retakeCase
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: session.return
       x-client: RetakeCase
       tags: [cases]
@@ -4568,6 +4754,7 @@ paths:
     post:
       operationId: assignCase
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: review.assign
       x-client: AssignCase
       tags: [cases]
@@ -4602,6 +4789,7 @@ paths:
     post:
       operationId: noteCase
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: review.note
       x-client: NoteCase
       tags: [cases]
@@ -4634,6 +4822,7 @@ paths:
     post:
       operationId: enterIdentity
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: review.note
       x-client: {name: EnterIdentity, note: "A hit moves the case to compliance."}
       tags: [cases]
@@ -4672,6 +4861,7 @@ paths:
     post:
       operationId: judgeHit
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-four-eyes: to reverse a true match
       x-audit: screening.judge
       x-client: JudgeHit
@@ -4709,6 +4899,7 @@ paths:
     post:
       operationId: screenName
       x-roles: [operator, reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: screening.perform
       x-client: Screen
       tags: [screening]
@@ -4740,6 +4931,7 @@ paths:
     post:
       operationId: screenFile
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: screening.file
       x-traits: [bulk]
       tags: [screening]
@@ -4783,6 +4975,7 @@ paths:
     delete:
       operationId: endMonitoring
       x-roles: [compliance]
+      x-while: {suspended: true, locked: false}
       x-audit: monitoring.end
       x-client: EndMonitoring
       tags: [screening]
@@ -4803,6 +4996,7 @@ paths:
     get:
       operationId: getLists
       x-roles: [reviewer, compliance, tenant_admin, auditor]
+      x-while: {suspended: false, locked: false}
       x-client: Lists
       tags: [screening]
       summary: Screening lists, and which version of each is in force
@@ -4816,6 +5010,7 @@ paths:
     post:
       operationId: importList
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: list.import
       x-traits: [bulk]
       tags: [screening]
@@ -4853,6 +5048,7 @@ paths:
     get:
       operationId: getList
       x-roles: [reviewer, compliance, tenant_admin, auditor]
+      x-while: {suspended: false, locked: false}
       x-client: {name: List, long: true, note: "The node compares the customers with a pending version, which may take minutes."}
       tags: [screening]
       summary: A screening list, with what its waiting version would change
@@ -4867,6 +5063,7 @@ paths:
     delete:
       operationId: removeList
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: list.reject
       x-client: RemoveList
       tags: [screening]
@@ -4885,6 +5082,7 @@ paths:
     post:
       operationId: activateList
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-client: {name: ActivateList, args: [key, list, body.version], long: true}
       x-four-eyes: if the list would lose too many entries, or go back to older content
       x-audit: list.activate
@@ -4918,6 +5116,7 @@ paths:
     post:
       operationId: undoList
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-client: {name: UndoList, args: [key, list, body.version], long: true, note: "It reactivates the version that was active before the given one."}
       x-four-eyes: if the list would lose too many entries, or go back to older content and lose any
       x-audit: list.rollback
@@ -4952,6 +5151,7 @@ paths:
     get:
       operationId: getListEntries
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-client: {name: ListEntries, args: [list, cursor, limit], note: "A limit of 0 selects the node's default."}
       tags: [screening]
       summary: The entries of the version in force, in the order of their ids
@@ -4969,6 +5169,7 @@ paths:
     post:
       operationId: addListEntry
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: list.import
       x-traits: [bulk]
       x-client: {name: AddListEntry, long: true}
@@ -4999,6 +5200,7 @@ paths:
     get:
       operationId: getListEntry
       x-roles: [reviewer, compliance]
+      x-while: {suspended: false, locked: false}
       x-client: ListEntry
       tags: [screening]
       summary: An entry of the version in force, by its publisher's id
@@ -5013,6 +5215,7 @@ paths:
     put:
       operationId: changeListEntry
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: list.import
       x-traits: [bulk]
       x-client: {name: ChangeListEntry, long: true}
@@ -5041,6 +5244,7 @@ paths:
     delete:
       operationId: removeListEntry
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: list.import
       x-traits: [bulk]
       x-client: {name: RemoveListEntry, long: true}
@@ -5063,6 +5267,7 @@ paths:
     get:
       operationId: getRescreening
       x-roles: [reviewer, compliance, tenant_admin, auditor]
+      x-while: {suspended: false, locked: false}
       x-client: Rescreening
       tags: [screening]
       summary: The rescreening of all customers after an upgrade, with its preview
@@ -5079,6 +5284,7 @@ paths:
     post:
       operationId: controlRescreening
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: screening.repeat
       x-client: ControlRescreening
       tags: [screening]
@@ -5109,6 +5315,7 @@ paths:
     get:
       operationId: getGallery
       x-roles: [monitor, tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-client: Gallery
       tags: [galleries]
       summary: Size, threshold and background task of the face galleries
@@ -5124,6 +5331,7 @@ paths:
     post:
       operationId: rebuildGallery
       x-roles: [tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: gallery.rebuild
       tags: [galleries]
       summary: Rebuild the galleries, or the graph of the subjects
@@ -5154,6 +5362,7 @@ paths:
     post:
       operationId: verifyGallery
       x-roles: [auditor, tenant_admin, compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: gallery.verify
       x-handler: [own-body]
       x-client: {name: VerifyGallery, long: true, note: "It waits for the answer until ctx ends."}
@@ -5177,6 +5386,7 @@ paths:
     get:
       operationId: getFaceChanges
       x-roles: [compliance]
+      x-while: {suspended: false, locked: false}
       x-audit: access.report
       x-client: FaceChanges
       tags: [reports]
@@ -5195,6 +5405,7 @@ paths:
     get:
       operationId: getSecurityReport
       x-roles: [auditor, compliance, tenant_admin, platform_admin]
+      x-while: {suspended: false, locked: false}
       x-audit: access.report
       tags: [reports]
       summary: The evidence for an ISO 27001 audit
@@ -5223,6 +5434,7 @@ paths:
     get:
       operationId: getCheckpoint
       x-roles: [auditor, compliance, platform_admin]
+      x-while: {suspended: true, locked: true}
       tags: [audit]
       summary: The log's signed checkpoint (C2SP tlog-checkpoint)
       parameters: [{$ref: "#/components/parameters/LogQuery"}]
@@ -5238,6 +5450,7 @@ paths:
     get:
       operationId: getAuditKey
       x-roles: [auditor, compliance, platform_admin]
+      x-while: {suspended: true, locked: true}
       tags: [audit]
       summary: The key that verifies the checkpoints (note vkey)
       parameters: [{$ref: "#/components/parameters/LogQuery"}]
@@ -5253,6 +5466,7 @@ paths:
     get:
       operationId: listAuditEvents
       x-roles: [auditor, compliance, platform_admin]
+      x-while: {suspended: true, locked: true}
       x-audit: access.audit
       tags: [audit]
       summary: Events, in order
@@ -5274,6 +5488,7 @@ paths:
     get:
       operationId: getAuditProof
       x-roles: [auditor, compliance, platform_admin]
+      x-while: {suspended: true, locked: true}
       x-audit: access.audit
       tags: [audit]
       summary: Proof that an event is in the log (C2SP tlog-proof)
@@ -5293,6 +5508,7 @@ paths:
     get:
       operationId: getConsistencyProof
       x-roles: [auditor, compliance, platform_admin]
+      x-while: {suspended: true, locked: true}
       tags: [audit]
       summary: Proof that a later log extends an earlier one
       parameters:
@@ -5311,6 +5527,7 @@ paths:
     post:
       operationId: searchAudit
       x-roles: [auditor, compliance, platform_admin]
+      x-while: {suspended: true, locked: true}
       x-audit: access.audit
       x-client: {name: SearchAudit, args: [body], note: "The events are not verified."}
       tags: [audit]
@@ -5343,6 +5560,7 @@ paths:
     post:
       operationId: exportAudit
       x-roles: [auditor, compliance, platform_admin]
+      x-while: {suspended: true, locked: true}
       x-audit: audit.export
       tags: [audit]
       summary: Export a signed bundle of the log, to be verified offline with `gatehouse audit verify`
@@ -5384,6 +5602,7 @@ paths:
     post:
       operationId: cosignAudit
       x-roles: [auditor, compliance, platform_admin]
+      x-while: {suspended: true, locked: true}
       x-audit: audit.cosign
       x-client: {name: CosignAudit, args: [body]}
       tags: [audit]
@@ -5412,6 +5631,7 @@ paths:
     put:
       operationId: resendAudit
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: audit.resend
       x-client: ResendAudit
       tags: [audit]
@@ -5438,6 +5658,7 @@ paths:
     get:
       operationId: getAuditPolicy
       x-roles: [auditor, compliance, platform_admin]
+      x-while: {suspended: true, locked: true}
       tags: [audit]
       summary: The keys of the tenant's log and the system log, as a policy for `gatehouse audit verify --trust`
       description: Compare it with the policy that the bank sent over another channel.
@@ -5456,6 +5677,7 @@ paths:
     post:
       operationId: rotateAuditKey
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: log.key.rotate
       x-client: {name: RotateAuditKey, args: []}
       tags: [audit]
@@ -5478,6 +5700,7 @@ paths:
     post:
       operationId: retireAuditKey
       x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
       x-audit: key.destroy
       x-handler: [own-key]
       x-client: {name: RetireAuditKey, args: [early], note: "If early is set, it does so before the auditors' grace period is over."}

@@ -65,7 +65,7 @@ func (c *Client) AddSlot(ctx context.Context, body api.SlotRequest) (*api.SlotAd
 	return doJSON[api.SlotAdded](ctx, c, request{method: http.MethodPost, path: []string{"v1", "seal", "slots"}}.withJSON(body))
 }
 
-// RemoveSlot calls DELETE /v1/seal/slots/{slot}: Remove a slot, except the last one.
+// RemoveSlot calls DELETE /v1/seal/slots/{slot}: Remove a slot, except the last one that opens.
 func (c *Client) RemoveSlot(ctx context.Context, slot string) (*api.Seal, error) {
 	return doJSON[api.Seal](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "seal", "slots", slot}})
 }

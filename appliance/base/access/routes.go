@@ -39,22 +39,24 @@ type Route struct {
 type Trait uint8
 
 const (
-	Sealed Trait = 1 << iota // also served by a sealed node
-	Local                    // reports this node's state even without a quorum, using the last known credentials
-	Bulk                     // uploads evidence, so is refused when the disk is full
-	Probe                    // also served without a credential, as a bare yes or no, for load balancers
-	Own                      // open to any authenticated caller, for their own data
+	Sealed         Trait = 1 << iota // also served by a sealed node
+	Local                            // reports this node's state even without a quorum, using the last known credentials
+	Bulk                             // uploads evidence, so is refused when the disk is full
+	Probe                            // also served without a credential, as a bare yes or no, for load balancers
+	Own                              // open to any authenticated caller, for their own data
+	WhileSuspended                   // also served while the caller's tenant is suspended
+	WhileLocked                      // also served while the caller's tenant is locked
 )
 
 // HasTrait reports whether the route has any of the traits in t.
 func (r Route) HasTrait(t Trait) bool { return r.Traits&t != 0 }
 
-// RolesFor returns the roles that may call an operation of the API. It panics if there is no such
-// operation, because an empty list would admit everybody.
-func RolesFor(operation string) []Role {
+// RouteOf returns an operation of the API. It panics if there is no such operation, because an empty route would admit
+// everybody.
+func RouteOf(operation string) Route {
 	for _, r := range Routes() {
 		if r.Operation == operation {
-			return r.Roles
+			return r
 		}
 	}
 	panic("access: unknown operation " + operation)
@@ -104,6 +106,9 @@ type Caller struct {
 func (c Caller) CanAccess(r Route) bool {
 	return len(r.Roles) == 0 || slices.ContainsFunc(c.Roles, func(have Role) bool { return slices.Contains(r.Roles, have) })
 }
+
+// IsSuspendedFrom reports whether the suspension of the caller's tenant closes a route.
+func (c Caller) IsSuspendedFrom(r Route) bool { return c.Suspended && !r.HasTrait(WhileSuspended) }
 
 // HasRole reports whether the caller has a role.
 func (c Caller) HasRole(r Role) bool { return slices.Contains(c.Roles, r) }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 
-	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/review/approval"
 	"gatehouse/appliance/kyc/screening"
@@ -16,13 +15,16 @@ import (
 
 const approvalsPath = "/console/approvals"
 
-// approvalRoles returns the roles that may see at least one kind of request.
-func approvalRoles() (all []access.Role) {
+// approvalAudience admits whoever may see at least one kind of request.
+func approvalAudience() (all audience) {
 	for _, operation := range []string{"getRules", "getSettings", "getRetention", "getLists", "getTrust", "getModels", "listCases"} {
-		all = append(all, access.RolesFor(operation)...)
+		one := like(operation)
+		all.roles = append(all.roles, one.roles...)
+		all.while |= one.while
 	}
-	slices.Sort(all)
-	return slices.Compact(all)
+	slices.Sort(all.roles)
+	all.roles = slices.Compact(all.roles)
+	return all
 }
 
 // approvalCount returns the menu's count of the requests that wait for the user.

@@ -88,7 +88,7 @@ func withoutQuery(address string) string {
 func integrationRoutes() []route {
 	// change is for a form that grants or ends access, or redirects data, and so needs a recent confirmation.
 	change := func(operation, path string, leaves audit.Action, serve handler) route {
-		return post(operation, path, rolesOf(operation), leaves, 0, requireStepUp(serve))
+		return post(operation, path, like(operation), leaves, 0, requireStepUp(serve))
 	}
 	onClient := func(do func(rc, *ui.ClientDetail) error) handler { return onPage(clientsTitle, rc.clientPage, do) }
 	onWebhook := func(do func(rc, *ui.WebhookDetail) error) handler { return onPage(webhooksTitle, rc.webhookPage, do) }
@@ -96,34 +96,34 @@ func integrationRoutes() []route {
 	onConnectors := func(do func(rc, *ui.Connectors) error) handler { return onPage(connectorsTitle, rc.connectorsPage, do) }
 	const client, webhook = clientsPath + "/{client}", webhooksPath + "/{webhook}"
 	return []route{
-		get("openIntegrations", integrationsPath, rolesOf("listConnectors"), "", 0, rc.redirectToIntegration),
+		get("openIntegrations", integrationsPath, like("listConnectors"), "", 0, rc.redirectToIntegration),
 
-		get("openClients", clientsPath, rolesOf("listClients"), "", 0, show(clientsTitle, rc.clientsPage)),
+		get("openClients", clientsPath, like("listClients"), "", 0, show(clientsTitle, rc.clientsPage)),
 		change("createClient", clientsPath, audit.ClientCreate, onPage(clientsTitle, rc.clientsPage, rc.createClient)),
-		get("openClient", client, rolesOf("listClients"), "", 0, show(clientsTitle, rc.clientPage)),
-		post("downloadProfile", client+"/profile", rolesOf("createClient"), "", 0, withForm(rc.downloadProfile)),
-		post("setClientBranch", client+"/branch", rolesOf("setBranch"), audit.ClientBranch, 0, onClient(rc.setClientBranch)),
+		get("openClient", client, like("listClients"), "", 0, show(clientsTitle, rc.clientPage)),
+		post("downloadProfile", client+"/profile", like("createClient"), "", 0, withForm(rc.downloadProfile)),
+		post("setClientBranch", client+"/branch", like("setBranch"), audit.ClientBranch, 0, onClient(rc.setClientBranch)),
 		change("rotateClientKey", client+"/rotate", audit.ClientRotate, onClient(rc.rotateClientKey)),
 		change("endClientOverlap", client+"/overlap", audit.ClientRotate, onClient(confirmed(rc.endClientOverlap))),
 		change("revokeClient", client+"/revoke", audit.ClientRevoke, onClient(confirmed(rc.revokeClient))),
 
-		get("openWebhooks", webhooksPath, rolesOf("listWebhooks"), "", 0, show(webhooksTitle, rc.webhooksPage)),
+		get("openWebhooks", webhooksPath, like("listWebhooks"), "", 0, show(webhooksTitle, rc.webhooksPage)),
 		change("addWebhook", webhooksPath, audit.WebhookChange, onPage(webhooksTitle, rc.webhooksPage, rc.addWebhook)),
-		get("openWebhook", webhook, rolesOf("webhookDeliveries"), "", 0, show(webhooksTitle, rc.webhookPage)),
+		get("openWebhook", webhook, like("webhookDeliveries"), "", 0, show(webhooksTitle, rc.webhookPage)),
 		change("changeWebhook", webhook, audit.WebhookChange, onWebhook(rc.changeWebhook)),
 		change("removeWebhook", webhook+"/delete", audit.WebhookChange, onWebhook(confirmed(rc.deleteWebhook))),
 		change("addWebhookSecret", webhook+"/secret", audit.WebhookChange, onWebhook(rc.addWebhookSecret)),
 		change("dropWebhookSecret", webhook+"/drop-secret", audit.WebhookChange, onWebhook(confirmed(rc.dropWebhookSecret))),
-		post("testWebhook", webhook+"/test", rolesOf("testWebhook"), audit.WebhookTest, 0, onWebhook(rc.testWebhook)),
-		post("resendWebhook", webhook+"/retry", rolesOf("resendWebhook"), audit.WebhookReplay, 0, onWebhook(rc.retryWebhook)),
+		post("testWebhook", webhook+"/test", like("testWebhook"), audit.WebhookTest, 0, onWebhook(rc.testWebhook)),
+		post("resendWebhook", webhook+"/retry", like("resendWebhook"), audit.WebhookReplay, 0, onWebhook(rc.retryWebhook)),
 
-		get("openProvider", ssoPath, rolesOf("getProvider"), "", 0, show(ssoTitle, rc.ssoPage)),
+		get("openProvider", ssoPath, like("getProvider"), "", 0, show(ssoTitle, rc.ssoPage)),
 		change("checkProvider", ssoPath+"/check", audit.ProviderTest, onProvider(rc.checkProvider)),
 		change("setProvider", ssoPath, audit.TenantChange, onProvider(rc.saveProvider)),
 		change("removeProvider", ssoPath+"/remove", audit.TenantChange, onProvider(confirmed(rc.removeProvider))),
 
-		get("openConnectors", connectorsPath, rolesOf("listConnectors"), "", 0, show(connectorsTitle, rc.connectorsPage)),
-		post("testConnector", connectorsPath+"/test", rolesOf("testConnector"), audit.ConnectorTest, 0, onConnectors(rc.testConnector)),
+		get("openConnectors", connectorsPath, like("listConnectors"), "", 0, show(connectorsTitle, rc.connectorsPage)),
+		post("testConnector", connectorsPath+"/test", like("testConnector"), audit.ConnectorTest, 0, onConnectors(rc.testConnector)),
 		change("addConnectorSecret", connectorsPath+"/secret", audit.ConnectorChange, onConnectors(rc.addConnectorSecret)),
 		change("dropConnectorSecret", connectorsPath+"/drop-secret", audit.ConnectorChange, onConnectors(confirmed(rc.dropConnectorSecret))),
 	}

@@ -17,11 +17,11 @@ const tenantsPath = "/console/tenants"
 // tenantRoutes returns the routes of the page Tenants.
 func tenantRoutes() []route {
 	change := func(operation, path string, leaves audit.Action, do func(v rc, tenant string) (done string, err error)) route {
-		return post(operation, tenantsPath+path, rolesOf(operation), leaves, 0, requireStepUp(func(v rc) error { return v.changeTenant(do) }))
+		return post(operation, tenantsPath+path, like(operation), leaves, 0, requireStepUp(func(v rc) error { return v.changeTenant(do) }))
 	}
 	return []route{
-		get("openTenants", tenantsPath, rolesOf("listTenants"), "", 0, show("Tenants", rc.tenantsPage)),
-		get("downloadTenantCertificate", tenantsPath+"/certificate", rolesOf("getTenantCertificate"), "", 0, rc.downloadTenantCertificate),
+		get("openTenants", tenantsPath, like("listTenants"), "", 0, show("Tenants", rc.tenantsPage)),
+		get("downloadTenantCertificate", tenantsPath+"/certificate", like("getTenantCertificate"), "", 0, rc.downloadTenantCertificate),
 		change("suspendTenant", "/suspend", audit.TenantSuspend, rc.suspendTenant),
 		change("resumeTenant", "/resume", audit.TenantResume, rc.resumeTenant),
 		change("requestTenantAction", "/delete", audit.TenantRequest, rc.requestTenantDeletion),

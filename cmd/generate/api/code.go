@@ -32,11 +32,16 @@ type endpoint struct {
 	RequestBody *message `yaml:"requestBody"`
 	Responses   map[string]message
 	Roles       *[]string    `yaml:"x-roles"`
+	While       tenantStates `yaml:"x-while"`
 	Audit       audit.Action `yaml:"x-audit"`
 	Traits      []string     `yaml:"x-traits"`
 	Handler     []string     `yaml:"x-handler"`
 	Client      clientMethod `yaml:"x-client"`
 }
+
+// tenantStates says whether an operation works in each restricted state of the caller's tenant. There is no default,
+// so that whoever adds an operation decides.
+type tenantStates struct{ Suspended, Locked *bool }
 
 // argument is a parameter of an operation, or a reference to one.
 type argument struct {
@@ -157,12 +162,22 @@ func (e *endpoint) route() (string, error) {
 	if e.Audit != "" && !e.Audit.Valid() {
 		return "", fmt.Errorf("x-audit: unknown action %q; add it to store/audit/actions.go", e.Audit)
 	}
+	if e.While.Suspended == nil || e.While.Locked == nil {
+		return "", errors.New("x-while must say whether the operation works for a suspended and for a locked tenant, as in {suspended: true, locked: false}")
+	}
+	names := slices.Clone(e.Traits)
+	if *e.While.Suspended {
+		names = append(names, "while_suspended")
+	}
+	if *e.While.Locked {
+		names = append(names, "while_locked")
+	}
 	roles, traits := "nil", "0"
 	if len(*e.Roles) > 0 {
 		roles = "[]Role{" + identifiers(*e.Roles, ", ") + "}"
 	}
-	if len(e.Traits) > 0 {
-		traits = identifiers(e.Traits, " | ")
+	if len(names) > 0 {
+		traits = identifiers(names, " | ")
 	}
 	return fmt.Sprintf("{%q, %q, %q, %s, %q, %s},\n", e.ID, e.verb, e.path, roles, e.Audit, traits), nil
 }

@@ -8,16 +8,21 @@ import (
 func TestGenerate(t *testing.T) {
 	const (
 		json    = "{required: true, content: {application/json: {schema: {$ref: '#/B'}}}}"
-		open    = "x-roles: [], "
+		never   = "x-while: {suspended: false, locked: false}, "
+		open    = never + "x-roles: [], "
 		answers = open + "responses: {'200': " + json + "}, "
 		key     = "{name: Idempotency-Key, in: header}"
 		purpose = "{name: Purpose, in: header, required: true}"
 		checked = "; err != nil {\nreturn err\n}\n"
 	)
 	for _, c := range [][2]string{
-		{"x-roles: [tenant_admin, auditor], x-audit: seal.seal, x-traits: [sealed, local]",
+		{never + "x-roles: [tenant_admin, auditor], x-audit: seal.seal, x-traits: [sealed, local]",
 			`{"a", "PUT", "/a", []Role{TenantAdmin, Auditor}, "seal.seal", Sealed | Local},`},
-		{"x-roles: []", `{"a", "PUT", "/a", nil, "", 0},`},
+		{open, `{"a", "PUT", "/a", nil, "", 0},`},
+		{"x-roles: [], x-while: {suspended: true, locked: false}", `nil, "", WhileSuspended},`},
+		{"x-roles: [], x-while: {suspended: false, locked: true}", `nil, "", WhileLocked},`},
+		{"x-roles: []", "PUT /a: x-while must say"},
+		{"x-roles: [], x-while: {suspended: true}", "PUT /a: x-while must say"},
 		{"x-role: [auditor]", "PUT /a: x-roles is missing"},
 		{"x-roles: [auditor], x-audit: no.such", `unknown action "no.such"`},
 

@@ -105,9 +105,10 @@ func (s *Service) collect(ctx context.Context, c access.Caller, allCases bool) (
 	})
 }
 
-// may reports whether the caller's roles admit an operation of the API.
+// may reports whether the caller can use an operation of the API.
 func (c *collector) may(operation string) bool {
-	return slices.ContainsFunc(access.RolesFor(operation), c.caller.HasRole)
+	r := access.RouteOf(operation)
+	return c.caller.CanAccess(r) && !c.caller.IsSuspendedFrom(r)
 }
 
 // add records a request, which the given operation approves.
@@ -228,7 +229,7 @@ func (c *collector) addCases(ctx context.Context, all bool) error {
 	if c.may("listCases") {
 		queues = append(queues, state.QueueReview)
 	}
-	if c.caller.HasRole(access.Compliance) {
+	if c.may("judgeHit") {
 		queues = append(queues, state.QueueCompliance)
 	}
 	for _, queue := range queues {
