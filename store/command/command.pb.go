@@ -26,6 +26,59 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// What a restore to an earlier time does with a field of a Subject. Every field says it.
+type OnRestore int32
+
+const (
+	OnRestore_UNDECLARED  OnRestore = 0
+	OnRestore_ROLLED_BACK OnRestore = 1 // it returns to that time
+	OnRestore_NEWEST      OnRestore = 2 // it stays as it is today, because nobody would say it again, or it must not be undone
+	OnRestore_REPEATED    OnRestore = 3 // the restore repeats the later erasure, unlinking or change of relationship, with all its effects
+)
+
+// Enum value maps for OnRestore.
+var (
+	OnRestore_name = map[int32]string{
+		0: "UNDECLARED",
+		1: "ROLLED_BACK",
+		2: "NEWEST",
+		3: "REPEATED",
+	}
+	OnRestore_value = map[string]int32{
+		"UNDECLARED":  0,
+		"ROLLED_BACK": 1,
+		"NEWEST":      2,
+		"REPEATED":    3,
+	}
+)
+
+func (x OnRestore) Enum() *OnRestore {
+	p := new(OnRestore)
+	*p = x
+	return p
+}
+
+func (x OnRestore) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (OnRestore) Descriptor() protoreflect.EnumDescriptor {
+	return file_command_proto_enumTypes[0].Descriptor()
+}
+
+func (OnRestore) Type() protoreflect.EnumType {
+	return &file_command_proto_enumTypes[0]
+}
+
+func (x OnRestore) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use OnRestore.Descriptor instead.
+func (OnRestore) EnumDescriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{0}
+}
+
 // Type of a command: the table of them all. Append-only.
 type Type int32
 
@@ -426,11 +479,11 @@ func (x Type) String() string {
 }
 
 func (Type) Descriptor() protoreflect.EnumDescriptor {
-	return file_command_proto_enumTypes[0].Descriptor()
+	return file_command_proto_enumTypes[1].Descriptor()
 }
 
 func (Type) Type() protoreflect.EnumType {
-	return &file_command_proto_enumTypes[0]
+	return &file_command_proto_enumTypes[1]
 }
 
 func (x Type) Number() protoreflect.EnumNumber {
@@ -439,7 +492,7 @@ func (x Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Type.Descriptor instead.
 func (Type) EnumDescriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{0}
+	return file_command_proto_rawDescGZIP(), []int{1}
 }
 
 // Command is the envelope: one Raft entry.
@@ -18702,6 +18755,14 @@ var file_command_proto_extTypes = []protoimpl.ExtensionInfo{
 		Tag:           "bytes,50004,opt,name=rule",
 		Filename:      "command.proto",
 	},
+	{
+		ExtendedType:  (*descriptorpb.FieldOptions)(nil),
+		ExtensionType: (*OnRestore)(nil),
+		Field:         50005,
+		Name:          "gatehouse.command.on_restore",
+		Tag:           "varint,50005,opt,name=on_restore,enum=gatehouse.command.OnRestore",
+		Filename:      "command.proto",
+	},
 }
 
 // Extension fields to descriptorpb.EnumValueOptions.
@@ -18714,6 +18775,12 @@ var (
 	E_Cluster = &file_command_proto_extTypes[2] // it is of the cluster's own log, and of no tenant
 	// optional string rule = 50004;
 	E_Rule = &file_command_proto_extTypes[3] // the method of store/state's applier that takes the message
+)
+
+// Extension fields to descriptorpb.FieldOptions.
+var (
+	// optional gatehouse.command.OnRestore on_restore = 50005;
+	E_OnRestore = &file_command_proto_extTypes[4]
 )
 
 var File_command_proto protoreflect.FileDescriptor
@@ -19495,27 +19562,27 @@ const file_command_proto_rawDesc = "" +
 	"\x13emergency_secret_ns\x18\xf2\x01 \x01(\x03R\x11emergencySecretNs\"-\n" +
 	"\x06Issuer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
-	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xac\x04\n" +
-	"\aSubject\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x10\n" +
-	"\x03key\x18\x03 \x01(\fR\x03key\x12\x1c\n" +
-	"\treference\x18\x04 \x01(\fR\treference\x12\x16\n" +
-	"\x06sealed\x18\x05 \x01(\fR\x06sealed\x12\x1d\n" +
+	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\x98\x05\n" +
+	"\aSubject\x12\x14\n" +
+	"\x02id\x18\x01 \x01(\tB\x04\xa8\xb5\x18\x01R\x02id\x12\x1c\n" +
+	"\x06tenant\x18\x02 \x01(\tB\x04\xa8\xb5\x18\x01R\x06tenant\x12\x16\n" +
+	"\x03key\x18\x03 \x01(\fB\x04\xa8\xb5\x18\x02R\x03key\x12\"\n" +
+	"\treference\x18\x04 \x01(\fB\x04\xa8\xb5\x18\x01R\treference\x12\x1c\n" +
+	"\x06sealed\x18\x05 \x01(\fB\x04\xa8\xb5\x18\x01R\x06sealed\x12#\n" +
 	"\n" +
-	"created_ns\x18\x06 \x01(\x03R\tcreatedNs\x12\x1b\n" +
-	"\terased_ns\x18\a \x01(\x03R\berasedNs\x12\x18\n" +
-	"\ablocked\x18\b \x01(\tR\ablocked\x12\x16\n" +
-	"\x06person\x18\f \x01(\tR\x06person\x12\"\n" +
-	"\frelationship\x18\r \x01(\tR\frelationship\x12'\n" +
-	"\x0frelationship_ns\x18\x0e \x01(\x03R\x0erelationshipNs\x12-\n" +
-	"\x11reauthentications\x18\x87\x01 \x01(\rR\x11reauthentications\x12\x1a\n" +
-	"\boutlived\x18\x0f \x01(\bR\boutlived\x12\x12\n" +
-	"\x04list\x18\t \x01(\tR\x04list\x12!\n" +
-	"\ferased_index\x18= \x01(\x04R\verasedIndex\x12.\n" +
-	"\x05notes\x18\xf0\x01 \x03(\v2\x17.gatehouse.command.NoteR\x05notes\x121\n" +
-	"\x14consent_withdrawn_ns\x18\xf1\x01 \x01(\x03R\x12consentWithdrawnNs\x12\x11\n" +
-	"\x03due\x18\xf2\x01 \x01(\fR\x03due\"\x8d\x01\n" +
+	"created_ns\x18\x06 \x01(\x03B\x04\xa8\xb5\x18\x01R\tcreatedNs\x12!\n" +
+	"\terased_ns\x18\a \x01(\x03B\x04\xa8\xb5\x18\x03R\berasedNs\x12\x1e\n" +
+	"\ablocked\x18\b \x01(\tB\x04\xa8\xb5\x18\x01R\ablocked\x12\x1c\n" +
+	"\x06person\x18\f \x01(\tB\x04\xa8\xb5\x18\x03R\x06person\x12(\n" +
+	"\frelationship\x18\r \x01(\tB\x04\xa8\xb5\x18\x03R\frelationship\x12-\n" +
+	"\x0frelationship_ns\x18\x0e \x01(\x03B\x04\xa8\xb5\x18\x03R\x0erelationshipNs\x123\n" +
+	"\x11reauthentications\x18\x87\x01 \x01(\rB\x04\xa8\xb5\x18\x01R\x11reauthentications\x12 \n" +
+	"\boutlived\x18\x0f \x01(\bB\x04\xa8\xb5\x18\x03R\boutlived\x12\x18\n" +
+	"\x04list\x18\t \x01(\tB\x04\xa8\xb5\x18\x01R\x04list\x12'\n" +
+	"\ferased_index\x18= \x01(\x04B\x04\xa8\xb5\x18\x03R\verasedIndex\x124\n" +
+	"\x05notes\x18\xf0\x01 \x03(\v2\x17.gatehouse.command.NoteB\x04\xa8\xb5\x18\x02R\x05notes\x127\n" +
+	"\x14consent_withdrawn_ns\x18\xf1\x01 \x01(\x03B\x04\xa8\xb5\x18\x02R\x12consentWithdrawnNs\x12\x17\n" +
+	"\x03due\x18\xf2\x01 \x01(\fB\x04\xa8\xb5\x18\x02R\x03due\"\x8d\x01\n" +
 	"\x04Note\x12(\n" +
 	"\x02by\x18\x01 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
 	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\x12\x16\n" +
@@ -20320,7 +20387,14 @@ const file_command_proto_rawDesc = "" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
 	"\x03pep\x18\x05 \x01(\bR\x03pep\x12\x17\n" +
-	"\x06second\x18\xf0\x01 \x01(\bR\x06second*\xcd6\n" +
+	"\x06second\x18\xf0\x01 \x01(\bR\x06second*F\n" +
+	"\tOnRestore\x12\x0e\n" +
+	"\n" +
+	"UNDECLARED\x10\x00\x12\x0f\n" +
+	"\vROLLED_BACK\x10\x01\x12\n" +
+	"\n" +
+	"\x06NEWEST\x10\x02\x12\f\n" +
+	"\bREPEATED\x10\x03*\xcd6\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -20498,7 +20572,9 @@ const file_command_proto_rawDesc = "" +
 	"\x05since\x12!.google.protobuf.EnumValueOptions\x18ц\x03 \x01(\rR\x05since:=\n" +
 	"\apayload\x12!.google.protobuf.EnumValueOptions\x18҆\x03 \x01(\tR\apayload:=\n" +
 	"\acluster\x12!.google.protobuf.EnumValueOptions\x18ӆ\x03 \x01(\bR\acluster:7\n" +
-	"\x04rule\x12!.google.protobuf.EnumValueOptions\x18Ԇ\x03 \x01(\tR\x04ruleB\x19Z\x17gatehouse/store/commandb\x06proto3"
+	"\x04rule\x12!.google.protobuf.EnumValueOptions\x18Ԇ\x03 \x01(\tR\x04rule:\\\n" +
+	"\n" +
+	"on_restore\x12\x1d.google.protobuf.FieldOptions\x18Ն\x03 \x01(\x0e2\x1c.gatehouse.command.OnRestoreR\tonRestoreB\x19Z\x17gatehouse/store/commandb\x06proto3"
 
 var (
 	file_command_proto_rawDescOnce sync.Once
@@ -20512,472 +20588,476 @@ func file_command_proto_rawDescGZIP() []byte {
 	return file_command_proto_rawDescData
 }
 
-var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 245)
 var file_command_proto_goTypes = []any{
-	(Type)(0),                             // 0: gatehouse.command.Type
-	(*Command)(nil),                       // 1: gatehouse.command.Command
-	(*Actor)(nil),                         // 2: gatehouse.command.Actor
-	(*Idempotency)(nil),                   // 3: gatehouse.command.Idempotency
-	(*Event)(nil),                         // 4: gatehouse.command.Event
-	(*Found)(nil),                         // 5: gatehouse.command.Found
-	(*Setup)(nil),                         // 6: gatehouse.command.Setup
-	(*CreateTenant)(nil),                  // 7: gatehouse.command.CreateTenant
-	(*BeginImport)(nil),                   // 8: gatehouse.command.BeginImport
-	(*ImportRows)(nil),                    // 9: gatehouse.command.ImportRows
-	(*ImportedRow)(nil),                   // 10: gatehouse.command.ImportedRow
-	(*FinishImport)(nil),                  // 11: gatehouse.command.FinishImport
-	(*AbandonImport)(nil),                 // 12: gatehouse.command.AbandonImport
-	(*TenantImport)(nil),                  // 13: gatehouse.command.TenantImport
-	(*TenantOrigin)(nil),                  // 14: gatehouse.command.TenantOrigin
-	(*ImportedLog)(nil),                   // 15: gatehouse.command.ImportedLog
-	(*CreateClient)(nil),                  // 16: gatehouse.command.CreateClient
-	(*SetBranch)(nil),                     // 17: gatehouse.command.SetBranch
-	(*RevokeClient)(nil),                  // 18: gatehouse.command.RevokeClient
-	(*RotateClientKey)(nil),               // 19: gatehouse.command.RotateClientKey
-	(*OldKey)(nil),                        // 20: gatehouse.command.OldKey
-	(*CreateSession)(nil),                 // 21: gatehouse.command.CreateSession
-	(*AddEvidence)(nil),                   // 22: gatehouse.command.AddEvidence
-	(*AdvanceChallenge)(nil),              // 23: gatehouse.command.AdvanceChallenge
-	(*Challenge)(nil),                     // 24: gatehouse.command.Challenge
-	(*Attend)(nil),                        // 25: gatehouse.command.Attend
-	(*Submit)(nil),                        // 26: gatehouse.command.Submit
-	(*CancelSession)(nil),                 // 27: gatehouse.command.CancelSession
-	(*NoteSubject)(nil),                   // 28: gatehouse.command.NoteSubject
-	(*UnlinkSubject)(nil),                 // 29: gatehouse.command.UnlinkSubject
-	(*DetachSession)(nil),                 // 30: gatehouse.command.DetachSession
-	(*Attach)(nil),                        // 31: gatehouse.command.Attach
-	(*DeleteUser)(nil),                    // 32: gatehouse.command.DeleteUser
-	(*Deletion)(nil),                      // 33: gatehouse.command.Deletion
-	(*AnnounceDue)(nil),                   // 34: gatehouse.command.AnnounceDue
-	(*UnlockSubject)(nil),                 // 35: gatehouse.command.UnlockSubject
-	(*Retry)(nil),                         // 36: gatehouse.command.Retry
-	(*Observation)(nil),                   // 37: gatehouse.command.Observation
-	(*Complete)(nil),                      // 38: gatehouse.command.Complete
-	(*Screened)(nil),                      // 39: gatehouse.command.Screened
-	(*Return)(nil),                        // 40: gatehouse.command.Return
-	(*Fail)(nil),                          // 41: gatehouse.command.Fail
-	(*ClaimCase)(nil),                     // 42: gatehouse.command.ClaimCase
-	(*ReleaseCase)(nil),                   // 43: gatehouse.command.ReleaseCase
-	(*DecideCase)(nil),                    // 44: gatehouse.command.DecideCase
-	(*EnterIdentity)(nil),                 // 45: gatehouse.command.EnterIdentity
-	(*AssignCase)(nil),                    // 46: gatehouse.command.AssignCase
-	(*NoteCase)(nil),                      // 47: gatehouse.command.NoteCase
-	(*EscalateCase)(nil),                  // 48: gatehouse.command.EscalateCase
-	(*ReopenCase)(nil),                    // 49: gatehouse.command.ReopenCase
-	(*RetakeCase)(nil),                    // 50: gatehouse.command.RetakeCase
-	(*Tick)(nil),                          // 51: gatehouse.command.Tick
-	(*Probe)(nil),                         // 52: gatehouse.command.Probe
-	(*Probed)(nil),                        // 53: gatehouse.command.Probed
-	(*EraseSubject)(nil),                  // 54: gatehouse.command.EraseSubject
-	(*Finalise)(nil),                      // 55: gatehouse.command.Finalise
-	(*RenewCode)(nil),                     // 56: gatehouse.command.RenewCode
-	(*Block)(nil),                         // 57: gatehouse.command.Block
-	(*Unblock)(nil),                       // 58: gatehouse.command.Unblock
-	(*SealSegment)(nil),                   // 59: gatehouse.command.SealSegment
-	(*Cosign)(nil),                        // 60: gatehouse.command.Cosign
-	(*SetAuthority)(nil),                  // 61: gatehouse.command.SetAuthority
-	(*SetAPIAuthority)(nil),               // 62: gatehouse.command.SetAPIAuthority
-	(*SealPolicy)(nil),                    // 63: gatehouse.command.SealPolicy
-	(*StartEpoch)(nil),                    // 64: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 65: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 66: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 67: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 68: gatehouse.command.Invite
-	(*Join)(nil),                          // 69: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 70: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 71: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 72: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 73: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 74: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 75: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 76: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 77: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 78: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 79: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 80: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 81: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 82: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 83: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 84: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 85: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 86: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 87: gatehouse.command.SetQuota
-	(*ProposeTrust)(nil),                  // 88: gatehouse.command.ProposeTrust
-	(*SettleTrust)(nil),                   // 89: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 90: gatehouse.command.TrustVersion
-	(*HSMKey)(nil),                        // 91: gatehouse.command.HSMKey
-	(*SetTenantKey)(nil),                  // 92: gatehouse.command.SetTenantKey
-	(*NoteProtected)(nil),                 // 93: gatehouse.command.NoteProtected
-	(*SetTariff)(nil),                     // 94: gatehouse.command.SetTariff
-	(*SuspendTenant)(nil),                 // 95: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 96: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 97: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 98: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 99: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 100: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 101: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 102: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 103: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 104: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 105: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 106: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 107: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 108: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 109: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 110: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 111: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 112: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 113: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 114: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 115: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 116: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 117: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 118: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 119: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 120: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 121: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 122: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 123: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 124: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 125: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 126: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 127: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 128: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 129: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 130: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 131: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 132: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 133: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 134: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 135: gatehouse.command.Tenant
-	(*Client)(nil),                        // 136: gatehouse.command.Client
-	(*Issuer)(nil),                        // 137: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 138: gatehouse.command.Subject
-	(*Note)(nil),                          // 139: gatehouse.command.Note
-	(*Renewal)(nil),                       // 140: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 141: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 142: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 143: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 144: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 145: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 146: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 147: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 148: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 149: gatehouse.command.Session
-	(*Evidence)(nil),                      // 150: gatehouse.command.Evidence
-	(*Result)(nil),                        // 151: gatehouse.command.Result
-	(*Template)(nil),                      // 152: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 153: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 154: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 155: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 156: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 157: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 158: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 159: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 160: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 161: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 162: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 163: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 164: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 165: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 166: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 167: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 168: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 169: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 170: gatehouse.command.Replay
-	(*Head)(nil),                          // 171: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 172: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 173: gatehouse.command.Authority
-	(*Ring)(nil),                          // 174: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 175: gatehouse.command.Invitation
-	(*Member)(nil),                        // 176: gatehouse.command.Member
-	(*Location)(nil),                      // 177: gatehouse.command.Location
-	(*Webhook)(nil),                       // 178: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 179: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 180: gatehouse.command.Secret
-	(*Notice)(nil),                        // 181: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 182: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 183: gatehouse.command.Triage
-	(*Case)(nil),                          // 184: gatehouse.command.Case
-	(*Step)(nil),                          // 185: gatehouse.command.Step
-	(*Desk)(nil),                          // 186: gatehouse.command.Desk
-	(*User)(nil),                          // 187: gatehouse.command.User
-	(*Login)(nil),                         // 188: gatehouse.command.Login
-	(*Provider)(nil),                      // 189: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 190: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 191: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 192: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 193: gatehouse.command.Group
-	(*SetTier)(nil),                       // 194: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 195: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 196: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 197: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 198: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 199: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 200: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 201: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 202: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 203: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 204: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 205: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 206: gatehouse.command.Fence
-	(*SetBackup)(nil),                     // 207: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 208: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 209: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 210: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 211: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 212: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 213: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 214: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 215: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 216: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 217: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 218: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 219: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 220: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 221: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 222: gatehouse.command.Policy
-	(*Connector)(nil),                     // 223: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 224: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 225: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 226: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 227: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 228: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 229: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 230: gatehouse.command.Quota
-	(*Usage)(nil),                         // 231: gatehouse.command.Usage
-	(*List)(nil),                          // 232: gatehouse.command.List
-	(*ListContent)(nil),                   // 233: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 234: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 235: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 236: gatehouse.command.Raised
-	(*Identity)(nil),                      // 237: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 238: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 239: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 240: gatehouse.command.Judgement
-	nil,                                   // 241: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 242: gatehouse.command.Event.FactsEntry
-	nil,                                   // 243: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 244: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 245: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 246: google.protobuf.EnumValueOptions
+	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
+	(Type)(0),                             // 1: gatehouse.command.Type
+	(*Command)(nil),                       // 2: gatehouse.command.Command
+	(*Actor)(nil),                         // 3: gatehouse.command.Actor
+	(*Idempotency)(nil),                   // 4: gatehouse.command.Idempotency
+	(*Event)(nil),                         // 5: gatehouse.command.Event
+	(*Found)(nil),                         // 6: gatehouse.command.Found
+	(*Setup)(nil),                         // 7: gatehouse.command.Setup
+	(*CreateTenant)(nil),                  // 8: gatehouse.command.CreateTenant
+	(*BeginImport)(nil),                   // 9: gatehouse.command.BeginImport
+	(*ImportRows)(nil),                    // 10: gatehouse.command.ImportRows
+	(*ImportedRow)(nil),                   // 11: gatehouse.command.ImportedRow
+	(*FinishImport)(nil),                  // 12: gatehouse.command.FinishImport
+	(*AbandonImport)(nil),                 // 13: gatehouse.command.AbandonImport
+	(*TenantImport)(nil),                  // 14: gatehouse.command.TenantImport
+	(*TenantOrigin)(nil),                  // 15: gatehouse.command.TenantOrigin
+	(*ImportedLog)(nil),                   // 16: gatehouse.command.ImportedLog
+	(*CreateClient)(nil),                  // 17: gatehouse.command.CreateClient
+	(*SetBranch)(nil),                     // 18: gatehouse.command.SetBranch
+	(*RevokeClient)(nil),                  // 19: gatehouse.command.RevokeClient
+	(*RotateClientKey)(nil),               // 20: gatehouse.command.RotateClientKey
+	(*OldKey)(nil),                        // 21: gatehouse.command.OldKey
+	(*CreateSession)(nil),                 // 22: gatehouse.command.CreateSession
+	(*AddEvidence)(nil),                   // 23: gatehouse.command.AddEvidence
+	(*AdvanceChallenge)(nil),              // 24: gatehouse.command.AdvanceChallenge
+	(*Challenge)(nil),                     // 25: gatehouse.command.Challenge
+	(*Attend)(nil),                        // 26: gatehouse.command.Attend
+	(*Submit)(nil),                        // 27: gatehouse.command.Submit
+	(*CancelSession)(nil),                 // 28: gatehouse.command.CancelSession
+	(*NoteSubject)(nil),                   // 29: gatehouse.command.NoteSubject
+	(*UnlinkSubject)(nil),                 // 30: gatehouse.command.UnlinkSubject
+	(*DetachSession)(nil),                 // 31: gatehouse.command.DetachSession
+	(*Attach)(nil),                        // 32: gatehouse.command.Attach
+	(*DeleteUser)(nil),                    // 33: gatehouse.command.DeleteUser
+	(*Deletion)(nil),                      // 34: gatehouse.command.Deletion
+	(*AnnounceDue)(nil),                   // 35: gatehouse.command.AnnounceDue
+	(*UnlockSubject)(nil),                 // 36: gatehouse.command.UnlockSubject
+	(*Retry)(nil),                         // 37: gatehouse.command.Retry
+	(*Observation)(nil),                   // 38: gatehouse.command.Observation
+	(*Complete)(nil),                      // 39: gatehouse.command.Complete
+	(*Screened)(nil),                      // 40: gatehouse.command.Screened
+	(*Return)(nil),                        // 41: gatehouse.command.Return
+	(*Fail)(nil),                          // 42: gatehouse.command.Fail
+	(*ClaimCase)(nil),                     // 43: gatehouse.command.ClaimCase
+	(*ReleaseCase)(nil),                   // 44: gatehouse.command.ReleaseCase
+	(*DecideCase)(nil),                    // 45: gatehouse.command.DecideCase
+	(*EnterIdentity)(nil),                 // 46: gatehouse.command.EnterIdentity
+	(*AssignCase)(nil),                    // 47: gatehouse.command.AssignCase
+	(*NoteCase)(nil),                      // 48: gatehouse.command.NoteCase
+	(*EscalateCase)(nil),                  // 49: gatehouse.command.EscalateCase
+	(*ReopenCase)(nil),                    // 50: gatehouse.command.ReopenCase
+	(*RetakeCase)(nil),                    // 51: gatehouse.command.RetakeCase
+	(*Tick)(nil),                          // 52: gatehouse.command.Tick
+	(*Probe)(nil),                         // 53: gatehouse.command.Probe
+	(*Probed)(nil),                        // 54: gatehouse.command.Probed
+	(*EraseSubject)(nil),                  // 55: gatehouse.command.EraseSubject
+	(*Finalise)(nil),                      // 56: gatehouse.command.Finalise
+	(*RenewCode)(nil),                     // 57: gatehouse.command.RenewCode
+	(*Block)(nil),                         // 58: gatehouse.command.Block
+	(*Unblock)(nil),                       // 59: gatehouse.command.Unblock
+	(*SealSegment)(nil),                   // 60: gatehouse.command.SealSegment
+	(*Cosign)(nil),                        // 61: gatehouse.command.Cosign
+	(*SetAuthority)(nil),                  // 62: gatehouse.command.SetAuthority
+	(*SetAPIAuthority)(nil),               // 63: gatehouse.command.SetAPIAuthority
+	(*SealPolicy)(nil),                    // 64: gatehouse.command.SealPolicy
+	(*StartEpoch)(nil),                    // 65: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 66: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 67: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 68: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 69: gatehouse.command.Invite
+	(*Join)(nil),                          // 70: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 71: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 72: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 73: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 74: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 75: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 76: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 77: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 78: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 79: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 80: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 81: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 82: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 83: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 84: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 85: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 86: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 87: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 88: gatehouse.command.SetQuota
+	(*ProposeTrust)(nil),                  // 89: gatehouse.command.ProposeTrust
+	(*SettleTrust)(nil),                   // 90: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 91: gatehouse.command.TrustVersion
+	(*HSMKey)(nil),                        // 92: gatehouse.command.HSMKey
+	(*SetTenantKey)(nil),                  // 93: gatehouse.command.SetTenantKey
+	(*NoteProtected)(nil),                 // 94: gatehouse.command.NoteProtected
+	(*SetTariff)(nil),                     // 95: gatehouse.command.SetTariff
+	(*SuspendTenant)(nil),                 // 96: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 97: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 98: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 99: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 100: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 101: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 102: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 103: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 104: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 105: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 106: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 107: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 108: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 109: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 110: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 111: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 112: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 113: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 114: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 115: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 116: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 117: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 118: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 119: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 120: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 121: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 122: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 123: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 124: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 125: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 126: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 127: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 128: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 129: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 130: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 131: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 132: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 133: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 134: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 135: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 136: gatehouse.command.Tenant
+	(*Client)(nil),                        // 137: gatehouse.command.Client
+	(*Issuer)(nil),                        // 138: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 139: gatehouse.command.Subject
+	(*Note)(nil),                          // 140: gatehouse.command.Note
+	(*Renewal)(nil),                       // 141: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 142: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 143: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 144: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 145: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 146: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 147: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 148: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 149: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 150: gatehouse.command.Session
+	(*Evidence)(nil),                      // 151: gatehouse.command.Evidence
+	(*Result)(nil),                        // 152: gatehouse.command.Result
+	(*Template)(nil),                      // 153: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 154: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 155: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 156: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 157: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 158: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 159: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 160: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 161: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 162: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 163: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 164: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 165: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 166: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 167: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 168: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 169: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 170: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 171: gatehouse.command.Replay
+	(*Head)(nil),                          // 172: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 173: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 174: gatehouse.command.Authority
+	(*Ring)(nil),                          // 175: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 176: gatehouse.command.Invitation
+	(*Member)(nil),                        // 177: gatehouse.command.Member
+	(*Location)(nil),                      // 178: gatehouse.command.Location
+	(*Webhook)(nil),                       // 179: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 180: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 181: gatehouse.command.Secret
+	(*Notice)(nil),                        // 182: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 183: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 184: gatehouse.command.Triage
+	(*Case)(nil),                          // 185: gatehouse.command.Case
+	(*Step)(nil),                          // 186: gatehouse.command.Step
+	(*Desk)(nil),                          // 187: gatehouse.command.Desk
+	(*User)(nil),                          // 188: gatehouse.command.User
+	(*Login)(nil),                         // 189: gatehouse.command.Login
+	(*Provider)(nil),                      // 190: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 191: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 192: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 193: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 194: gatehouse.command.Group
+	(*SetTier)(nil),                       // 195: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 196: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 197: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 198: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 199: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 200: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 201: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 202: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 203: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 204: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 205: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 206: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 207: gatehouse.command.Fence
+	(*SetBackup)(nil),                     // 208: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 209: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 210: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 211: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 212: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 213: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 214: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 215: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 216: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 217: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 218: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 219: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 220: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 221: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 222: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 223: gatehouse.command.Policy
+	(*Connector)(nil),                     // 224: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 225: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 226: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 227: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 228: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 229: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 230: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 231: gatehouse.command.Quota
+	(*Usage)(nil),                         // 232: gatehouse.command.Usage
+	(*List)(nil),                          // 233: gatehouse.command.List
+	(*ListContent)(nil),                   // 234: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 235: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 236: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 237: gatehouse.command.Raised
+	(*Identity)(nil),                      // 238: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 239: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 240: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 241: gatehouse.command.Judgement
+	nil,                                   // 242: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 243: gatehouse.command.Event.FactsEntry
+	nil,                                   // 244: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 245: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 246: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 247: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 248: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
-	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
-	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
-	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
-	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	241, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	242, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	159, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	173, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
-	135, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	136, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	135, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	136, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	159, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
-	10,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	135, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
-	2,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	159, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
-	15,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	136, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	149, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	138, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	150, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
-	24,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	150, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	119, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
-	108, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	150, // 26: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	229, // 27: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	138, // 28: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	243, // 29: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	151, // 30: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	152, // 31: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	183, // 32: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
-	39,  // 33: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	37,  // 34: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	108, // 35: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	110, // 36: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	244, // 37: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	39,  // 38: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	177, // 39: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	110, // 40: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	39,  // 41: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	183, // 42: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	108, // 43: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	245, // 44: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	52,  // 45: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	169, // 46: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	138, // 47: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	152, // 48: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	172, // 49: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	173, // 50: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	173, // 51: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
-	65,  // 52: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	174, // 53: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	175, // 54: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	176, // 55: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	177, // 56: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	178, // 57: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	77,  // 58: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	187, // 59: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	188, // 60: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	82,  // 61: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	189, // 62: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	222, // 63: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	230, // 64: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	90,  // 65: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	138, // 66: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	2,   // 67: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	2,   // 68: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	91,  // 69: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	103, // 70: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	98,  // 71: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	2,   // 72: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	2,   // 73: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	100, // 74: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	100, // 75: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	100, // 76: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	2,   // 77: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	2,   // 78: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	238, // 79: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	138, // 80: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	234, // 81: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 82: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	108, // 83: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	240, // 84: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	236, // 85: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	236, // 86: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	183, // 87: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	114, // 88: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	115, // 89: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	114, // 90: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	236, // 91: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	39,  // 92: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	183, // 93: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	119, // 94: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	39,  // 95: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	183, // 96: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	138, // 97: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	236, // 98: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	140, // 99: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	123, // 100: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	129, // 101: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	133, // 102: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	170, // 103: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	14,  // 104: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	91,  // 105: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	224, // 106: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	103, // 107: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	98,  // 108: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	101, // 109: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	102, // 110: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	192, // 111: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	137, // 112: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	90,  // 113: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	90,  // 114: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	33,  // 115: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	20,  // 116: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	137, // 117: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	137, // 118: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	139, // 119: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	2,   // 120: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	141, // 121: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	142, // 122: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	143, // 123: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	143, // 124: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	150, // 125: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	144, // 126: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	24,  // 127: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	2,   // 128: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	158, // 129: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	154, // 130: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	158, // 131: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	157, // 132: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	157, // 133: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	159, // 134: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	159, // 135: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 136: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	159, // 137: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	159, // 138: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	162, // 139: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	163, // 140: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	166, // 141: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	166, // 142: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	166, // 143: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	150, // 144: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	0,   // 145: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	177, // 146: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	180, // 147: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	178, // 148: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	183, // 149: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 150: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	185, // 151: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	150, // 152: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	185, // 153: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 154: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	177, // 155: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	137, // 156: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	193, // 157: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	192, // 158: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	136, // 159: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	193, // 160: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	197, // 161: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	197, // 162: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	196, // 163: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	202, // 164: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	210, // 165: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	209, // 166: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	2,   // 167: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	2,   // 168: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	211, // 169: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	213, // 170: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	213, // 171: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	213, // 172: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 173: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 174: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	217, // 175: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	215, // 176: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	213, // 177: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	2,   // 178: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	2,   // 179: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	220, // 180: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 181: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 182: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	179, // 183: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	223, // 184: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	180, // 185: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 186: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 187: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	229, // 188: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	228, // 189: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	227, // 190: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	2,   // 191: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	238, // 192: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	238, // 193: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	238, // 194: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	235, // 195: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	234, // 196: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	229, // 197: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	233, // 198: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	183, // 199: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	239, // 200: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 201: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 202: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	234, // 203: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 204: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	229, // 205: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	246, // 206: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	246, // 207: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	246, // 208: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	246, // 209: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	210, // [210:210] is the sub-list for method output_type
-	210, // [210:210] is the sub-list for method input_type
-	210, // [210:210] is the sub-list for extension type_name
-	206, // [206:210] is the sub-list for extension extendee
+	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
+	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
+	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
+	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
+	242, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	243, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	160, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	174, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	136, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	137, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	136, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	137, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	160, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	11,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
+	136, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	3,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
+	160, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	16,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
+	137, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	150, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	139, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	151, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	25,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
+	151, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	120, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
+	109, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
+	151, // 26: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	230, // 27: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	139, // 28: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	244, // 29: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	152, // 30: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	153, // 31: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	184, // 32: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	40,  // 33: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
+	38,  // 34: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
+	109, // 35: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	111, // 36: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	245, // 37: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	40,  // 38: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
+	178, // 39: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	111, // 40: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	40,  // 41: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	184, // 42: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	109, // 43: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	246, // 44: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	53,  // 45: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	170, // 46: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	139, // 47: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	153, // 48: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	173, // 49: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	174, // 50: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	174, // 51: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	66,  // 52: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	175, // 53: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	176, // 54: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	177, // 55: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	178, // 56: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	179, // 57: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	78,  // 58: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	188, // 59: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	189, // 60: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	83,  // 61: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	190, // 62: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	223, // 63: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	231, // 64: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	91,  // 65: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	139, // 66: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	3,   // 67: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 68: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	92,  // 69: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	104, // 70: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	99,  // 71: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	3,   // 72: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	3,   // 73: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	101, // 74: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	101, // 75: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	101, // 76: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	3,   // 77: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	3,   // 78: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	239, // 79: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	139, // 80: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	235, // 81: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 82: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	109, // 83: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	241, // 84: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	237, // 85: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	237, // 86: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	184, // 87: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	115, // 88: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	116, // 89: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	115, // 90: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	237, // 91: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	40,  // 92: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	184, // 93: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	120, // 94: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	40,  // 95: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	184, // 96: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	139, // 97: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	237, // 98: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	141, // 99: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	124, // 100: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	130, // 101: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	134, // 102: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	171, // 103: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 104: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	92,  // 105: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	225, // 106: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	104, // 107: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	99,  // 108: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	102, // 109: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	103, // 110: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	193, // 111: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	138, // 112: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	91,  // 113: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	91,  // 114: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	34,  // 115: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	21,  // 116: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	138, // 117: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	138, // 118: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	140, // 119: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 120: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	142, // 121: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	143, // 122: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	144, // 123: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	144, // 124: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	151, // 125: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	145, // 126: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 127: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	3,   // 128: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	159, // 129: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	155, // 130: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	159, // 131: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	158, // 132: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	158, // 133: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	160, // 134: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	160, // 135: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 136: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	160, // 137: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	160, // 138: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	163, // 139: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	164, // 140: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	167, // 141: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	167, // 142: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	167, // 143: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	151, // 144: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 145: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	178, // 146: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	181, // 147: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	179, // 148: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	184, // 149: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 150: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	186, // 151: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	151, // 152: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	186, // 153: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 154: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	178, // 155: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	138, // 156: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	194, // 157: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	193, // 158: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	137, // 159: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	194, // 160: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	198, // 161: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	198, // 162: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	197, // 163: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	203, // 164: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	211, // 165: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	210, // 166: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 167: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 168: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	212, // 169: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	214, // 170: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	214, // 171: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	214, // 172: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 173: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 174: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	218, // 175: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	216, // 176: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	214, // 177: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 178: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 179: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	221, // 180: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 181: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 182: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	180, // 183: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	224, // 184: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	181, // 185: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 186: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 187: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	230, // 188: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	229, // 189: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	228, // 190: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 191: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	239, // 192: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	239, // 193: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	239, // 194: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	236, // 195: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	235, // 196: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	230, // 197: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	234, // 198: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	184, // 199: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	240, // 200: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 201: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 202: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	235, // 203: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 204: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	230, // 205: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	247, // 206: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	247, // 207: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	247, // 208: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	247, // 209: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	248, // 210: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 211: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	212, // [212:212] is the sub-list for method output_type
+	212, // [212:212] is the sub-list for method input_type
+	211, // [211:212] is the sub-list for extension type_name
+	206, // [206:211] is the sub-list for extension extendee
 	0,   // [0:206] is the sub-list for field type_name
 }
 
@@ -20993,9 +21073,9 @@ func file_command_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
-			NumEnums:      1,
+			NumEnums:      2,
 			NumMessages:   245,
-			NumExtensions: 4,
+			NumExtensions: 5,
 			NumServices:   0,
 		},
 		GoTypes:           file_command_proto_goTypes,

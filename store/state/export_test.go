@@ -21,7 +21,21 @@ func (s *State) HasWrittenFreelist() bool { return !s.freelistUnwritten }
 func Passing(w io.Writer, written int64) io.Writer { return &snapshotWriter{w, written} }
 
 // Tables returns the table names.
-func Tables() []string { return tableNames[:] }
+func Tables() (names []string) {
+	for t := range tableCount {
+		names = append(names, t.name())
+	}
+	return names
+}
+
+// RestoreRule reports whether a table is declared to return to the earlier time, or to stay as it is today.
+func RestoreRule(name string) (isRolledBack, isNewest bool) {
+	t, ok := tableByName(name)
+	return ok && tableSpecs[t].onRestore == rolledBack, ok && tableSpecs[t].onRestore == takenFromNewest
+}
+
+// SubjectFields returns the fields of a subject that have the given rule.
+var SubjectFields = subjectFields
 
 // SetBudget lowers how many rows of people one entry may delete, so that a few people are
 // enough to use it up.
@@ -43,7 +57,7 @@ func (s *State) CacheLeaves() {
 // Rows returns a copy of a table.
 func (v *View) Rows(name string) map[string]string {
 	all := map[string]string{}
-	v.scan(table(slices.Index(tableNames[:], name)), nil, nil, func(k, row []byte) bool {
+	v.scan(table(slices.Index(Tables(), name)), nil, nil, func(k, row []byte) bool {
 		all[string(k)] = string(row)
 		return true
 	})
@@ -52,7 +66,7 @@ func (v *View) Rows(name string) map[string]string {
 
 // Keys returns the keys of a table.
 func (v *View) Keys(name string) (all []string) {
-	v.scan(table(slices.Index(tableNames[:], name)), nil, nil, func(k, _ []byte) bool {
+	v.scan(table(slices.Index(Tables(), name)), nil, nil, func(k, _ []byte) bool {
 		all = append(all, string(k))
 		return true
 	})

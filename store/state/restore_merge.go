@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -75,8 +74,8 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 	s.version.Store(0) // mergeMeta may raise it
 	for _, do := range []func() error{
 		h.dropDeletedTenants, h.reportCluster, h.reportSubjects, h.reportTokenIssuers,
-		h.mergeTrust, h.mergeClients, h.mergeTokenClients, h.dropTrustProposals, h.mergeMembers, h.mergeMeta, h.mergeTier,
-		h.mergeLogs, h.mergeUsers, h.mergeWebhooks, h.mergeProviders, h.keepTenantAdmins,
+		h.mergeTrust, h.mergeClients, h.mergeTokenClients, h.dropTrustProposals, h.dropInvitations, h.mergeMeta, h.mergeTier,
+		h.takeNewestTables, h.mergeUsers, h.mergeWebhooks, h.mergeProviders, h.keepTenantAdmins,
 		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeUnlinks, h.mergeDetachments, h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,
 		h.reportPictures, h.reportLostRows,
 	} {
@@ -186,9 +185,12 @@ func (m *restoreMerger) clearTable(t table) error {
 
 func matchAnyKey([]byte) bool { return true }
 
-// mergeLogs takes the newest audit logs, which also record the changes that are undone.
-func (m *restoreMerger) mergeLogs() error {
-	for _, t := range []table{heads, leaves, hashes, cosignatures} {
+// takeNewestTables replaces the tables that are declared to stay as they are today.
+func (m *restoreMerger) takeNewestTables() error {
+	for t := range tableCount {
+		if tableSpecs[t].onRestore != takenFromNewest {
+			continue
+		}
 		if err := m.replaceTable(t); err != nil {
 			return err
 		}
@@ -196,14 +198,13 @@ func (m *restoreMerger) mergeLogs() error {
 	return nil
 }
 
-// mergeMembers takes the newest member list. Nodes that joined later have had the keys too, and erasure
-// certificates must name them.
-func (m *restoreMerger) mergeMembers() error {
+// dropInvitations keeps the join tokens of the earlier time from working again.
+func (m *restoreMerger) dropInvitations() error {
 	m.rows.scan(invitations, nil, nil, func(_, _ []byte) bool {
 		m.report.add(clusterKept, "", "invitations", "The join tokens of that time no longer work.")
 		return false
 	})
-	return errors.Join(m.replaceTable(members), m.clearTable(invitations))
+	return m.clearTable(invitations)
 }
 
 // replaceTable replaces a table with its content in the newest state.
@@ -220,12 +221,10 @@ func (m *restoreMerger) replaceTable(t table) error {
 }
 
 // mergeErasures copies the pending erasures from the newest state, including erasures of people who were
-// added later. It also copies the record of the keys destroyed for finished erasures.
+// added later.
 func (m *restoreMerger) mergeErasures() error {
-	for _, t := range []table{shards, renewals, erasures} {
-		if err := m.replaceTable(t); err != nil {
-			return err
-		}
+	if err := m.replaceTable(erasures); err != nil {
+		return err
 	}
 	return m.eachRestoredRow(erasures, func(k, v []byte) error {
 		e, err := decodeErasure(k, v)
@@ -421,76 +420,5 @@ func (m *restoreMerger) mergeProviders() error {
 			a.del(providers, k)
 		}
 		return m.flushWrites(&a.tx)
-	})
-}
-
-// mergeSubjects repeats the erasures that happened after the restore time, and gives the remaining subjects
-// their newest keys.
-func (m *restoreMerger) mergeSubjects() error {
-	return m.eachRestoredRow(subjects, func(k, v []byte) error {
-		u := &command.Subject{}
-		if err := proto.Unmarshal(v, u); err != nil {
-			return corruptRowError(subjects, k, err)
-		}
-		a := m.newApplier(u.Tenant)
-		is, err := load[command.Subject](a, subjects, k)
-		if err != nil {
-			return err
-		}
-		if is.ErasedNs != 0 { // possibly erased just now, along with a linked subject
-			return errors.Join(m.copyErasureTime(a, k), m.flushWrites(&a.tx))
-		}
-		now, err := load[command.Subject](m.newestRows, subjects, k)
-		switch {
-		case err == nil && now.ErasedNs == 0:
-			if !bytes.Equal(u.Key, now.Key) {
-				m.reportKeys()
-				u.Key = now.Key
-				err = a.store(subjects, k, u)
-			}
-			if (len(now.Notes) != len(u.Notes) || now.ConsentWithdrawnNs != u.ConsentWithdrawnNs || !bytes.Equal(now.Due, u.Due)) && err == nil {
-				m.report.add(notesKept, u.Tenant, u.Id, "Later ratings, reviews, reminders and withdrawals of consent stay.")
-				u.Notes, u.ConsentWithdrawnNs, u.Due = now.Notes, now.ConsentWithdrawnNs, now.Due // nobody will withdraw their consent again
-				err = a.store(subjects, k, u)
-			}
-			// Keep the newest relationship, because the bank will not report it again.
-			if (now.Relationship != u.Relationship || now.RelationshipNs != u.RelationshipNs) && now.Relationship != "" && err == nil {
-				since := time.Unix(0, now.RelationshipNs).UTC().Format(time.DateOnly)
-				m.report.add(relationshipKept, u.Tenant, u.Id,
-					fmt.Sprintf("The relationship stays %s since %s, and retention goes by that.", now.Relationship, since))
-				err = a.setRelationship(&command.SetRelationship{Subject: u.Id, Relationship: now.Relationship, SinceNs: now.RelationshipNs})
-			}
-		case err != nil && !errors.Is(err, ErrNotFound):
-			return err
-		case u.Blocked != "":
-			err = a.unblockFace(&command.Unblock{Blocked: u.Blocked})
-		default:
-			u.Outlived = now.GetOutlived()
-			err = a.eraseSubjectData(u)
-		}
-		if err == nil && now.GetErasedNs() != 0 {
-			err = m.copyErasureTime(a, k)
-		}
-		return errors.Join(err, m.flushWrites(&a.tx))
-	})
-}
-
-// copyErasureTime gives a subject that was erased again the time and the entry of its real erasure, on which
-// its certificate depends.
-func (m *restoreMerger) copyErasureTime(a *applier, k []byte) error {
-	u, err1 := load[command.Subject](a, subjects, k)
-	now, err2 := loadOptional[command.Subject](m.newestRows, subjects, k)
-	if err := errors.Join(err1, err2); err != nil || now.GetErasedNs() == 0 || u.ErasedNs == now.ErasedNs && u.ErasedIndex == now.ErasedIndex {
-		return err
-	}
-	u.ErasedNs, u.ErasedIndex = now.ErasedNs, now.ErasedIndex
-	return a.store(subjects, k, u)
-}
-
-// mergeOpenings copies the openings of audit events for the subjects that exist and are not erased.
-func (m *restoreMerger) mergeOpenings() error {
-	return m.copyNewestRows(openings, func(k []byte) bool {
-		u, err := load[command.Subject](m.rows, subjects, key(splitKey(k, 3)[:2]...))
-		return err == nil && u.ErasedNs == 0
 	})
 }

@@ -15,22 +15,6 @@ import (
 	"gatehouse/store/state"
 )
 
-// A restore rolls a new table back unless Inherit handles it. Inherit must merge whatever has to stay
-// current: erasures, revocations, keys and logs.
-func TestInheritKnowsEveryTable(t *testing.T) {
-	back := "sessions by_subject references results templates enrolments removals applicants links metadata blocked blobs jobs deadlines replays " +
-		"replays_by_time screening_history " +
-		"outbox given_up backlogs cases case_queue case_claims desks slowed awaited standings quotas usages statistics judgements identities raised"
-	joined := "meta members tenants clients credentials subjects openings heads leaves hashes cosignatures invitations webhooks users user_names " +
-		"logins providers holds shards erasures renewals retention policies lists tiered tier_deletions"
-	known := strings.Fields(back + " " + joined)
-	for _, name := range state.Tables() {
-		if !slices.Contains(known, name) {
-			t.Errorf("does %s go back to an earlier time, or is it for Inherit? Write it down here", name)
-		}
-	}
-}
-
 // replayed returns the state after the first entries of a log.
 func replayed(t *testing.T, log []state.Entry) *state.State {
 	t.Helper()

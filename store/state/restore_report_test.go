@@ -7,6 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/store/testtier"
@@ -16,7 +20,7 @@ const erasureKinds = "session_detached subject_unlinked subject_erased subject_d
 
 const trustKinds = "trust_store_kept trust_change_gone "
 
-// reportedAs maps each table or meta row that Inherit may change to the kinds, one of which must then be in
+// reportedAs maps each table or meta row that is not rolled back to the kinds, one of which must then be in
 // its report. An empty list marks bookkeeping that no operator has set.
 var reportedAs = map[string]string{
 	"tenants": trustKinds + "tenant_kept keys_kept", "clients": "client_revoked client_kept", "credentials": "client_revoked client_kept",
@@ -26,16 +30,11 @@ var reportedAs = map[string]string{
 	"heads": "audit_log_kept", "leaves": "audit_log_kept", "hashes": "audit_log_kept", "cosignatures": "audit_log_kept",
 	"openings": erasureKinds + "audit_log_kept",
 	"shards":   "keys_kept", "renewals": "keys_kept", "erasures": "keys_kept",
-	"subjects": erasureKinds + trustKinds + "keys_kept relationship_kept notes_kept list_kept", "blocked": "blocklist_entry_removed",
-	"blobs":  erasureKinds + trustKinds + "list_kept",
-	"outbox": erasureKinds + "webhook_removed", "given_up": erasureKinds + "webhook_removed", "backlogs": erasureKinds + "webhook_removed",
-	"deadlines":  erasureKinds + "hold_expired hold_kept relationship_kept retention_gone signed_out webhook_removed list_kept",
-	"references": erasureKinds, "sessions": erasureKinds, "results": erasureKinds, "templates": erasureKinds,
-	"enrolments": erasureKinds, "removals": erasureKinds,
-	"applicants": erasureKinds, "metadata": erasureKinds, "jobs": erasureKinds, "cases": erasureKinds, "case_queue": erasureKinds, "case_claims": erasureKinds,
-	"desks": erasureKinds, "awaited": erasureKinds, "usages": erasureKinds, "judgements": erasureKinds, "identities": erasureKinds, "raised": erasureKinds,
-	"screening_history": erasureKinds, "statistics": erasureKinds, "meta/statistics_since": "cluster_kept",
-	"meta/reviews_since": "cluster_kept", "by_subject": "session_detached", "links": "subject_unlinked",
+	"subjects": erasureKinds + trustKinds + "keys_kept relationship_kept notes_kept list_kept",
+	"blobs":    erasureKinds + trustKinds + "list_kept",
+	"outbox":   erasureKinds + "webhook_removed", "given_up": erasureKinds + "webhook_removed", "backlogs": erasureKinds + "webhook_removed",
+	"deadlines": erasureKinds + "hold_expired hold_kept relationship_kept retention_gone signed_out webhook_removed list_kept",
+	"links":     "subject_unlinked", "meta/statistics_since": "cluster_kept", "meta/reviews_since": "cluster_kept",
 
 	"meta/tier": "cluster_kept", "meta/tier_usage": "", "meta/tier_report": "", "tiered": "", "tier_deletions": "",
 
@@ -70,17 +69,25 @@ func dump(t testing.TB, s *state.State) map[string]map[string]string {
 	return all
 }
 
-// inherit calls Inherit, and fails the test if that changes a table without reporting it.
+// inherit calls MergeNewest, and fails the test if that departs from a declared rule, or changes a table without reporting it.
 func inherit(t testing.TB, s, newest *state.State) []state.RestoreNote {
 	t.Helper()
 	before := dump(t, s)
 	report, err := s.MergeNewest(newest)
 	must(t, err)
-	after := dump(t, s)
+	after, today := dump(t, s), dump(t, newest)
+	checkSubjectFields(t, before["subjects"], today["subjects"], after["subjects"])
 	names := maps.Clone(before)
 	maps.Copy(names, after)
 	for name := range names {
 		kinds, known := reportedAs[name]
+		isRolledBack, isNewest := state.RestoreRule(name)
+		if isRolledBack {
+			kinds = erasureKinds
+		}
+		if isNewest {
+			assert.Equal(t, today[name], after[name], "%s is declared to stay as it is today", name)
+		}
 		if maps.Equal(before[name], after[name]) || known && kinds == "" {
 			continue
 		}
@@ -90,6 +97,29 @@ func inherit(t testing.TB, s, newest *state.State) []state.RestoreNote {
 		}
 	}
 	return report
+}
+
+// checkSubjectFields holds the subjects that outlive a restore against the rules that their fields declare.
+func checkSubjectFields(t testing.TB, then, today, restored map[string]string) {
+	t.Helper()
+	decode := func(row string) *command.Subject {
+		u := &command.Subject{}
+		require.NoError(t, proto.Unmarshal([]byte(row), u))
+		return u
+	}
+	for k, row := range restored {
+		u := decode(row)
+		if u.ErasedNs != 0 || then[k] == "" {
+			continue
+		}
+		for rule, source := range map[command.OnRestore]string{command.OnRestore_ROLLED_BACK: then[k], command.OnRestore_NEWEST: today[k]} {
+			for _, name := range state.SubjectFields(rule) {
+				field := u.ProtoReflect().Descriptor().Fields().ByName(name)
+				got, want := u.ProtoReflect().Get(field), decode(source).ProtoReflect().Get(field)
+				assert.True(t, got.Equal(want), "%s of %s is %v; its rule %v wants %v", name, u.Id, got, rule, want)
+			}
+		}
+	}
 }
 
 // summary returns the kind and the id of each item.

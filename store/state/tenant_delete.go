@@ -201,7 +201,7 @@ func (a *applier) finishTenantDeletion(tenant string) error {
 func purgeOrder() []table {
 	all := []table{credentials, jobs, simulatedReviews, outbox, abandonedEvents, webhooks, logins, blobs}
 	for _, t := range tenantTables() {
-		if t != tenants && t != erasures && t != deadlines && tableOwnership[t] != ownedByLog && !slices.Contains(all, t) {
+		if t != tenants && t != erasures && t != deadlines && t.ownership() != ownedByLog && !slices.Contains(all, t) {
 			all = append(all, t)
 		}
 	}

@@ -138,7 +138,7 @@ func (c *checker) findDeletedTenants() {
 
 // isLeftOver reports whether a row belongs to a deleted tenant and is to be purged. Such rows need not agree with others.
 func (c *checker) isLeftOver(t table, k, v []byte) bool {
-	return len(c.deleted) > 0 && t != tenants && tableOwnership[t] != ownedByLog && c.deleted[rowTenant(t, k, v)] != nil
+	return len(c.deleted) > 0 && t != tenants && t.ownership() != ownedByLog && c.deleted[rowTenant(t, k, v)] != nil
 }
 
 // checkDeletedTenant checks that a tombstone has no key, that the purge has left nothing behind, and that the

@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
 	"google.golang.org/protobuf/proto"
@@ -74,11 +73,6 @@ func staysBehind(t table, k []byte) bool {
 	return false
 }
 
-func tableByName(name string) (table, bool) {
-	i := slices.Index(tableNames[:], name)
-	return table(i), i >= 0
-}
-
 // checkImportedRow checks a foreign row on its own, and returns the highest serial in it. Check compares the rows with
 // each other.
 func checkImportedRow(tenant string, t table, k, v []byte) (serial uint64, err error) {
@@ -86,7 +80,7 @@ func checkImportedRow(tenant string, t table, k, v []byte) (serial uint64, err e
 	if err != nil {
 		return 0, err
 	}
-	if tableOwnership[t] == ownedByLog && !isImportedLog(firstPart(k)) || t == openings && !isImportedLog(splitKey(k, 4)[2]) {
+	if t.ownership() == ownedByLog && !isImportedLog(firstPart(k)) || t == openings && !isImportedLog(splitKey(k, 4)[2]) {
 		return 0, errors.New("it names an audit log of this cluster")
 	}
 	if m != nil {

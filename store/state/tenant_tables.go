@@ -6,46 +6,24 @@ import (
 )
 
 // ownership says how the rows of a table are attributed to a tenant. Deleting, exporting and importing a tenant all
-// rely on it, so a table that is missing from tableOwnership would leave data behind or lose it.
+// rely on it, so a wrong one in tableSpecs would leave data behind or lose it.
 type ownership int
 
 const (
-	unclassified    ownership = iota
-	ownedByCluster            // no row belongs to a tenant
-	ownedByPrefix             // the key is the tenant, or begins with the tenant and a zero byte
-	ownedByLog                // the key begins with the name of one of the tenant's audit logs
-	ownedByValue              // the value begins with the tenant
-	ownedByDeadline           // the key is time ‖ kind, tenant, id
-	ownedByErasure            // the key is entry ‖ tenant, subject
-	ownedByMetaKey            // some keys name a tenant: see metaKeyTenant
-	ownedByRequest            // idempotency records: they name only a credential, hold no personal data and expire in a day
+	ownedByCluster  ownership = iota + 1 // no row belongs to a tenant
+	ownedByPrefix                        // the key is the tenant, or begins with the tenant and a zero byte
+	ownedByLog                           // the key begins with the name of one of the tenant's audit logs
+	ownedByValue                         // the value begins with the tenant
+	ownedByDeadline                      // the key is time ‖ kind, tenant, id
+	ownedByErasure                       // the key is entry ‖ tenant, subject
+	ownedByMetaKey                       // some keys name a tenant: see metaKeyTenant
+	ownedByRequest                       // idempotency records: they name only a credential, hold no personal data and expire in a day
 )
-
-var tableOwnership = [tableCount]ownership{
-	meta:    ownedByMetaKey,
-	members: ownedByCluster, invitations: ownedByCluster, renewals: ownedByCluster,
-	replays: ownedByRequest, replaysByTime: ownedByRequest,
-	tiered: ownedByCluster, tierDeletions: ownedByCluster, // they describe the cluster's targets, and follow a blob through releaseBlob
-	credentials: ownedByValue, blobs: ownedByValue,
-	deadlines: ownedByDeadline,
-	erasures:  ownedByErasure,
-	heads:     ownedByLog, leaves: ownedByLog, hashes: ownedByLog, cosignatures: ownedByLog,
-
-	tenants: ownedByPrefix, clients: ownedByPrefix, quotas: ownedByPrefix, usages: ownedByPrefix, statistics: ownedByPrefix,
-	subjects: ownedByPrefix, references: ownedByPrefix, links: ownedByPrefix, openings: ownedByPrefix, shards: ownedByPrefix,
-	sessions: ownedByPrefix, sessionsBySubject: ownedByPrefix, metadata: ownedByPrefix, results: ownedByPrefix, jobs: ownedByPrefix,
-	templates: ownedByPrefix, enrolments: ownedByPrefix, applicants: ownedByPrefix, removals: ownedByPrefix, blocked: ownedByPrefix,
-	webhooks: ownedByPrefix, outbox: ownedByPrefix, abandonedEvents: ownedByPrefix, backlogs: ownedByPrefix,
-	cases: ownedByPrefix, queue: ownedByPrefix, claims: ownedByPrefix, queueCounts: ownedByPrefix, simulatedReviews: ownedByPrefix,
-	users: ownedByPrefix, userNames: ownedByPrefix, logins: ownedByPrefix, signinBackoffs: ownedByPrefix, providers: ownedByPrefix,
-	retentions: ownedByPrefix, holds: ownedByPrefix, policies: ownedByPrefix, policyStatuses: ownedByPrefix,
-	lists: ownedByPrefix, judgements: ownedByPrefix, identities: ownedByPrefix, raisedHits: ownedByPrefix, screeningRecords: ownedByPrefix,
-}
 
 // tenantTables returns the tables that can hold rows of a tenant, in table order.
 func tenantTables() (all []table) {
 	for t := range tableCount {
-		if o := tableOwnership[t]; o != ownedByCluster && o != ownedByRequest {
+		if o := t.ownership(); o != ownedByCluster && o != ownedByRequest {
 			all = append(all, t)
 		}
 	}
@@ -55,7 +33,7 @@ func tenantTables() (all []table) {
 // rowTenant returns the tenant that a row names. For a row of the cluster it returns "", or a word that is no tenant's
 // id: the system log's name, or the owner of a model pack's blobs.
 func rowTenant(t table, k, v []byte) string {
-	switch tableOwnership[t] {
+	switch t.ownership() {
 	case ownedByPrefix:
 		return firstPart(k)
 	case ownedByLog:
@@ -97,7 +75,7 @@ func metaKeyTenant(k []byte) string {
 // rows in that part, with own set to false, so that it can bound the work.
 func scanTenantRows(r scanner, t table, tenant string, from []byte, do func(k, v []byte, own bool) bool) {
 	var prefix []byte
-	switch tableOwnership[t] {
+	switch t.ownership() {
 	case ownedByCluster, ownedByRequest:
 		return
 	case ownedByPrefix, ownedByLog:

@@ -1,0 +1,115 @@
+package state
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"gatehouse/store/command"
+)
+
+// mergeSubjects repeats the erasures that happened after the restore time, and gives the remaining subjects
+// what must stay as it is today.
+func (m *restoreMerger) mergeSubjects() error {
+	newest := subjectFields(command.OnRestore_NEWEST)
+	return m.eachRestoredRow(subjects, func(k, v []byte) error {
+		u := &command.Subject{}
+		if err := proto.Unmarshal(v, u); err != nil {
+			return corruptRowError(subjects, k, err)
+		}
+		a := m.newApplier(u.Tenant)
+		is, err := load[command.Subject](a, subjects, k)
+		if err != nil {
+			return err
+		}
+		if is.ErasedNs != 0 { // possibly erased just now, along with a linked subject
+			return errors.Join(m.copyErasureTime(a, k), m.flushWrites(&a.tx))
+		}
+		now, err := load[command.Subject](m.newestRows, subjects, k)
+		switch {
+		case err == nil && now.ErasedNs == 0:
+			err = errors.Join(m.takeNewestFields(a, u, now, newest), m.mergeRelationship(a, u, now))
+		case err != nil && !errors.Is(err, ErrNotFound):
+			return err
+		case u.Blocked != "":
+			err = a.unblockFace(&command.Unblock{Blocked: u.Blocked})
+		default:
+			u.Outlived = now.GetOutlived()
+			err = a.eraseSubjectData(u)
+		}
+		if err == nil && now.GetErasedNs() != 0 {
+			err = m.copyErasureTime(a, k)
+		}
+		return errors.Join(err, m.flushWrites(&a.tx))
+	})
+}
+
+// subjectFields returns the fields of a subject that declare the given rule in command.proto.
+func subjectFields(rule command.OnRestore) (names []protoreflect.Name) {
+	fields := new(command.Subject).ProtoReflect().Descriptor().Fields()
+	for i := range fields.Len() {
+		if proto.GetExtension(fields.Get(i).Options(), command.E_OnRestore) == rule {
+			names = append(names, fields.Get(i).Name())
+		}
+	}
+	return names
+}
+
+// takeNewestFields gives a restored subject today's values of the named fields.
+func (m *restoreMerger) takeNewestFields(a *applier, u, now *command.Subject, names []protoreflect.Name) error {
+	restored, newest := u.ProtoReflect(), now.ProtoReflect()
+	changed := false
+	for _, name := range names {
+		field := restored.Descriptor().Fields().ByName(name)
+		if restored.Get(field).Equal(newest.Get(field)) {
+			continue
+		}
+		changed = true
+		restored.Clear(field)
+		if newest.Has(field) {
+			restored.Set(field, newest.Get(field))
+		}
+		if name == "key" {
+			m.reportKeys()
+		} else {
+			m.report.add(notesKept, u.Tenant, u.Id, "Later ratings, reviews, reminders and withdrawals of consent stay.")
+		}
+	}
+	if !changed {
+		return nil
+	}
+	return a.store(subjects, key(u.Tenant, u.Id), u)
+}
+
+// mergeRelationship keeps the newest relationship, because the bank will not report it again.
+func (m *restoreMerger) mergeRelationship(a *applier, u, now *command.Subject) error {
+	if now.Relationship == "" || now.Relationship == u.Relationship && now.RelationshipNs == u.RelationshipNs {
+		return nil
+	}
+	since := time.Unix(0, now.RelationshipNs).UTC().Format(time.DateOnly)
+	m.report.add(relationshipKept, u.Tenant, u.Id, fmt.Sprintf("The relationship stays %s since %s, and retention goes by that.", now.Relationship, since))
+	return a.setRelationship(&command.SetRelationship{Subject: u.Id, Relationship: now.Relationship, SinceNs: now.RelationshipNs})
+}
+
+// copyErasureTime gives a subject that was erased again the time and the entry of its real erasure, on which
+// its certificate depends.
+func (m *restoreMerger) copyErasureTime(a *applier, k []byte) error {
+	u, err1 := load[command.Subject](a, subjects, k)
+	now, err2 := loadOptional[command.Subject](m.newestRows, subjects, k)
+	if err := errors.Join(err1, err2); err != nil || now.GetErasedNs() == 0 || u.ErasedNs == now.ErasedNs && u.ErasedIndex == now.ErasedIndex {
+		return err
+	}
+	u.ErasedNs, u.ErasedIndex = now.ErasedNs, now.ErasedIndex
+	return a.store(subjects, k, u)
+}
+
+// mergeOpenings copies the openings of audit events for the subjects that exist and are not erased.
+func (m *restoreMerger) mergeOpenings() error {
+	return m.copyNewestRows(openings, func(k []byte) bool {
+		u, err := load[command.Subject](m.rows, subjects, key(splitKey(k, 3)[:2]...))
+		return err == nil && u.ErasedNs == 0
+	})
+}

@@ -1,0 +1,21 @@
+package state
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"gatehouse/store/command"
+)
+
+func TestEveryTableIsDeclared(t *testing.T) {
+	for i, spec := range tableSpecs {
+		assert.NotZero(t, spec.name, "give table %d a row in tableSpecs", i)
+		assert.NotZero(t, spec.ownership, "say in tableSpecs how the rows of %q belong to a tenant", spec.name)
+		assert.NotZero(t, spec.onRestore, "say in tableSpecs what a restore does with %q", spec.name)
+	}
+}
+
+func TestEveryFieldOfASubjectHasARestoreRule(t *testing.T) {
+	assert.Empty(t, subjectFields(command.OnRestore_UNDECLARED), "give these fields of Subject the option (on_restore) in command.proto")
+}
