@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/ops/exitcode"
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -410,7 +411,7 @@ func TestNothingWithoutItsLeaf(t *testing.T) {
 			}
 			copied(t, left, h.Data)
 		})
-		if appliance.ExitCode(why) != appliance.ExitFull {
+		if exitcode.Of(why) != exitcode.Full {
 			t.Errorf("the node ended with %v", why)
 		}
 		h.ready(t)

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/exitcode"
 	"gatehouse/store/audit"
 )
 
@@ -55,8 +56,8 @@ func TestOldCopyIsRefused(t *testing.T) {
 			}
 			copied(t, filepath.Join(old, name), filepath.Join(n.Data, name))
 		}
-		if err := opened(t, n); !errors.Is(err, audit.ErrRollback) || appliance.ExitCode(err) != appliance.ExitHistory {
-			t.Errorf("an old copy: %v, exit %d", err, appliance.ExitCode(err))
+		if err := opened(t, n); !errors.Is(err, audit.ErrRollback) || exitcode.Of(err) != exitcode.History {
+			t.Errorf("an old copy: %v, exit %d", err, exitcode.Of(err))
 		}
 		for _, gone := range []string{"node.json", filepath.Join("raft", "log"), filepath.Join("raft", "vote.db")} {
 			if err := os.RemoveAll(n.Data); err != nil {
@@ -66,7 +67,7 @@ func TestOldCopyIsRefused(t *testing.T) {
 			if err := os.RemoveAll(filepath.Join(n.Data, gone)); err != nil {
 				t.Fatal(err)
 			}
-			if err := opened(t, n); err == nil || appliance.ExitCode(err) != appliance.ExitHistory {
+			if err := opened(t, n); err == nil || exitcode.Of(err) != exitcode.History {
 				t.Errorf("without %s: %v", gone, err)
 			}
 		}
@@ -148,8 +149,8 @@ func TestLostSeal(t *testing.T) {
 		}
 		for _, left := range []string{"blobs", "audit", "raft", "state.db", "jobs", "tls"} {
 			with(left)
-			if err := opened(t, n); !errors.Is(err, datadir.ErrData) || appliance.ExitCode(err) != appliance.ExitHistory {
-				t.Errorf("with %s: %v, exit %d", left, err, appliance.ExitCode(err))
+			if err := opened(t, n); !errors.Is(err, datadir.ErrData) || exitcode.Of(err) != exitcode.History {
+				t.Errorf("with %s: %v, exit %d", left, err, exitcode.Of(err))
 			}
 			untouched(left)
 		}

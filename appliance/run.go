@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/ops/exitcode"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/store/audit"
 	"gatehouse/store/blob"
@@ -25,7 +26,7 @@ const (
 )
 
 // Run serves until ctx is done, then waits for active requests and jobs to finish. Any error is fatal: the
-// disk may not hold what was acknowledged, and the process must exit with the code from ExitCode.
+// disk may not hold what was acknowledged, and the process must exit with the code from exitcode.Of.
 func (n *Node) Run(ctx context.Context) error {
 	inner, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -62,7 +63,7 @@ func (n *Node) Run(ctx context.Context) error {
 		}
 	}
 	if err != nil {
-		if err = n.rootCause(err, failed); ExitCode(err) == ExitFenced {
+		if err = n.rootCause(err, failed); exitcode.Of(err) == exitcode.Fenced {
 			rest()
 			err = n.stopIfFenced(err)
 		}
@@ -122,7 +123,7 @@ const rootCauseWait = 500 * time.Millisecond
 func (n *Node) rootCause(err error, failed <-chan error) error {
 	late := time.NewTimer(rootCauseWait)
 	defer late.Stop()
-	for ExitCode(err) == 1 {
+	for exitcode.Of(err) == 1 {
 		select {
 		case other := <-failed:
 			err = errors.Join(other, err)

@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/exitcode"
 	"gatehouse/store/backup"
 	"gatehouse/store/disk"
 	"gatehouse/store/keys/hsm/hsmtest"
@@ -44,7 +45,7 @@ func TestFenceInTheKeysFolderAlone(t *testing.T) {
 	if err == nil {
 		err = old.Open(t.Context())
 	}
-	if appliance.ExitCode(err) != appliance.ExitFenced {
+	if exitcode.Of(err) != exitcode.Fenced {
 		t.Errorf("the old node started: %v", err)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/exitcode"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/store/audit"
 	"gatehouse/store/backup"
@@ -180,14 +181,14 @@ func awaitFile(t *testing.T, path string) {
 func awaitFenced(t *testing.T, n *appliancetest.Node) *offline.LostWork {
 	t.Helper()
 	awaitFile(t, filepath.Join(n.Data, offline.LostWorkFile))
-	if err := n.End(); appliance.ExitCode(err) != appliance.ExitFenced {
+	if err := n.End(); exitcode.Of(err) != exitcode.Fenced {
 		t.Fatalf("the old node ended with %v", err)
 	}
 	again, err := appliance.New(n.Configuration())
 	if err == nil {
 		err = again.Open(t.Context())
 	}
-	if appliance.ExitCode(err) != appliance.ExitFenced {
+	if exitcode.Of(err) != exitcode.Fenced {
 		t.Fatalf("the old node started again: %v", err)
 	}
 	work, err := offline.ReadLostWork(t.Context(), n.Data, 0)
@@ -545,7 +546,7 @@ func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
 	if err == nil {
 		err = old.Open(t.Context())
 	}
-	if appliance.ExitCode(err) != appliance.ExitFenced {
+	if exitcode.Of(err) != exitcode.Fenced {
 		t.Errorf("the old node started: %v", err)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"gatehouse/appliance"
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/ops/exitcode"
 	commands "gatehouse/store/command"
 	"gatehouse/store/earlier"
 	"gatehouse/store/testtier"
@@ -132,7 +132,7 @@ func TestStuckCluster(t *testing.T) {
 	}
 	stuck := 0
 	for _, s := range c.nodes { // a node may lose its quorum before it learns of the entry
-		if exit := new(exec.ExitError); errors.As(s.Wait(10*time.Second), &exit) && exit.ExitCode() == appliance.ExitHistory {
+		if exit := new(exec.ExitError); errors.As(s.Wait(10*time.Second), &exit) && exit.ExitCode() == exitcode.History {
 			stuck++
 		}
 		s.Kill()

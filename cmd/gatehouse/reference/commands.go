@@ -46,7 +46,7 @@ so do the man pages. The last column names the [common flags](#common-flags) tha
 		return err
 	}
 	p.text("‹run› and ‹data check› also use the following codes. After 12 to 15, a restart does not help.")
-	if err := writeExitCodes(p, "appliance/errors.go"); err != nil {
+	if err := writeExitCodes(p, "appliance/ops/exitcode/exitcode.go"); err != nil {
 		return err
 	}
 	p.text("‹audit verify› and ‹audit witness› have [codes of their own](../spec/audit-bundle.md), from 10 on.")

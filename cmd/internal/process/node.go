@@ -14,10 +14,10 @@ import (
 	"syscall"
 	"time"
 
-	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/exitcode"
 )
 
 // AcceptSpecimens is the environment entry with which the program approves drawn documents. Earlier releases
@@ -190,7 +190,7 @@ func saveProfile(path, servers string, ca []byte, key string) error {
 func (p Program) Check(ctx context.Context) (*offline.Report, error) {
 	out, err := exec.CommandContext(ctx, p.Binary, "data", "check", "--data", p.Data, "--json").Output()
 	exit := (*exec.ExitError)(nil)
-	if err != nil && (!errors.As(err, &exit) || exit.ExitCode() != appliance.ExitHistory) {
+	if err != nil && (!errors.As(err, &exit) || exit.ExitCode() != exitcode.History) {
 		return nil, fmt.Errorf("data check: %w: %.500s", err, out)
 	}
 	r := new(offline.Report)

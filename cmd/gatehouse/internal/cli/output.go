@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"gatehouse/appliance"
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/appliance/ops/exitcode"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"
 )
@@ -211,7 +211,7 @@ func (c *Call) Warn(lines ...string) {
 // FailWithNodeCode reports err with its specific exit code for the supervisor, if it has one. Otherwise it
 // returns err unchanged.
 func (c *Call) FailWithNodeCode(err error) error {
-	if code := appliance.ExitCode(err); code > ExitFailure {
+	if code := exitcode.Of(err); code > ExitFailure {
 		return c.FailWithCode(err, code)
 	}
 	return err

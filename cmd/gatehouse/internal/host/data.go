@@ -5,8 +5,8 @@ import (
 	"flag"
 	"fmt"
 
-	"gatehouse/appliance"
 	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/exitcode"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/gatehouse/internal/cluster"
 )
@@ -48,7 +48,7 @@ func (o *dataOptions) runCheck(ctx context.Context, c *cli.Call, _ []string) err
 		return c.FailWithNodeCode(err)
 	}
 	if len(r.Findings) > 0 {
-		c.Exit = appliance.ExitHistory
+		c.Exit = exitcode.History
 	}
 	cli.Show(c, r, describeDataCheck)
 	return nil

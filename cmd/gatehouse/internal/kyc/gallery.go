@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"time"
 
-	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
+	"gatehouse/appliance/ops/exitcode"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/pack"
 )
@@ -86,7 +86,7 @@ func (o *galleryOptions) runRebuild(ctx context.Context, c *cli.Call, n *client.
 func runGalleryVerify(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.GalleryReport, error) {
 	r, err := n.VerifyGallery(ctx, c.Key)
 	if err == nil && !r.Ok {
-		c.Exit = appliance.ExitHistory
+		c.Exit = exitcode.History
 	}
 	return r, err
 }
