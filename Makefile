@@ -29,9 +29,9 @@ MEASUREMENTS := eval $(addprefix eval-,zones screening clients) gpu-check bench 
 .PHONY: gatehouse run install cluster deps assets manual generate references lint quick test test-full test-times fuzz $(MEASUREMENTS) \
 	chaos $(CHAOS_TESTS) chaos-faults chaos-standby release reproduce cuda-pack field field-install field-peers field-release field-packages clean
 
-# Go knows what the program is made of, and links it only if any of that has changed.
+# Go knows what the program is made of, and links it only if any of that has changed. Without the tag, it embeds no assets.
 gatehouse: assets manual
-	go build -ldflags='-s -w' -o $@ ./cmd/gatehouse
+	go build -tags embed -ldflags='-s -w' -o $@ ./cmd/gatehouse
 	@./$@ version
 
 run: gatehouse
@@ -83,7 +83,7 @@ test-times:
 	@go run ./cmd/tests times build/$(or $(RUN),test).json
 
 $(MEASUREMENTS): gatehouse
-	go run ./cmd/eval $@ $(EARLIER:%=--release %) $(DURATION:%=--duration %) $(ROWS:%=--rows %)
+	go run -tags embed ./cmd/eval $@ $(EARLIER:%=--release %) $(DURATION:%=--duration %) $(ROWS:%=--rows %)
 
 # Takes several hours on two cores; chaos-generator and chaos-standby are the longest parts.
 chaos: $(CHAOS_TESTS) chaos-faults chaos-standby

@@ -21,7 +21,7 @@ const frozenRecovery = 10 * time.Second
 
 // buildWithKillpoints builds the program with kill points enabled (package killpoint).
 func buildWithKillpoints(ctx context.Context, to string) error {
-	if err := process.Run(ctx, nil, "go", "build", "-trimpath", "-ldflags=-s -w", "-tags", "killpoints", "-o", to, "./cmd/gatehouse"); err != nil {
+	if err := process.Run(ctx, nil, "go", "build", "-trimpath", "-ldflags=-s -w", "-tags", "embed,killpoints", "-o", to, "./cmd/gatehouse"); err != nil {
 		return fmt.Errorf("building gatehouse with the tag killpoints, in the root of the repository: %w", err)
 	}
 	return nil

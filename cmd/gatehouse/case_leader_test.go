@@ -20,7 +20,7 @@ func TestLeaderDiesOverADecision(t *testing.T) {
 	testtier.Full(t)
 	dir := t.TempDir()
 	mortal, armed := filepath.Join(dir, "gatehouse"), filepath.Join(dir, "armed")
-	if out, err := exec.Command("go", "build", "-trimpath", "-tags", "killpoints", "-o", mortal, ".").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-trimpath", "-tags", "embed,killpoints", "-o", mortal, ".").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	t.Setenv(killpoint.Variable, armed)

@@ -78,7 +78,7 @@ func prepare(dir string) error {
 		return err
 	}
 	os.Setenv(onnxtest.Variable, string(cache))
-	if err := build(binary, "", "-tags", "inferencecache"); err != nil {
+	if err := build(binary, "", "inferencecache"); err != nil {
 		return err
 	}
 	// The dates on a specimen follow the calendar, and not every drawing is
@@ -106,12 +106,12 @@ func prepare(dir string) error {
 
 // build builds the program as make does, under another release name if one is given. It trusts the tests'
 // release key.
-func build(to, release string, flags ...string) error {
+func build(to, release string, tags ...string) error {
 	link := "-s -w -X main.releaseKeys=1," + releaseKey().public
 	if release != "" {
 		link += " -X main.version=" + release
 	}
-	c := exec.Command("go", append(append([]string{"build", "-trimpath", "-ldflags=" + link, "-o", to}, flags...), ".")...)
+	c := exec.Command("go", "build", "-trimpath", "-tags", strings.Join(append(tags, "embed"), ","), "-ldflags="+link, "-o", to, ".")
 	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
 	}

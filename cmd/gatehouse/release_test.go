@@ -321,7 +321,7 @@ func TestStagingIsCutOff(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
 	program := filepath.Join(onDisk(t), "gatehouse")
-	if err := build(program, "7.0.0", "-tags", "killpoints"); err != nil {
+	if err := build(program, "7.0.0", "killpoints"); err != nil {
 		t.Fatal(err)
 	}
 	l := installer.Layout{Root: t.TempDir()}

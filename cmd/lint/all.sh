@@ -6,6 +6,7 @@ unformatted=$(gofmt -l $(git ls-files '*.go'))
 go vet -cgocall=false ./...
 # This check opens the sources by a path that, under -trimpath, may be cached from another checkout.
 go vet -cgocall -trimpath=false $(go list -f '{{if .CgoFiles}}{{.Dir}}{{end}}' ./...)
+go vet -tags embed ./cmd/internal/assets
 GOOS=js GOARCH=wasm CGO_ENABLED=0 go vet ./cmd/verifier
 go run "$STATICCHECK" ./...
 sh cmd/lint/scripts.sh

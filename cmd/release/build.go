@@ -90,7 +90,7 @@ func (r release) compile(sources, program string, env ...string) error {
 		fmt.Sprintf("CC=%s/build/tools/ziglang/ziglang/zig cc -target x86_64-linux-gnu.2.%d", root, oldestMinor),
 		fmt.Sprintf("CGO_CFLAGS=-O2 -I%s/include -I%[1]s/include/x86_64-linux-gnu", jpeg),
 		fmt.Sprintf("CGO_LDFLAGS=-L%s/lib/x86_64-linux-gnu", jpeg))
-	return call(env, "go", "build", "-C", sources, "-trimpath", "-buildvcs=false", "-ldflags="+link, "-o", program, "./cmd/gatehouse")
+	return call(env, "go", "build", "-C", sources, "-tags", "embed", "-trimpath", "-buildvcs=false", "-ldflags="+link, "-o", program, "./cmd/gatehouse")
 }
 
 // writeDocuments has the program write its example configuration, its licences, its release notes and its manual.

@@ -172,7 +172,11 @@ func beginLog(data, of, node string, s *state.State) error {
 }
 
 func newDecider(m *Direct, node string, k *keys.Store, blobs addBlob, by Owner, outcome string) (*decider, error) {
-	p, err := pack.Open(assets.DefaultPack.Bytes())
+	file, err := assets.DefaultPack.Bytes()
+	if err != nil {
+		return nil, err
+	}
+	p, err := pack.Open(file)
 	if err != nil {
 		return nil, err
 	}

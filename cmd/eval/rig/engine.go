@@ -23,7 +23,13 @@ import (
 )
 
 // Packs returns the built-in model packs, newest first.
-func Packs() ([]*pack.Pack, error) { return pack.OpenBuiltin(assets.DefaultPack.Bytes()) }
+func Packs() ([]*pack.Pack, error) {
+	file, err := assets.DefaultPack.Bytes()
+	if err != nil {
+		return nil, err
+	}
+	return pack.OpenBuiltin(file)
+}
 
 // OpenEngine opens the engine with the embedded files and loads all models. If workers is 0, there is one per core.
 func OpenEngine(workers int) (*engine.Engine, error) {

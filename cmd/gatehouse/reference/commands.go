@@ -42,11 +42,11 @@ so do the man pages. The last column names the [common flags](#common-flags) tha
 	}
 	writeCommonFlags(p)
 	p.text("## Exit codes")
-	if err := writeExitCodes(p, "cmd/gatehouse/internal/cli/command.go"); err != nil {
+	if err := writeExitCodes(p, "cmd/gatehouse/internal/cli/command.go", "Exit"); err != nil {
 		return err
 	}
 	p.text("‹run› and ‹data check› also use the following codes. After 12 to 15, a restart does not help.")
-	if err := writeExitCodes(p, "appliance/ops/exitcode/exitcode.go"); err != nil {
+	if err := writeExitCodes(p, "appliance/ops/exitcode/exitcode.go", ""); err != nil {
 		return err
 	}
 	p.text("‹audit verify› and ‹audit witness› have [codes of their own](../spec/audit-bundle.md), from 10 on.")
@@ -76,7 +76,7 @@ func flagUsage(f *flag.Flag) string {
 }
 
 // writeExitCodes lists the constants of a Go file whose names start with Exit, with their comments.
-func writeExitCodes(p *page, file string) error {
+func writeExitCodes(p *page, file, prefix string) error {
 	source, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.root, file), nil, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func writeExitCodes(p *page, file string) error {
 	p.table("code", "meaning")
 	for n := range ast.Preorder(source) {
 		c, ok := n.(*ast.ValueSpec)
-		if !ok || !strings.HasPrefix(c.Names[0].Name, "Exit") || len(c.Values) == 0 {
+		if !ok || !strings.HasPrefix(c.Names[0].Name, prefix) || len(c.Values) == 0 {
 			continue
 		}
 		number, ok := c.Values[0].(*ast.BasicLit)

@@ -1,16 +1,12 @@
 package assets
 
 import (
-	_ "embed"
 	"encoding/json"
 	"fmt"
 	"net/url"
 	"runtime/debug"
 	"strings"
 )
-
-//go:embed built/assets.lock
-var assetsLock []byte
 
 // bom is a CycloneDX 1.6 bill of materials (ECMA-424). It has no timestamp or serial number, so that it is
 // reproducible.
@@ -59,8 +55,12 @@ type lockFile struct {
 // SBOM lists the components of a build in CycloneDX format: its Go modules and the pinned third-party files. A
 // release ships the list, and a node puts it into the evidence for an audit.
 func SBOM(info *debug.BuildInfo, version string) ([]byte, error) {
+	lock, err := read("assets.lock")
+	if err != nil {
+		return nil, err
+	}
 	var pinned lockFile
-	if err := json.Unmarshal(assetsLock, &pinned); err != nil {
+	if err := json.Unmarshal(lock, &pinned); err != nil {
 		return nil, fmt.Errorf("assets.lock: %w", err)
 	}
 	list := bom{Format: "CycloneDX", Spec: "1.6", Version: 1,

@@ -40,8 +40,8 @@ func (c *Call) EngineConfig() (engine.Config, error) { return c.engineConfig(c.O
 // NodeEngineConfig is like EngineConfig, but also returns the built-in packs, among which a node's cluster chooses.
 func (c *Call) NodeEngineConfig() (config engine.Config, builtin []*pack.Pack, err error) {
 	config, err = c.engineConfig(func() (_ *pack.Pack, err error) {
-		if builtin, err = pack.OpenBuiltin(assets.DefaultPack.Bytes()); err != nil {
-			return nil, fmt.Errorf("%w; copy the gatehouse binary again from its release", err)
+		if builtin, err = builtinPacks(); err != nil {
+			return nil, err
 		}
 		if c.Models == "" {
 			return builtin[0], nil
@@ -106,9 +106,9 @@ func (c *Call) OpenPack() (*pack.Pack, error) {
 		}
 		pathErr = err
 	}
-	builtin, err := pack.OpenBuiltin(assets.DefaultPack.Bytes()) // verifies the models' hashes
+	builtin, err := builtinPacks()
 	if err != nil {
-		return nil, withRemedy(err, "copy the gatehouse binary again from its release")
+		return nil, err
 	}
 	var names []string
 	for _, p := range builtin {
@@ -118,6 +118,16 @@ func (c *Call) OpenPack() (*pack.Pack, error) {
 		names = append(names, p.Name())
 	}
 	return nil, fmt.Errorf("%w; set --models to the directory or file of a model pack, or to %s, or leave it out", pathErr, strings.Join(names, " or "))
+}
+
+// builtinPacks opens the built-in packs, which verifies their models' hashes.
+func builtinPacks() ([]*pack.Pack, error) {
+	file, err := assets.DefaultPack.Bytes()
+	if err != nil {
+		return nil, err
+	}
+	builtin, err := pack.OpenBuiltin(file)
+	return builtin, withRemedy(err, "copy the gatehouse binary again from its release")
 }
 
 // withRemedy adds a remedy to an error of a pack, unless it includes its own.
