@@ -75,7 +75,7 @@ func flagUsage(f *flag.Flag) string {
 	return strings.TrimSpace("--" + f.Name + " " + value)
 }
 
-// writeExitCodes lists the constants of a Go file whose names start with Exit, with their comments.
+// writeExitCodes lists the constants of a Go file whose names start with prefix, with their comments.
 func writeExitCodes(p *page, file, prefix string) error {
 	source, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.root, file), nil, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {
