@@ -30,7 +30,7 @@ func BenchmarkPropose(b *testing.B) {
 				all.Go(func() {
 					for next.Add(1) <= int64(b.N) {
 						if a, err := m.node.Propose(b.Context(), kilobyte()); err != nil || a.Refusal != "" {
-							b.Error(a, err)
+							b.Errorf("proposing: %v, %v", a, err)
 							return
 						}
 					}

@@ -2,10 +2,11 @@ package cluster_test
 
 import (
 	"bytes"
-	"errors"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/cluster"
 	"gatehouse/store/state"
@@ -29,9 +30,7 @@ func TestShorten(t *testing.T) {
 	shorten(a.Index-1, false) // somebody lacks it
 	shorten(last.Index, true)
 	shorten(0, true)
-	if err := m.node.ForEachEntry(a.Index, a.Index, func(state.Entry) error { return nil }); !errors.Is(err, cluster.ErrCompacted) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, m.node.ForEachEntry(a.Index, a.Index, func(state.Entry) error { return nil }), cluster.ErrCompacted)
 	files, err := filepath.Glob(filepath.Join(m.dir, "raft", "log", "*"))
 	must(t, err)
 	for _, f := range files {

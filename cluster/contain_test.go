@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/cluster"
@@ -72,9 +73,9 @@ func TestFaultOfASingleNodeIsRefused(t *testing.T) {
 	loseRow(t, m.dir)
 	m = open(t, m.dir, false)
 	defer m.close(t)
-	if a, err := m.node.Propose(t.Context(), erasure()); err != nil || a.Refusal != string(state.Faulted) {
-		t.Fatalf("%v, %v", a, err)
-	}
+	a, err := m.node.Propose(t.Context(), erasure())
+	require.NoError(t, err)
+	require.Equal(t, string(state.Faulted), a.Refusal, "Refusal")
 	_, err = m.node.Propose(t.Context(), create("ses_2"))
 	must(t, err)
 	has(t, m.state, "ses_2")
@@ -86,9 +87,9 @@ func TestSharedFaultIsRefusedByAll(t *testing.T) {
 	late := c.others(c.leader(t))[0]
 	late.crash(t)
 	late.port = nil
-	if a, err := c.leader(t).node.Propose(t.Context(), erasure()); err != nil || a.Refusal != string(state.Faulted) {
-		t.Fatalf("%v, %v", a, err)
-	}
+	a, err := c.leader(t).node.Propose(t.Context(), erasure())
+	require.NoError(t, err)
+	require.Equal(t, string(state.Faulted), a.Refusal, "Refusal")
 	c.propose(t, c.leader(t))
 	// The nodes that agreed still report it after a restart, to a node that returns much later.
 	for _, s := range c.others(late) {

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
 	"gatehouse/store/testwait"
@@ -99,9 +101,8 @@ func TestACrashWhileAStateIsSent(t *testing.T) {
 	file, err := os.ReadFile(filepath.Join(inPlace, "state.db"))
 	must(t, err)
 	snapshots, err := filepath.Glob(filepath.Join(inPlace, "raft", "snapshots", "*-*"))
-	if err != nil || len(snapshots) != 1 {
-		t.Fatalf("%v, %v", snapshots, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, snapshots, 1, "snapshots")
 	put := func(dir, name string, b []byte) { must(t, os.WriteFile(filepath.Join(dir, name), b, 0o600)) }
 	snapshot := func(dir, name string) {
 		must(t, os.CopyFS(filepath.Join(dir, "raft", "snapshots", name), os.DirFS(snapshots[0])))

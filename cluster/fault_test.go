@@ -7,12 +7,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -106,9 +107,8 @@ func (n *inside) found(t *testing.T) {
 func (n *inside) propose(t *testing.T, c *command.Command) *command.Answer {
 	t.Helper()
 	a, err := n.Propose(t.Context(), c)
-	if err != nil || a.Refusal != "" {
-		t.Fatalf("%v, %v", a, err)
-	}
+	require.NoError(t, err)
+	require.Empty(t, a.Refusal, "Refusal")
 	return a
 }
 
@@ -142,9 +142,7 @@ func TestAFailingDiskStopsTheNode(t *testing.T) {
 					for {
 						a, err := n.Propose(context.Background(), event("node.start"))
 						if err != nil {
-							if !errors.Is(err, ErrUnavailable) {
-								t.Error(err)
-							}
+							assert.ErrorIs(t, err, ErrUnavailable)
 							return
 						}
 						for seen := acked.Load(); a.Index > seen && !acked.CompareAndSwap(seen, a.Index); seen = acked.Load() {
@@ -153,15 +151,14 @@ func TestAFailingDiskStopsTheNode(t *testing.T) {
 				})
 			}
 			all.Wait() // no caller blocks for ever
-			if err := <-ran; !errors.Is(err, ErrDisk) || !errors.Is(err, errDisk) || !strings.Contains(err.Error(), "writing the log") {
-				t.Errorf("%v", err)
-			}
+			err = <-ran
+			assert.ErrorIs(t, err, ErrDisk)
+			assert.ErrorIs(t, err, errDisk)
+			assert.ErrorContains(t, err, "writing the log")
 			if got := disk.refused.Load(); got != 0 {
 				t.Errorf("%d writes after the one that failed", got)
 			}
-			if err := n.Read(context.Background()); !errors.Is(err, ErrUnavailable) {
-				t.Errorf("%v", err)
-			}
+			assert.ErrorIs(t, n.Read(context.Background()), ErrUnavailable)
 			applied, hash := n.state.Applied()
 			ok(t, n.Close()) // an error where Raft does not stop in time
 			if applied < acked.Load() {
@@ -211,9 +208,8 @@ func failsAtTheStart(t *testing.T, after int64) {
 	ok(t, n.Close())
 	n, disk := n.over(t)
 	disk.after.Store(after) // the term, the vote of the election, the first entry
-	if _, err := n.open(t.Context(), Restart); !errors.Is(err, ErrDisk) {
-		t.Errorf("%v", err)
-	}
+	_, err = n.open(t.Context(), Restart)
+	assert.ErrorIs(t, err, ErrDisk)
 }
 
 func TestAnEntryThatIsNotUnderstood(t *testing.T) {
@@ -239,12 +235,11 @@ func TestAnEntryThatIsNotUnderstood(t *testing.T) {
 			go func() { ran <- n.Run(t.Context()) }()
 			last := n.propose(t, event("node.start"))
 			n.raft.Apply(c.data(t), 0)
-			if err := <-ran; !errors.Is(err, c.want) || errors.Is(err, ErrDisk) {
-				t.Errorf("%v", err)
-			}
-			if _, err := n.Propose(context.Background(), event("node.start")); !errors.Is(err, ErrUnavailable) {
-				t.Errorf("%v", err)
-			}
+			err = <-ran
+			assert.ErrorIs(t, err, c.want)
+			assert.NotErrorIs(t, err, ErrDisk)
+			_, err = n.Propose(context.Background(), event("node.start"))
+			assert.ErrorIs(t, err, ErrUnavailable)
 			_ = n.Close()
 			_ = n.state.Close()
 			if index, _ := n.state.Applied(); index != last.Index {
@@ -252,9 +247,7 @@ func TestAnEntryThatIsNotUnderstood(t *testing.T) {
 			}
 			// It is in the log: the next start stops there again.
 			again, err := enter(t, copyOf(t, n.dir), false)
-			if !errors.Is(err, c.want) {
-				t.Errorf("%v", err)
-			}
+			assert.ErrorIs(t, err, c.want)
 			if index, _ := again.state.Applied(); index != last.Index {
 				t.Errorf("applied %d, want %d", index, last.Index)
 			}

@@ -1,10 +1,11 @@
 package cluster_test
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // Unfinished snapshots are deleted, since Raft would warn about them for ever.
@@ -17,7 +18,6 @@ func TestUnfinishedSnapshotsGo(t *testing.T) {
 	must(t, os.WriteFile(filepath.Join(left, "state.bin"), []byte("half"), 0o600))
 	m := open(t, dir, false)
 	defer m.close(t)
-	if _, err := os.Stat(left); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("%s: %v", left, err)
-	}
+	_, err := os.Stat(left)
+	assert.ErrorIs(t, err, os.ErrNotExist, left)
 }

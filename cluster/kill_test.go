@@ -11,6 +11,9 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // childDir in the environment makes this binary a node over that folder, which
@@ -95,9 +98,9 @@ func TestKilled(t *testing.T) {
 	}
 	m := open(t, dir, false)
 	has(t, m.state, acked...)
-	if found, err := m.state.Check(t.Context(), nil, nil); err != nil || len(found) > 0 {
-		t.Errorf("%v, %v", found, err)
-	}
+	found, err := m.state.Check(t.Context(), nil, nil)
+	require.NoError(t, err)
+	assert.Empty(t, found, "found")
 	m.close(t)
 	t.Logf("%d kills, %d commands answered, none lost", kills, len(acked))
 }

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
 	"gatehouse/store/command"
@@ -64,9 +67,7 @@ func TestLeaderChangesUnderLoad(t *testing.T) {
 			for !l.stop.Load() {
 				before := l.latest.Load()
 				if err := s.node.Read(context.Background()); err != nil {
-					if !errors.Is(err, cluster.ErrUnavailable) {
-						t.Error(err)
-					}
+					assert.ErrorIs(t, err, cluster.ErrUnavailable)
 					failed.Add(1)
 					continue
 				}
@@ -122,9 +123,8 @@ func TestMembersChangeUnderLoad(t *testing.T) {
 		}
 	}
 	servers, err := leader.node.Servers()
-	if err != nil || len(servers) != 3 {
-		t.Errorf("%v, %v", servers, err)
-	}
+	require.NoError(t, err)
+	assert.Len(t, servers, 3, "servers")
 	before := l.answered()
 	testwait.For(t, "writes after the change", func() bool { return l.answered() >= before+20 })
 	l.end()
@@ -163,9 +163,8 @@ func TestAMemberThatWasRemoved(t *testing.T) {
 	if s := leader.node.Status(); s.Term != term || s.Role != "leader" {
 		t.Errorf("%+v, the term was %d", s, term)
 	}
-	if _, err := leader.port.Dial(t.Context(), gone.id, peer.Raft); !errors.Is(err, peer.ErrUnknown) {
-		t.Errorf("%v", err)
-	}
+	_, err := leader.port.Dial(t.Context(), gone.id, peer.Raft)
+	assert.ErrorIs(t, err, peer.ErrUnknown)
 	for _, s := range c.others(gone) {
 		said.insist(t, s)
 	}
@@ -214,7 +213,7 @@ func TestMemory(t *testing.T) {
 			if err == nil && a.Refusal == "" {
 				answered.Add(1)
 			} else if !errors.Is(err, cluster.ErrUnavailable) {
-				t.Error(a, err)
+				t.Errorf("proposing: %v, %v; want success or ErrUnavailable", a, err)
 			}
 		})
 	}

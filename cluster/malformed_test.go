@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/cluster/peer"
 )
@@ -47,9 +48,9 @@ func TestBadRaftMessagesChangeNothing(t *testing.T) {
 		must(t, err)
 		_, err = io.WriteString(conn, message)
 		must(t, errors.Join(err, conn.SetDeadline(time.Now().Add(5*time.Minute))))
-		if b, err := io.ReadAll(conn); len(b) > 0 || errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("%s: %q, %v", name, b, err)
-		}
+		b, err := io.ReadAll(conn)
+		assert.Empty(t, b, "%s: ReadAll", name)
+		assert.NotErrorIs(t, err, os.ErrDeadlineExceeded, name)
 		conn.Close()
 		if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > 256<<20 {
 			t.Errorf("%s: %d MB were allocated", name, (after.TotalAlloc-before.TotalAlloc)>>20)

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cluster"
 )
 
@@ -17,9 +19,7 @@ func TestChangesAreForTheLeader(t *testing.T) {
 	for name, change := range map[string]func(context.Context, string) error{
 		"add": follower.AddNonvoter, "promote": follower.Promote, "remove": follower.RemoveServer, "transfer": follower.TransferLeadership,
 	} {
-		if err := change(t.Context(), leader.id); !errors.Is(err, cluster.ErrNotLeader) {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.ErrorIs(t, change(t.Context(), leader.id), cluster.ErrNotLeader, name)
 	}
 	if err := follower.TransferLeadership(t.Context(), ""); !errors.Is(err, cluster.ErrNotLeader) {
 		t.Errorf("transfer to any: %v", err)

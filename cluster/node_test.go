@@ -9,10 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cluster"
 	"gatehouse/store/command"
@@ -118,20 +120,22 @@ func TestProposeAndOpenAgain(t *testing.T) {
 	t.Parallel()
 	m := founded(t)
 	a, err := m.node.Propose(t.Context(), create("ses_1"))
-	if err != nil || a.Id != "ses_1" || a.Log != "ten_a" || a.Index == 0 {
-		t.Fatalf("%v, %v", a, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, "ses_1", a.Id, "Id")
+	require.Equal(t, "ten_a", a.Log, "Log")
+	require.NotZero(t, a.Index, "Index")
 	has(t, m.state, "ses_1") // at once
-	if a, err := m.node.Propose(t.Context(), create("ses_1")); err != nil || a.Refusal != string(state.Exists) {
-		t.Errorf("%v, %v", a, err)
-	}
+	a, err = m.node.Propose(t.Context(), create("ses_1"))
+	require.NoError(t, err)
+	assert.Equal(t, string(state.Exists), a.Refusal, "Refusal")
 	var all sync.WaitGroup
 	ids := make([]string, 64)
 	for i := range ids {
 		ids[i] = fmt.Sprintf("ses_at_once_%d", i)
 		all.Go(func() {
-			if a, err := m.node.Propose(t.Context(), create(ids[i])); err != nil || a.Id != ids[i] {
-				t.Errorf("%v, %v", a, err)
+			a, err := m.node.Propose(t.Context(), create(ids[i]))
+			if assert.NoError(t, err) {
+				assert.Equal(t, ids[i], a.Id, "Id")
 			}
 			has(t, m.state, ids[i])
 		})
@@ -155,9 +159,9 @@ func TestProposeAndOpenAgain(t *testing.T) {
 	}
 	m = open(t, m.dir, true) // bootstrapping an existing cluster does nothing
 	has(t, m.state, "ses_1")
-	if found, err := m.state.Check(t.Context(), nil, nil); err != nil || len(found) > 0 {
-		t.Errorf("%v, %v", found, err)
-	}
+	found, err := m.state.Check(t.Context(), nil, nil)
+	require.NoError(t, err)
+	assert.Empty(t, found, "found")
 	m.close(t)
 }
 
@@ -167,16 +171,15 @@ func TestWhatCannotBeProposed(t *testing.T) {
 	before, _ := m.state.Applied()
 	large := create("ses_1")
 	large.Idempotency = &command.Idempotency{Answer: make([]byte, command.MaxSize)}
-	if _, err := m.node.Propose(t.Context(), large); !errors.Is(err, command.ErrTooLarge) {
-		t.Errorf("%v", err)
-	}
+	_, err := m.node.Propose(t.Context(), large)
+	assert.ErrorIs(t, err, command.ErrTooLarge)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := m.node.Propose(ctx, create("ses_1")); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
-	}
-	if err := m.node.Read(ctx); err != nil && !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
+	_, err = m.node.Propose(ctx, create("ses_1"))
+	assert.ErrorIs(t, err, context.Canceled)
+	err = m.node.Read(ctx)
+	if err != nil {
+		assert.ErrorIs(t, err, context.Canceled)
 	}
 	if after, _ := m.state.Applied(); after != before {
 		t.Errorf("%d entries were applied", after-before)
@@ -202,9 +205,7 @@ func TestCloseWhileProposing(t *testing.T) {
 				id := fmt.Sprintf("ses_%d_%d", i, n)
 				a, err := m.node.Propose(context.Background(), create(id))
 				if err != nil {
-					if !errors.Is(err, cluster.ErrUnavailable) {
-						t.Error(err)
-					}
+					assert.ErrorIs(t, err, cluster.ErrUnavailable)
 					return
 				}
 				if a.Refusal == "" {
@@ -239,9 +240,8 @@ func TestOpenGivesUp(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
 	dir := t.TempDir()
-	if _, err := start(ctx, dir, true); !errors.Is(err, context.DeadlineExceeded) {
-		t.Fatalf("%v", err)
-	}
+	_, err := start(ctx, dir, true)
+	require.ErrorIs(t, err, context.DeadlineExceeded)
 	m := open(t, dir, true)
 	must(t, populate(t.Context(), m))
 	m.close(t)
@@ -307,9 +307,8 @@ func TestLogAndStateOfDifferentTimes(t *testing.T) {
 			c.damage(dir)
 			m, err := start(t.Context(), dir, c.found)
 			if c.says != "" {
-				if !errors.Is(err, cluster.ErrHistory) || !strings.Contains(err.Error(), c.says) {
-					t.Errorf("%v", err)
-				}
+				assert.ErrorIs(t, err, cluster.ErrHistory)
+				assert.ErrorContains(t, err, c.says)
 				return
 			}
 			must(t, err)

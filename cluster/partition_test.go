@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
 	"gatehouse/store/command"
@@ -60,7 +62,7 @@ func (o *told) propose(t testing.TB, s *seat) uint64 {
 	case errors.Is(err, cluster.ErrUnavailable):
 		o.unknown = append(o.unknown, id)
 	default:
-		t.Errorf("%v, %v", a, err)
+		t.Errorf("unexpected answer %v, %v", a, err)
 	}
 	return 0
 }
@@ -102,9 +104,7 @@ func (o *told) check(t testing.TB, c *threeNodes) {
 // unavailable checks that do fails rather than succeeding or hanging.
 func unavailable(t testing.TB, what string, do func(context.Context) error) {
 	t.Helper()
-	if err := do(context.Background()); !errors.Is(err, cluster.ErrUnavailable) {
-		t.Errorf("%s: %v", what, err)
-	}
+	assert.ErrorIs(t, do(context.Background()), cluster.ErrUnavailable, what)
 }
 
 func write(s *seat, c *command.Command) func(context.Context) error {
@@ -279,9 +279,7 @@ func TestALostAnswer(t *testing.T) {
 		reached := leader.events(t)[id]
 		lost += reached
 		way.cut(peer.RPC)
-		if err := <-failed; !errors.Is(err, cluster.ErrUnavailable) {
-			t.Errorf("%v", err)
-		}
+		assert.ErrorIs(t, <-failed, cluster.ErrUnavailable)
 		way.gate(peer.RPC, true).open()
 		said.insist(t, from)
 		if n := leader.events(t)[id]; n < reached || n > 1 {

@@ -3,6 +3,8 @@ package cluster
 import (
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestPromises(t *testing.T) {
@@ -18,9 +20,7 @@ func TestPromises(t *testing.T) {
 	ok(t, p.save()) // closed
 	p, err = openPromiseStore(path)
 	ok(t, err)
-	if got := p.get("nod_a"); got != (promise{4, logPosition{4, 10}}) {
-		t.Errorf("%+v", got)
-	}
+	assert.Equal(t, promise{4, logPosition{4, 10}}, p.get("nod_a"), "get")
 
 	has := promise{5, logPosition{5, 100}}
 	for _, c := range []struct {

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cluster"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -195,8 +197,8 @@ func TestRecoverThatFails(t *testing.T) {
 		one.stopped(t, func(config cluster.Config) {
 			keep := t.TempDir()
 			err := cluster.Recover(config, cluster.Recovery{Voters: []string{one.id}, Keep: keep, Commands: commands})
-			if !errors.Is(err, broken) && !errors.Is(err, cluster.ErrHistory) {
-				t.Fatalf("%v", err)
+			if !errors.Is(err, broken) {
+				require.ErrorIs(t, err, cluster.ErrHistory)
 			}
 		})
 		if now := one.history(t); fmt.Sprint(now) != fmt.Sprint(before) {

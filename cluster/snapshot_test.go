@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/state"
 )
@@ -53,16 +55,16 @@ func TestSnapshots(t *testing.T) {
 	for name, dir := range map[string]string{"after a crash": crashed, "after closing": copyOf(t, n.dir)} {
 		again, err := enter(t, dir, false)
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s failed: %v", name, err)
 			continue
 		}
 		if i, h := again.state.Applied(); i != index || h != hash {
 			t.Errorf("%s: at %d, want %d", name, i, index)
 		}
 		again.propose(t, event("node.start"))
-		if found, err := again.state.Check(t.Context(), nil, nil); err != nil || len(found) > 0 {
-			t.Errorf("%s: %v, %v", name, found, err)
-		}
+		found, err := again.state.Check(t.Context(), nil, nil)
+		require.NoError(t, err, name)
+		assert.Empty(t, found, "%s: found", name)
 		ok(t, again.Close())
 	}
 
@@ -101,7 +103,7 @@ func TestSnapshots(t *testing.T) {
 		dir := copyOf(t, c.base)
 		c.damage(dir)
 		if again, err := enter(t, dir, c.found); !errors.Is(err, ErrHistory) && !(c.says == "" && err != nil) || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: %v; want ErrHistory with %q", c.name, err, c.says)
 			if err == nil {
 				ok(t, again.Close())
 			}

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // A stream that stalls mid-message is closed, which unblocks its reader. Raft does nothing else meanwhile.
@@ -29,9 +31,8 @@ func streamThatStalls(t *testing.T) {
 	}
 	ok(t, <-wrote)
 	started := time.Now()
-	if _, err := s.Read(b); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("%v", err)
-	}
+	_, err := s.Read(b)
+	assert.ErrorIs(t, err, os.ErrDeadlineExceeded)
 	if took := time.Since(started); took < stall {
 		t.Errorf("it gave up after %v", took)
 	}
@@ -72,9 +73,8 @@ func streamWaitsBetweenMessages(t *testing.T) {
 		}
 		ok(t, s.SetDeadline(at))
 		started := time.Now()
-		if _, err := s.Write(b); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := s.Write(b)
+		assert.ErrorIs(t, err, os.ErrDeadlineExceeded, name)
 		if took := time.Since(started); took < 9*stall/10 && name != "earlier" {
 			t.Errorf("%s: it gave up after %v", name, took)
 		}

@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
 	"gatehouse/cluster/pki"
@@ -174,9 +176,7 @@ func assemble(t testing.TB, c *threeNodes) *threeNodes {
 	} {
 		a, err := first.Propose(t.Context(), cmd)
 		must(t, err)
-		if a.Refusal != "" {
-			t.Fatal(a.Refusal)
-		}
+		require.Empty(t, a.Refusal, "Refusal")
 	}
 	for _, s := range c.nodes[1:] {
 		c.open(t, s, cluster.Join)
@@ -217,9 +217,7 @@ func (c *threeNodes) propose(t testing.TB, s *seat) *command.Answer {
 	t.Helper()
 	a, err := s.node.Propose(t.Context(), kilobyte())
 	must(t, err)
-	if a.Refusal != "" {
-		t.Fatal(a.Refusal)
-	}
+	require.Empty(t, a.Refusal, "Refusal")
 	return a
 }
 

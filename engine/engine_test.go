@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
@@ -116,9 +118,8 @@ func TestManyCallers(t *testing.T) {
 		t.Fatal(err)
 	}
 	similar, err := e.Faces.Compare(first.template, alone.template)
-	if err != nil || !similar.Match {
-		t.Fatalf("%+v, %v", similar, err)
-	}
+	require.NoError(t, err)
+	require.True(t, similar.Match, "similar.Match")
 	lone, err := read()
 	if err != nil || lone.MRZ == nil || !lone.MRZ.Valid {
 		t.Fatalf("the specimen reads as %+v, %v", lone, err)

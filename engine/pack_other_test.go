@@ -18,6 +18,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
@@ -289,9 +291,8 @@ func TestPackThatSaysTheWrongThing(t *testing.T) {
 				files[pack.ManifestFile] = regexp.MustCompile(`("face",\s*"layout":\s*)"nhwc"`).ReplaceAll(files[pack.ManifestFile], []byte(`$1"nchw"`))
 			}
 			_, err := look(t.Context(), openPack(t, asFile(t, files)).Faces, p)
-			if !errors.Is(err, c.want) || !strings.Contains(err.Error(), "test.recogniser") {
-				t.Errorf("%v", err)
-			}
+			assert.ErrorIs(t, err, c.want)
+			assert.ErrorContains(t, err, "test.recogniser")
 		})
 	}
 }

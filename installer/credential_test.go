@@ -2,18 +2,20 @@ package installer_test
 
 import (
 	"os"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/installer"
 )
 
 func TestUnitGroupsAreNamesOrNumbers(t *testing.T) {
-	if ids, err := installer.LookupGroups("root 4242\n"); err != nil || !slices.Equal(ids, []string{"0", "4242"}) {
-		t.Errorf("%q, %v", ids, err)
-	}
+	ids, err := installer.LookupGroups("root 4242\n")
+	require.NoError(t, err)
+	assert.Equal(t, []string{"0", "4242"}, ids, "ids")
 	if _, err := installer.LookupGroups("no-such-group"); err == nil || !strings.Contains(err.Error(), "no-such-group") {
 		t.Errorf("an unknown group: %v", err)
 	}

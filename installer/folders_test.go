@@ -8,6 +8,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/installer"
 )
 
@@ -46,9 +49,9 @@ func TestBackupFoldersAddUp(t *testing.T) {
 	}
 	for _, name := range []string{"backup", "tier"} {
 		st, err := os.Stat(i.Root + "/mnt/" + name)
-		if err != nil || st.Mode() != fs.ModeDir|fs.ModeSetgid|0o770 || st.Sys().(*syscall.Stat_t).Gid != 4242 {
-			t.Errorf("%s: %+v, %v", name, st, err)
-		}
+		require.NoError(t, err, name)
+		assert.Equal(t, fs.ModeDir|fs.ModeSetgid|0o770, st.Mode(), "%s: Mode", name)
+		assert.EqualValues(t, 4242, st.Sys().(*syscall.Stat_t).Gid, "%s: Sys.Gid", name)
 		wantLines(t, i.Root+"/etc/systemd/system/gatehouse.service.d/folder-mnt-"+name+".conf",
 			`ReadWritePaths="-/mnt/`+name+`"`, "SupplementaryGroups=4242", "UMask=0007")
 	}
@@ -78,9 +81,10 @@ func TestKeyFileOnAnotherMedium(t *testing.T) {
 		if err := install(t.Context(), i); err != nil {
 			t.Fatal(err)
 		}
-		if st, err := os.Stat(i.Root + dir); err != nil || int(st.Sys().(*syscall.Stat_t).Uid) != serviceID() || i.KeyFile != dir+"/key" {
-			t.Errorf("%s: %+v, %v", i.KeyFile, st, err)
-		}
+		st, err := os.Stat(i.Root + dir)
+		require.NoError(t, err, i.KeyFile)
+		assert.Equal(t, serviceID(), int(st.Sys().(*syscall.Stat_t).Uid), "%s: Sys.Uid", i.KeyFile)
+		assert.Equal(t, dir+"/key", i.KeyFile, "KeyFile")
 		wantLines(t, i.Root+"/etc/systemd/system/gatehouse.service.d/paths.conf", `ReadWritePaths="-`+dir+`"`)
 	}
 }
@@ -93,9 +97,9 @@ func TestPruneTimer(t *testing.T) {
 	wantLines(t, i.Root+"/etc/systemd/system/gatehouse-prune.service", "SupplementaryGroups=4242", "StandardInput=file:/etc/gatehouse/prune-credentials",
 		`backup prune "--from=https://s3.test/100%%$$" "--keys-from=/mnt/keys" "--store-credentials=-"`)
 	credentials := i.Root + "/etc/gatehouse/prune-credentials"
-	if st, err := os.Stat(credentials); err != nil || st.Mode() != 0o600 {
-		t.Errorf("%+v, %v", st, err)
-	}
+	st, err := os.Stat(credentials)
+	require.NoError(t, err)
+	assert.EqualValues(t, 0o600, st.Mode(), "Mode")
 	if _, err := i.Steps(); err == nil {
 		t.Error("a node would be installed beside credentials that can delete the backup")
 	}

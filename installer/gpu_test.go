@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/installer"
 )
 
@@ -43,9 +46,8 @@ func TestGPUIsAddedAndRemoved(t *testing.T) {
 	has(false)
 	addGPU(t, i)
 	has(true)
-	if b, err := os.ReadFile(i.Root + installer.CUDAPack); string(b) != "libraries" {
-		t.Errorf("%q, %v", b, err)
-	}
+	b, err := os.ReadFile(i.Root + installer.CUDAPack)
+	assert.Equal(t, "libraries", string(b), "ReadFile: %v", err)
 	if again := runSteps(t, i); len(again) > 0 {
 		t.Errorf("again: %q", again)
 	}
@@ -56,7 +58,7 @@ func TestGPUIsAddedAndRemoved(t *testing.T) {
 	i.GPU, i.NewConfig = installer.GPUSetup{RemovePacks: true}, "device: cpu\n"
 	runSteps(t, i)
 	has(false)
-	b, _ := os.ReadFile(i.Root + installer.ConfigFile)
+	b, _ = os.ReadFile(i.Root + installer.ConfigFile)
 	if st, err := os.Stat(i.Root + installer.ConfigFile); err != nil || st.Mode() != 0o640 || string(b) != i.NewConfig {
 		t.Errorf("the configuration: %q, %v, %v", b, st, err)
 	}
@@ -76,9 +78,8 @@ func TestGPUNeedsThePackOfTheCurrentRelease(t *testing.T) {
 	i := image(t)
 	runSteps(t, i)
 	i.Version, i.GPU = "2.0.0", installer.GPUSetup{Access: true, NeedsPack: true, Pack: i.Program}
-	if _, err := i.Steps(); err == nil || !strings.Contains(err.Error(), "runs release 1.0.0") {
-		t.Error(err)
-	}
+	_, err := i.Steps()
+	assert.ErrorContains(t, err, "runs release 1.0.0")
 }
 
 func TestSystemdAcceptsTheGPUUnits(t *testing.T) {
@@ -92,9 +93,9 @@ func TestSystemdAcceptsTheGPUUnits(t *testing.T) {
 	save(t, i.Root, "etc/systemd/system/gatehouse.service", strings.Replace(installer.Unit, "/opt/gatehouse/current/bin/gatehouse", "/usr/bin/env", 1))
 	dir := i.Root + "/etc/systemd/system/"
 	out, err := exec.Command(analyze, "verify", "--man=no", dir+"gatehouse.service", dir+"gatehouse-gpu.service").CombinedOutput()
-	if err != nil || strings.Contains(string(out), "gatehouse") { // an unknown key is only a warning
-		t.Errorf("%v: %s", err, out)
-	}
+	// an unknown key is only a warning
+	require.NoError(t, err, "%s", out)
+	assert.NotContains(t, string(out), "gatehouse")
 }
 
 func TestChecksOfTheGPUs(t *testing.T) {

@@ -15,6 +15,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/installer"
 	"gatehouse/store/keys"
 )
@@ -62,9 +65,7 @@ func steps(t *testing.T, all []installer.Step, err error) (said []string) {
 		t.Fatal(err)
 	}
 	for _, s := range all {
-		if err := s.Do(t.Context()); err != nil {
-			t.Fatalf("%s: %v", s.What, err)
-		}
+		require.NoError(t, s.Do(t.Context()), s.What)
 		said = append(said, s.What)
 	}
 	return said
@@ -165,17 +166,17 @@ func TestANodeThatIsThere(t *testing.T) {
 	}
 	remembers("/home/anna/data.seal")
 	n, err := i.ReadNode(installer.Data)
-	if err != nil || n.Name != "server-1" || i.MovedKeyFile(n, installer.Data) != installer.Data+".seal" {
-		t.Errorf("%+v, %v", n, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, "server-1", n.Name, "Name")
+	assert.Equal(t, installer.Data+".seal", i.MovedKeyFile(n, installer.Data), "MovedKeyFile")
 	save(t, i.Root, "home/anna/data.seal", "")
 	if _, err := i.Steps(); !errors.Is(err, installer.ErrHome) {
 		t.Errorf("its key file is in a home directory: %v", err)
 	}
 	remembers(installer.Data + ".seal")
-	if n, err = i.ReadNode(installer.Data); err != nil || i.MovedKeyFile(n, installer.Data) != "" {
-		t.Errorf("%+v, %v", n, err)
-	}
+	n, err = i.ReadNode(installer.Data)
+	require.NoError(t, err)
+	assert.Empty(t, i.MovedKeyFile(n, installer.Data), "MovedKeyFile")
 	all, err := i.Steps()
 	steps(t, all, err)
 	if b, err := os.ReadFile(i.Root + "/etc/systemd/system/gatehouse.service.d/paths.conf"); err != nil ||
@@ -183,9 +184,9 @@ func TestANodeThatIsThere(t *testing.T) {
 		t.Errorf("the key file cannot get a new secret: %q, %v", b, err)
 	}
 	for _, path := range []string{dir + "/seal.json", dir + ".seal"} {
-		if st, err := os.Stat(path); err != nil || int(st.Sys().(*syscall.Stat_t).Uid) != serviceID() {
-			t.Errorf("%s: %v, %v", path, st, err)
-		}
+		st, err := os.Stat(path)
+		require.NoError(t, err, path)
+		assert.Equal(t, serviceID(), int(st.Sys().(*syscall.Stat_t).Uid), "%s: Sys.Uid", path)
 	}
 	all, err = i.Steps()
 	if again := steps(t, all, err); len(again) > 0 {
@@ -201,9 +202,8 @@ func TestDataElsewhere(t *testing.T) {
 	steps(t, all, err)
 	const dropIn = "etc/systemd/system/gatehouse.service.d/paths.conf"
 	b, err := os.ReadFile(filepath.Join(i.Root, dropIn))
-	if err != nil || !strings.Contains(string(b), `ReadWritePaths="-/srv/bank data" "-/srv/siem"`+"\n") {
-		t.Errorf("%q, %v", b, err)
-	}
+	require.NoError(t, err)
+	assert.Contains(t, string(b), `ReadWritePaths="-/srv/bank data" "-/srv/siem"`+"\n")
 	i.Data, i.Writes = installer.Data, nil
 	all, err = i.Steps()
 	steps(t, all, err)
@@ -219,9 +219,7 @@ func TestExposureOfTheUnit(t *testing.T) {
 	}
 	// The threshold is 1.5; it counts in tenths.
 	out, err := exec.Command(analyze, "security", "--offline=true", "--threshold=15", "--no-pager", "gatehouse.service").CombinedOutput()
-	if err != nil {
-		t.Errorf("%v: %s", err, out)
-	}
+	assert.NoError(t, err, "%s", out)
 }
 
 // Hardened servers have a umask that would hide the program from the service.
@@ -233,9 +231,9 @@ func TestStrictUmask(t *testing.T) {
 	steps(t, all, err)
 	for _, path := range []string{i.Binary(i.Version), i.Root + installer.ConfigFile, i.Root + "/srv/bank"} {
 		for ; path != i.Root && path != i.Root+"/etc"; path = filepath.Dir(path) {
-			if st, err := os.Stat(path); err != nil || st.Mode()&0o004 == 0 {
-				t.Errorf("%s: %v, %v", path, st, err)
-			}
+			st, err := os.Stat(path)
+			require.NoError(t, err, path)
+			assert.NotZero(t, st.Mode()&0o004, "%s: Mode & 0o004", path)
 		}
 	}
 }
@@ -244,7 +242,6 @@ func TestForwardingToAnothersDirectory(t *testing.T) {
 	i := image(t)
 	i.Writes = []string{"/srv/siem"}
 	save(t, i.Root, "srv/siem/other.log", "")
-	if _, err := i.Steps(); !errors.Is(err, installer.ErrWrongOwner) {
-		t.Error(err)
-	}
+	_, err := i.Steps()
+	assert.ErrorIs(t, err, installer.ErrWrongOwner)
 }

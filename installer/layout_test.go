@@ -10,6 +10,9 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/installer"
 )
 
@@ -47,9 +50,9 @@ func TestReleasesLieSideBySide(t *testing.T) {
 		t.Fatal(err)
 	}
 	running("1.0.0", "1.1.0")
-	if st, err := os.Stat(l.Binary("1.0.0")); err != nil || st.Mode().Perm() != 0o755 {
-		t.Errorf("%v, %v", st, err)
-	}
+	st, err := os.Stat(l.Binary("1.0.0"))
+	require.NoError(t, err)
+	assert.EqualValues(t, 0o755, st.Mode().Perm(), "Perm")
 }
 
 func TestAReleaseIsPlacedWholeOrNotAtAll(t *testing.T) {

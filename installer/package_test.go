@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/installer"
 )
 
@@ -56,9 +59,9 @@ func TestPackage(t *testing.T) {
 		root + "/usr/share/man/man1/gatehouse.1.gz", root + "/usr/share/man/man1/gatehouse-backup-verify.1.gz",
 		root + "/usr/share/bash-completion/completions/gatehouse", root + "/usr/share/zsh/vendor-completions/_gatehouse",
 		root + "/usr/share/fish/vendor_completions.d/gatehouse.fish"} {
-		if st, err := os.Stat(file); err != nil || st.Size() == 0 {
-			t.Errorf("%s: %v", file, err)
-		}
+		st, err := os.Stat(file)
+		require.NoError(t, err, file)
+		assert.NotZero(t, st.Size(), "%s: Size", file)
 	}
 
 	// The package does not replace another running release.

@@ -11,6 +11,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/installer"
 )
 
@@ -50,9 +53,7 @@ func TestFailedRestoreLeavesTheServiceDisabled(t *testing.T) {
 		t.Fatal(err)
 	}
 	i.Restore = &installer.Restore{Run: func(context.Context, *syscall.Credential) error { return broken }}
-	if err := install(t.Context(), i); !errors.Is(err, broken) {
-		t.Fatal(err)
-	}
+	require.ErrorIs(t, install(t.Context(), i), broken)
 	if _, err := os.Lstat(i.Root + atBoot); err == nil {
 		t.Error("the next boot would found an empty cluster")
 	}
@@ -76,9 +77,8 @@ func TestFailedRestoreLeavesTheServiceDisabled(t *testing.T) {
 	err := install(t.Context(), i)
 	b, _ := os.ReadFile(i.Root + backupDropIn)
 	want := "[Unit]\n" + `RequiresMountsFor="/mnt/100%% backup" "/mnt/keys"` + "\n\n[Service]\n" + `ReadWritePaths="-/mnt/100%% backup" "-/mnt/keys"` + "\n"
-	if err != nil || !strings.HasSuffix(string(b), want) {
-		t.Errorf("%q, %v", b, err)
-	}
+	require.NoError(t, err)
+	assert.True(t, strings.HasSuffix(string(b), want), "end of ReadFile: %q", b)
 }
 
 func TestRestoreOfACopyFromASharedFolder(t *testing.T) {
@@ -102,9 +102,8 @@ func TestRestoreOfACopyFromASharedFolder(t *testing.T) {
 	}
 	b, err := os.ReadFile(i.Root + backupDropIn)
 	want := fmt.Sprintf("[Service]\nReadOnlyPaths=\"-/mnt/backup\"\nSupplementaryGroups=%d\nUMask=0007\n", gid)
-	if err != nil || !strings.HasSuffix(string(b), want) {
-		t.Errorf("%q, %v", b, err)
-	}
+	require.NoError(t, err)
+	assert.True(t, strings.HasSuffix(string(b), want), "end of ReadFile: %q", b)
 }
 
 func TestRestoreRefusesFoldersThatTheServiceCannotUse(t *testing.T) {
@@ -113,8 +112,7 @@ func TestRestoreRefusesFoldersThatTheServiceCannotUse(t *testing.T) {
 	} {
 		i := restoring(t)
 		i.Restore.Folders = []string{dir}
-		if _, err := i.Steps(); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", dir, err)
-		}
+		_, err := i.Steps()
+		assert.ErrorContains(t, err, want, "%q", dir)
 	}
 }

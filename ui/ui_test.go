@@ -72,7 +72,7 @@ func TestPages(t *testing.T) {
 			}
 			var b bytes.Buffer
 			if err := u.Render(&b, s, p); err != nil {
-				t.Errorf("%s: %v", p.template(), err)
+				t.Errorf("rendering %s: %v", p.template(), err)
 				continue
 			}
 			page := b.String()

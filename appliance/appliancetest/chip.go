@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"
 	"gatehouse/engine/document/mrz"
@@ -37,23 +39,17 @@ func issueChip(t testing.TB, issuer *testissuer.Issuer, sample string) chip.File
 	t.Helper()
 	portrait := specimens.get("chip portrait "+sample, func() []byte {
 		var b bytes.Buffer
-		if err := specimen.WriteJPEG(&b, Portrait(t, sample).FitWithin(480), 85); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, specimen.WriteJPEG(&b, Portrait(t, sample).FitWithin(480), 85))
 		return b.Bytes()
 	})
 	lines := specimens.get("chip MRZ", func() []byte {
 		s, err := specimen.Draw(specimen.Options{Format: mrz.TD3, Seed: passportSeed, Portrait: Portrait(t, "samples/obama.jpg"), Today: issueDay(),
 			Font: enginetest.Asset(t, "OCRB.otf")})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return []byte(strings.Join(s.Lines, "\n"))
 	})
 	files, err := issuer.Issue(testissuer.Document{MRZ: strings.Fields(string(lines)), Portrait: portrait})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return files
 }
 
@@ -64,18 +60,14 @@ func Answered(t testing.TB, files chip.Files, nonce string) chip.Files {
 	if err == nil {
 		files.Response, err = testIssuer(t).Answer(files, challenge)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return files
 }
 
 func testIssuer(t testing.TB) *testissuer.Issuer {
 	t.Helper()
 	issuer, err := testissuer.New(testissuer.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return issuer
 }
 

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/access"
 )
 
@@ -46,9 +48,7 @@ type Response struct {
 // JSON decodes the body.
 func (a *Response) JSON(t testing.TB, into any) {
 	t.Helper()
-	if err := json.Unmarshal(a.Body, into); err != nil {
-		t.Fatalf("%d %.300s: %v", a.Status, a.Body, err)
-	}
+	require.NoError(t, json.Unmarshal(a.Body, into), "%d %.300s", a.Status, a.Body)
 }
 
 // Text returns the body's field at a dotted path, or "" if it is absent.
@@ -70,9 +70,7 @@ func (a *Response) Text(t testing.TB, path string) string {
 func (a *Response) Number(t testing.TB, path string) float64 {
 	t.Helper()
 	n, err := strconv.ParseFloat(a.Text(t, path), 64)
-	if err != nil {
-		t.Fatalf("%s: %v: %.300s", path, err, a.Body)
-	}
+	require.NoError(t, err, "%s: %.300s", path, a.Body)
 	return n
 }
 
@@ -132,9 +130,7 @@ func Form(t testing.TB, parts ...Part) *Body {
 	t.Helper()
 	var b bytes.Buffer
 	w := multipart.NewWriter(&b)
-	if err := w.SetBoundary("the-boundary-of-the-test"); err != nil { // the same bytes each time
-		t.Fatal(err)
-	}
+	require.NoError(t, w.SetBoundary("the-boundary-of-the-test")) // the same bytes each time
 	for _, p := range parts {
 		h := textproto.MIMEHeader{"Content-Disposition": {fmt.Sprintf("form-data; name=%q; filename=x", p.Name)}}
 		if p.Kind != "" {
@@ -144,13 +140,9 @@ func Form(t testing.TB, parts ...Part) *Body {
 		if err == nil {
 			_, err = out.Write(p.Bytes)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, w.Close())
 	return &Body{w.FormDataContentType(), b.Bytes()}
 }
 
@@ -163,9 +155,7 @@ func (c *Client) Do(t testing.TB, method, path string, body *Body, headers ...st
 	t.Helper()
 	r := c.Request(t, method, path, body, headers...)
 	a, err := c.Send(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if c.Released {
 		c.node.released.check(t, r, a)
 	} else {
@@ -210,9 +200,7 @@ func (c *Client) Request(t testing.TB, method, path string, body *Body, headers 
 		content = bytes.NewReader(body.Bytes)
 	}
 	r, err := http.NewRequestWithContext(t.Context(), method, "https://"+c.node.Address()+path, content)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if body != nil {
 		r.Header.Set("Content-Type", body.Kind)
 	}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/offline"
 	"gatehouse/store/testport"
@@ -65,9 +67,8 @@ func (c *Cluster) JoinWith(t testing.TB, name, invitation string) *Node {
 	peer, data := testport.Reserve(t), filepath.Join(t.TempDir(), "data")
 	home := c.Nodes[0].Home
 	token := home.Admin.Do(t, "POST", "/v1/cluster/invitations", JSON(invitation)).Want(t, 201).Text(t, "token")
-	if _, err := offline.Join(t.Context(), offline.JoinOptions{Data: data, Token: token, Peer: peer, Name: name, Version: "test"}); err != nil {
-		t.Fatal(err)
-	}
+	_, err := offline.Join(t.Context(), offline.JoinOptions{Data: data, Token: token, Peer: peer, Name: name, Version: "test"})
+	require.NoError(t, err)
 	n := Open(t, append(c.nodeOptions(peer), func(n *Node) { n.Data, n.config.Data = data, data })...)
 	n.Home = &Tenant{ID: home.ID, Admin: n.At(home.Admin), keys: map[string]*Client{}}
 	n.Serving(t)
@@ -148,13 +149,9 @@ func (c *Cluster) Followers(t testing.TB) (all []*Node) {
 func (n *Node) ID(t testing.TB) string {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(n.Data, "node.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var f struct{ Node string }
-	if err := json.Unmarshal(b, &f); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, json.Unmarshal(b, &f))
 	return f.Node
 }
 
@@ -177,9 +174,7 @@ func (n *Node) Serving(t testing.TB) {
 // Stop shuts a node down gracefully. StartAgain restarts it.
 func (c *Cluster) Stop(t testing.TB, n *Node) {
 	t.Helper()
-	if err := c.Ended(n); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.Ended(n))
 }
 
 // Ended stops a node. If the node had already exited, it returns the cause.

@@ -14,6 +14,8 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 	"github.com/getkin/kin-openapi/openapi3filter"
 	"github.com/getkin/kin-openapi/routers"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api/released"
 	"gatehouse/engine/picture/format"
@@ -30,9 +32,7 @@ type contract struct {
 func Description(t testing.TB) *openapi3.T {
 	t.Helper()
 	dir, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for {
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
 			break
@@ -44,9 +44,7 @@ func Description(t testing.TB) *openapi3.T {
 		dir = parent
 	}
 	doc, err := openapi3.NewLoader().LoadFromFile(filepath.Join(dir, "appliance", "api", "openapi.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return doc
 }
 
@@ -88,9 +86,7 @@ func describe(t testing.TB) *contract {
 func Released(t testing.TB) *openapi3.T {
 	t.Helper()
 	doc, err := openapi3.NewLoader().LoadFromData(released.Description)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return doc
 }
 
@@ -143,9 +139,8 @@ func (c *contract) check(t testing.TB, r *http.Request, a *Response) {
 		route.Operation.Responses.Status(a.Status) == nil {
 		t.Errorf("%s %s: the description does not name %d: %.300s", r.Method, r.URL, a.Status, a.Body)
 	}
-	if err := openapi3filter.ValidateResponse(context.Background(), in); err != nil {
-		t.Errorf("%s %s: %d %.300s: %v", r.Method, r.URL, a.Status, a.Body, err)
-	}
+	err := openapi3filter.ValidateResponse(context.Background(), in)
+	assert.NoError(t, err, "%s %s: %d, %.300s", r.Method, r.URL, a.Status, a.Body)
 	isProblem := a.Header.Get("Content-Type") == "application/problem+json"
 	if known := route.Operation.Responses.Status(a.Status); known == nil || isProblem && known.Value.Content["application/problem+json"] != nil {
 		c.checkProblem(t, r, a)
@@ -163,11 +158,9 @@ func (c *contract) checkProblem(t testing.TB, r *http.Request, a *Response) {
 	}
 	var v map[string]any
 	a.JSON(t, &v)
-	if err := c.doc.Components.Schemas["Problem"].Value.VisitJSON(v); err != nil {
-		t.Errorf("%s %s: %.300s: %v", r.Method, r.URL, a.Body, err)
-	}
-	if v["status"] != float64(a.Status) || v["request_id"] != a.Header.Get("X-Request-Id") || v["next"] == nil ||
-		!strings.HasPrefix(v["type"].(string), "urn:gatehouse:problem:") {
-		t.Errorf("%s %s: %d %.300s", r.Method, r.URL, a.Status, a.Body)
-	}
+	assert.NoError(t, c.doc.Components.Schemas["Problem"].Value.VisitJSON(v), "%s %s: %.300s", r.Method, r.URL, a.Body)
+	assert.Equal(t, float64(a.Status), v["status"], "%s %s: result[status]", r.Method, r.URL)
+	assert.Equal(t, a.Header.Get("X-Request-Id"), v["request_id"], "%s %s: result[request_id]", r.Method, r.URL)
+	require.NotNil(t, v["next"], "%s %s: result[next]", r.Method, r.URL)
+	assert.Regexp(t, `^urn:gatehouse:problem:`, v["type"].(string), "%s %s", r.Method, r.URL)
 }

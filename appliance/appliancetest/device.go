@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/capture/liveness"
 )
 
@@ -29,9 +31,7 @@ func (d *Device) Request(t testing.TB, method, url string, body *Body, headers .
 		body = &Body{}
 	}
 	r, err := http.NewRequestWithContext(t.Context(), method, url, bytes.NewReader(body.Bytes))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if body.Kind != "" {
 		r.Header.Set("Content-Type", body.Kind)
 	}
@@ -49,14 +49,10 @@ func (d *Device) Request(t testing.TB, method, url string, body *Body, headers .
 func (d *Device) Do(t testing.TB, method, url string, body *Body, headers ...string) *Response {
 	t.Helper()
 	a, err := d.HTTP.Do(d.Request(t, method, url, body, headers...))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer a.Body.Close()
 	text, err := io.ReadAll(a.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return &Response{a.StatusCode, a.Header, text}
 }
 

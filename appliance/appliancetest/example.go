@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
@@ -89,17 +90,13 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = JSON(`{}`)
 	case "enableBackup":
 		secret, err := backup.NewSecret(rand.Reader)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		body = JSON(map[string]string{"target": t.TempDir(), "keys_target": t.TempDir(), "secret": secret.Text()})
 	case "enableTier":
 		body = JSON(map[string]any{"target": t.TempDir(), "after_days": 30})
 	case "changeBackupSecret":
 		secret, err := backup.NewSecret(rand.Reader)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		body = JSON(map[string]string{"secret": secret.Text()})
 	case "changeRules", "tryRules":
 		body = JSON(`{"document":"{format: 1, name: bank, version: 1, extends: default}"}`)
@@ -109,9 +106,7 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = JSON(`{"change":0,"approve":true}`)
 	case "changeTrust":
 		issuer, err := testissuer.New(testissuer.Options{Country: "DE", Seed: rand.Text()}) // a known CSCA would propose nothing
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		body = Form(t, Part{Name: "file", Bytes: issuer.CSCA.Raw})
 	case "approveTrust":
 		body = JSON(`{"version":"lst_01J9ZQ3V7K8M2N4P6R8T0V2X4Z","approve":true}`)
@@ -173,9 +168,7 @@ var parsedDescription = sync.OnceValues(func() (*openapi3.T, error) { return ope
 func described(t testing.TB, r access.Route) (body *Body, headers []string) {
 	t.Helper()
 	doc, err := parsedDescription()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	op := doc.Paths.Value(r.Path).GetOperation(r.Method)
 	if p := op.Parameters.GetByInAndName("header", "Purpose"); p != nil && p.Required {
 		headers = []string{"Purpose: review"}
@@ -284,13 +277,9 @@ func UnknownIDs() map[string]string {
 func Witness(t testing.TB) *trust.Witness {
 	t.Helper()
 	skey, _, err := trust.NewWitness("witness.test/one", rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	w, err := trust.ParseWitness(skey)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return w
 }
 
@@ -298,9 +287,7 @@ func Witness(t testing.TB) *trust.Witness {
 func (c *Client) Cosigned(t testing.TB, w *trust.Witness, log string) string {
 	t.Helper()
 	b, err := w.Cosign(c.Do(t, "GET", "/v1/audit/checkpoint?log="+log, nil).Want(t, 200).Body, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return string(b)
 }
 

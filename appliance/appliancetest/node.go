@@ -14,10 +14,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/base/egress/egresstest"
@@ -109,9 +111,7 @@ func confined(c appliance.Config) appliance.Config {
 func (n *Node) run(t testing.TB) {
 	t.Helper()
 	node, err := appliance.New(confined(n.config))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	if err := node.Open(ctx); err != nil {
 		cancel()
@@ -136,21 +136,17 @@ func (n *Node) run(t testing.TB) {
 }
 
 func (n *Node) end(t testing.TB) {
-	if err := n.stop(); err != nil {
-		t.Error(err)
-	}
-	if log := n.Log(); strings.Contains(log, "panicked") || strings.Contains(log, "panic serving") {
-		t.Errorf("a handler panicked:\n%s", log)
-	}
+	assert.NoError(t, n.stop())
+	log := n.Log()
+	assert.NotContains(t, log, "panicked", "a handler panicked")
+	assert.NotContains(t, log, "panic serving", "a handler panicked")
 }
 
 // Restart stops the node gracefully and starts it again on another port. If meanwhile is not nil, it runs in
 // between.
 func (n *Node) Restart(t testing.TB, meanwhile func()) {
 	t.Helper()
-	if err := n.stop(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.stop())
 	if meanwhile != nil {
 		meanwhile()
 	}
@@ -182,9 +178,7 @@ func (n *Node) Change(by func(*appliance.Config)) { by(&n.config) }
 // LoseKeyFile removes the first slot's key file.
 func (n *Node) LoseKeyFile(t testing.TB) {
 	t.Helper()
-	if err := os.Remove(n.Data + ".seal"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(n.Data+".seal"))
 }
 
 // Address returns the API's listen address.
@@ -203,17 +197,13 @@ func (n *Node) Log() string { return n.log.String() }
 func (n *Node) Certificate(t testing.TB) *x509.Certificate {
 	t.Helper()
 	b, err := os.ReadFile(n.node.CertificateFile())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	block, _ := pem.Decode(b)
 	if block == nil {
 		t.Fatal("the node's certificate is no PEM")
 	}
 	c, err := x509.ParseCertificate(block.Bytes)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return c
 }
 

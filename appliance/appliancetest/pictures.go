@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
@@ -40,9 +42,7 @@ func Evidence(t testing.TB) Pictures {
 func Portrait(t testing.TB, asset string) *picture.Picture {
 	t.Helper()
 	p, err := engine.Decode(context.Background(), enginetest.Asset(t, asset))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return p
 }
 
@@ -60,14 +60,10 @@ func PassportOf(t testing.TB, sample string, seed uint64) []byte {
 func Passport(t testing.TB, portrait *picture.Picture, seed uint64) []byte {
 	t.Helper()
 	s, err := specimen.Draw(specimen.Options{Format: mrz.TD3, Seed: seed, Portrait: portrait, Today: issueDay(), Font: enginetest.Asset(t, "OCRB.otf")})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	const width = 900 // as scanned at 180 dpi
 	var b bytes.Buffer
-	if err := specimen.WriteJPEG(&b, s.Image.Resize(width, width*s.Image.Height/s.Image.Width), 92); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, specimen.WriteJPEG(&b, s.Image.Resize(width, width*s.Image.Height/s.Image.Width), 92))
 	return b.Bytes()
 }
 
@@ -132,13 +128,9 @@ func drawOutcome(t testing.TB, name string) []byte {
 		t.Fatalf("there is no outcome %s", name)
 	}
 	p, err := all[i].Draw(enginetest.Asset(t, "OCRB.otf"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var b bytes.Buffer
-	if err := specimen.WriteJPEG(&b, p, 90); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, specimen.WriteJPEG(&b, p, 90))
 	return b.Bytes()
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 	"google.golang.org/protobuf/proto"
 
@@ -26,9 +27,7 @@ func EmptyExport(t testing.TB, tenant string) *Body {
 	t.Helper()
 	origin := "clu_other/" + tenant + "/e1"
 	secret, public, err := note.GenerateKey(rand.Reader, origin)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var out bytes.Buffer
 	signer, err1 := note.NewSigner(secret)
 	w, err2 := tenantfile.NewWriter(&out, tenantfile.Manifest{ID: "req_1", Cluster: "clu_other", Tenant: tenant, Name: tenant, Origin: origin,
@@ -38,15 +37,11 @@ func EmptyExport(t testing.TB, tenant string) *Body {
 	client := &command.Client{Id: id.New(id.Client, time.Now(), rand.Reader), Tenant: tenant, Name: "administrator"}
 	own, err3 := proto.Marshal(&command.Tenant{Id: tenant, Name: tenant, CreatedNs: time.Now().UnixNano()})
 	row, err4 := proto.Marshal(client)
-	if err := errors.Join(err1, err2, err3, err4); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(err1, err2, err3, err4))
 	err1 = w.Row(tenantfile.Row{Table: "tenants", Key: []byte(tenant), Value: own})
 	err2 = w.Row(tenantfile.Row{Table: "clients", Key: []byte(tenant + "\x00" + client.Id), Value: row})
 	_, err3 = w.Finish(func(text string) ([]byte, error) { return note.Sign(&note.Note{Text: text}, signer) })
-	if err := errors.Join(err1, err2, err3); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(err1, err2, err3))
 	return &Body{Kind: "application/octet-stream", Bytes: out.Bytes()}
 }
 

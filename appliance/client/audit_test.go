@@ -8,6 +8,9 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/store/audit"
@@ -30,9 +33,9 @@ func TestExportAudit(t *testing.T) {
 		t.Errorf("%d bytes, told of %d of %d: %v", got.Len(), done, total, err)
 	}
 	c := n.received()[0]
-	if c.header.Get("Purpose") != "audit" || string(c.body) != `{"from":17,"nonce":"the auditor's"}` || c.header.Get("Idempotency-Key") != "" {
-		t.Errorf("%+v %s", c.header, c.body)
-	}
+	assert.Equal(t, "audit", c.header.Get("Purpose"), "Purpose")
+	assert.Equal(t, `{"from":17,"nonce":"the auditor's"}`, string(c.body), "body")
+	assert.Empty(t, c.header.Get("Idempotency-Key"), "Idempotency-Key")
 	full := errors.New("no room")
 	if err := n.client(t).ExportAudit(t.Context(), api.AuditRange{}, "", refusing{full}, nil); !errors.Is(err, full) {
 		t.Errorf("where it cannot be written: %v", err)
@@ -70,9 +73,10 @@ func TestExportIsCutOff(t *testing.T) {
 	}
 	n := start(t, problem(http.StatusConflict))
 	var p *client.Problem
-	if err := n.client(t).ExportAudit(t.Context(), api.AuditRange{}, "", io.Discard, nil); !errors.As(err, &p) || p.Status != 409 || len(n.received()) != 1 {
-		t.Errorf("%v", err)
-	}
+	err := n.client(t).ExportAudit(t.Context(), api.AuditRange{}, "", io.Discard, nil)
+	require.ErrorAs(t, err, &p)
+	assert.Equal(t, 409, p.Status, "Status")
+	assert.Len(t, n.received(), 1, "received")
 }
 
 // The longest checkpoint that a node makes is read.

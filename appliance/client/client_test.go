@@ -17,10 +17,12 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -42,9 +44,9 @@ func TestNewRefuses(t *testing.T) {
 		{"no CA", client.Config{Server: "https://127.0.0.1:8443"}},
 		{"no PEM", client.Config{Server: "https://127.0.0.1:8443", CA: []byte("x")}},
 	} {
-		if _, err := client.New(c.config); !errors.Is(err, client.ErrConfig) || strings.Contains(err.Error(), key) {
-			t.Errorf("%s: %v", c.name, err)
-		}
+		_, err := client.New(c.config)
+		assert.ErrorIs(t, err, client.ErrConfig, c.name)
+		assert.NotContains(t, err.Error(), key, c.name)
 	}
 }
 
@@ -87,14 +89,14 @@ func TestRequests(t *testing.T) {
 	} {
 		n := start(t, ok("{}"))
 		if err := do(n.client(t)); err != nil {
-			t.Errorf("%s: %v", want, err)
+			t.Errorf("%s failed: %v", want, err)
 			continue
 		}
 		got := n.received()[0]
-		if got.method+" "+got.uri != want || got.proto != "HTTP/2.0" || got.header.Get("Authorization") != "Bearer "+key ||
-			got.header.Get("Idempotency-Key") != "" {
-			t.Errorf("%s: %+v", want, got)
-		}
+		assert.Equal(t, want, got.method+" "+got.uri, "method +   + uri")
+		assert.Equal(t, "HTTP/2.0", got.proto, "%s: proto", want)
+		assert.Equal(t, "Bearer "+key, got.header.Get("Authorization"), "%s: Authorization", want)
+		assert.Empty(t, got.header.Get("Idempotency-Key"), "%s: Idempotency-Key", want)
 	}
 }
 
@@ -126,14 +128,13 @@ func TestPostsCarryAnIdempotencyKey(t *testing.T) {
 		n := start(t, ok("{}"))
 		c := n.client(t)
 		if err := errors.Join(do(c, "mine"), do(c, ""), do(c, "")); err != nil {
-			t.Errorf("%s: %v", want, err)
+			t.Errorf("%s failed: %v", want, err)
 			continue
 		}
 		var keys []string
 		for _, got := range n.received() {
-			if got.method != http.MethodPost || got.uri != want {
-				t.Errorf("%s: %s %s", want, got.method, got.uri)
-			}
+			assert.Equal(t, http.MethodPost, got.method, "%s: method", want)
+			assert.Equal(t, want, got.uri, "uri")
 			keys = append(keys, got.header.Get("Idempotency-Key"))
 		}
 		if keys[0] != "mine" || len(keys[1]) < 20 || keys[1] == keys[2] {
@@ -155,9 +156,8 @@ func TestUpload(t *testing.T) {
 		}
 	}
 	for _, content := range []string{"", "GIF89a........", "<svg/>"} {
-		if _, err := client.NewPicture(strings.NewReader(content), int64(len(content))); !errors.Is(err, client.ErrPicture) {
-			t.Errorf("%q: %v", content, err)
-		}
+		_, err := client.NewPicture(strings.NewReader(content), int64(len(content)))
+		assert.ErrorIs(t, err, client.ErrPicture, "%q", content)
 	}
 	if _, err := client.NewPicture(bytes.NewReader(jpeg), 100<<20+1); !errors.Is(err, client.ErrPicture) {
 		t.Errorf("too large: %v", err)
@@ -169,9 +169,8 @@ func TestVerificationForm(t *testing.T) {
 	v := client.Verification{Session: api.SessionRequest{Kind: "identity"}, DocumentFront: picture(t, png),
 		DocumentBack: picture(t, webp), Selfie: picture(t, jpeg)}
 	s, err := n.client(t).Verify(t.Context(), "k", 10*time.Second, v)
-	if err != nil || s.Id != "ses_1" {
-		t.Fatal(s, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, "ses_1", s.Id, "Id")
 	calls := n.received()
 	if len(calls) != 2 || !bytes.Equal(calls[0].body, calls[1].body) || calls[0].header.Get("Content-Type") != calls[1].header.Get("Content-Type") {
 		t.Fatalf("%d calls, or they differ", len(calls))
@@ -204,9 +203,9 @@ func TestPurpose(t *testing.T) {
 	c := n.client(t)
 	var b bytes.Buffer
 	kind, err := c.Evidence(t.Context(), "ses_1", "selfie", "review", &b)
-	if err != nil || kind != "image/jpeg" || !bytes.Equal(b.Bytes(), jpeg) {
-		t.Fatal(kind, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, "image/jpeg", kind, "kind")
+	require.Equal(t, jpeg, b.Bytes(), "Buffer")
 	if _, err := c.Result(t.Context(), "ses_1", "legal"); err != nil {
 		t.Fatal(err)
 	}
@@ -227,21 +226,17 @@ func TestNumbersAreExact(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := page.Events[0]["index"]; got != any(json.Number("9007199254740993")) {
-		t.Errorf("%v (%T)", got, got)
-	}
+	got := page.Events[0]["index"]
+	assert.Equal(t, any(json.Number("9007199254740993")), got, "page.Events[0][index]")
 }
 
 func TestNoPathIsClimbed(t *testing.T) {
 	n := start(t, ok("{}"))
 	for _, id := range []string{"", ".", ".."} {
-		if _, err := n.client(t).Session(t.Context(), id, 0); !errors.Is(err, client.ErrName) {
-			t.Errorf("%q: %v", id, err)
-		}
+		_, err := n.client(t).Session(t.Context(), id, 0)
+		assert.ErrorIs(t, err, client.ErrName, "%q", id)
 	}
-	if got := n.received(); len(got) != 0 {
-		t.Errorf("%+v", got)
-	}
+	assert.Empty(t, n.received(), "received")
 }
 
 // selfSigned returns a self-signed certificate.
@@ -285,8 +280,10 @@ func TestTrust(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := node.Status(t.Context()); !errors.Is(err, c.want) || err != nil && strings.Contains(err.Error(), key) {
-			t.Errorf("%s: %v", c.name, err)
+		_, err = node.Status(t.Context())
+		assert.ErrorIs(t, err, c.want, c.name)
+		if err != nil {
+			assert.NotContains(t, err.Error(), key, c.name)
 		}
 	}
 }
@@ -326,14 +323,11 @@ func TestProblem(t *testing.T) {
 	n := start(t, problem(422, "Retry-After", "7"))
 	_, err := n.client(t).Status(t.Context())
 	var p *client.Problem
-	if !errors.As(err, &p) {
-		t.Fatal(err)
-	}
+	require.ErrorAs(t, err, &p)
 	want := client.Problem{Status: 422, Type: "urn:gatehouse:problem:x", Title: "X", Detail: "what went wrong", Field: "name",
 		Limit: "128", Next: "do this", RequestID: "req_1", RetryAfter: 7 * time.Second}
-	if !reflect.DeepEqual(*p, want) || p.Error() != "what went wrong (limit: 128); do this (req_1)" {
-		t.Errorf("%+v: %v", *p, p)
-	}
+	assert.Equal(t, want, *p, "Problem")
+	assert.Equal(t, "what went wrong (limit: 128); do this (req_1)", p.Error(), "%+v: Problem", *p)
 }
 
 func TestAnswersThatAreNone(t *testing.T) {
@@ -349,10 +343,9 @@ func TestAnswersThatAreNone(t *testing.T) {
 		{"cut JSON", ok(`{"version":"1`), "cannot be read"},
 		{"too much", ok(`{"version":"` + strings.Repeat("x", 17<<20) + `"}`), "more than"},
 	} {
-		if _, err := start(t, c.answer).client(t).Status(t.Context()); err == nil || !strings.Contains(err.Error(), c.want) ||
-			strings.Contains(err.Error(), key) {
-			t.Errorf("%s: %v", c.name, err)
-		}
+		_, err := start(t, c.answer).client(t).Status(t.Context())
+		assert.ErrorContains(t, err, c.want, c.name)
+		assert.NotContains(t, err.Error(), key, c.name)
 	}
 }
 
@@ -360,9 +353,10 @@ func TestAnswersThatAreNone(t *testing.T) {
 func TestNotReady(t *testing.T) {
 	r, err := start(t, says(http.StatusServiceUnavailable,
 		"application/json", `{"ready":false,"checks":[{"name":"seal","ok":false}]}`)).client(t).Ready(t.Context())
-	if err != nil || r.Ready || len(r.Checks) != 1 || r.Checks[0].Name != "seal" {
-		t.Errorf("%+v, %v", r, err)
-	}
+	require.NoError(t, err)
+	assert.False(t, r.Ready, "Ready")
+	require.Len(t, r.Checks, 1, "Checks")
+	assert.Equal(t, "seal", r.Checks[0].Name, "Checks[0].Name")
 	if _, err := start(t, problem(http.StatusServiceUnavailable)).client(t).Ready(t.Context()); !errors.As(err, new(*client.Problem)) {
 		t.Errorf("a sealed node's refusal: %v", err)
 	}

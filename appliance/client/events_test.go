@@ -3,9 +3,10 @@ package client_test
 import (
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/client"
 )
@@ -37,9 +38,8 @@ func TestEvents(t *testing.T) {
 			}
 			states = append(states, string(s.State))
 		}
-		if !slices.Equal(states, c.states) || !errors.Is(failed, c.fails) {
-			t.Errorf("%s: %q, %v", c.name, states, failed)
-		}
+		assert.Equal(t, c.states, states, "%s: states", c.name)
+		assert.ErrorIs(t, failed, c.fails, c.name)
 	}
 }
 
@@ -62,9 +62,7 @@ func TestABrokenStream(t *testing.T) {
 	}
 	var p *client.Problem
 	for _, err := range start(t, problem(404)).client(t).Events(t.Context(), "ses_1") {
-		if !errors.As(err, &p) {
-			t.Error(err)
-		}
+		assert.ErrorAs(t, err, &p)
 	}
 	if p == nil {
 		t.Error("no error of a session that is not there")

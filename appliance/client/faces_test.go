@@ -8,6 +8,8 @@ import (
 	"mime/multipart"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 )
@@ -26,12 +28,12 @@ func TestGalleryRequests(t *testing.T) {
 	} {
 		n := start(t, ok("{}"))
 		if err := do(n.client(t)); err != nil {
-			t.Errorf("%s: %v", want, err)
+			t.Errorf("%s failed: %v", want, err)
 			continue
 		}
-		if got := n.received()[0]; got.method+" "+got.uri != want || got.header.Get("Idempotency-Key") != "" {
-			t.Errorf("%s: %+v", want, got)
-		}
+		got := n.received()[0]
+		assert.Equal(t, want, got.method+" "+got.uri, "method +   + uri")
+		assert.Empty(t, got.header.Get("Idempotency-Key"), "%s: Idempotency-Key", want)
 	}
 	for want, do := range map[string]func(*client.Client, string) error{
 		"/v1/faces/search": func(c *client.Client, k string) error {
@@ -48,14 +50,13 @@ func TestGalleryRequests(t *testing.T) {
 		n := start(t, ok("{}"))
 		c := n.client(t)
 		if err := errors.Join(do(c, "mine"), do(c, ""), do(c, "")); err != nil {
-			t.Errorf("%s: %v", want, err)
+			t.Errorf("%s failed: %v", want, err)
 			continue
 		}
 		var keys []string
 		for _, got := range n.received() {
-			if got.method != "POST" || got.uri != want {
-				t.Errorf("%s: %s %s", want, got.method, got.uri)
-			}
+			assert.Equal(t, "POST", got.method, "%s: method", want)
+			assert.Equal(t, want, got.uri, "uri")
 			keys = append(keys, got.header.Get("Idempotency-Key"))
 		}
 		if keys[0] != "mine" || len(keys[1]) < 20 || keys[1] == keys[2] {

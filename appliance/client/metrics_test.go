@@ -1,9 +1,10 @@
 package client_test
 
 import (
-	"errors"
-	"maps"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/client"
 )
@@ -12,12 +13,10 @@ func TestParseSamples(t *testing.T) {
 	got, err := client.ParseSamples(
 		[]byte("# HELP a Help.\n# TYPE a gauge\na 1\nb{route=\"GET /v1/sessions/{session}\",code=\"200\"} 2.5e+06\n\nunknown NaN\n"))
 	want := client.Samples{"a": 1, `b{route="GET /v1/sessions/{session}",code="200"}`: 2.5e6}
-	if err != nil || !maps.Equal(got, want) {
-		t.Errorf("%v, %v", got, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, want, got, "ParseSamples")
 	for _, bad := range []string{"<html>", "a b", "a"} {
-		if _, err := client.ParseSamples([]byte(bad)); !errors.Is(err, client.ErrAnswer) {
-			t.Errorf("%q: %v", bad, err)
-		}
+		_, err := client.ParseSamples([]byte(bad))
+		assert.ErrorIs(t, err, client.ErrAnswer, "%q", bad)
 	}
 }

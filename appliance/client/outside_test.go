@@ -4,8 +4,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/testtier"
 )
@@ -18,20 +20,19 @@ func TestOutsideProgram(t *testing.T) {
 	build := exec.Command("go", "build", "-o", program, ".")
 	build.Dir = filepath.Join("testdata", "outside")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOPROXY=off", "GOFLAGS=-mod=readonly")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	n := start(t, ok(`{"id":"ses_1"}`))
 	if err := os.WriteFile(ca, n.ca(), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	run := exec.Command(program, n.URL, ca)
 	run.Env = append(os.Environ(), "GATEHOUSE_KEY="+key)
-	if out, err := run.CombinedOutput(); err != nil || string(out) != "ses_1\n" {
-		t.Fatalf("%v: %s", err, out)
-	}
-	if c := n.received()[0]; c.method+" "+c.uri != "POST /v1/sessions" || c.header.Get("Authorization") != "Bearer "+key ||
-		!strings.Contains(string(c.body), `"kind":"identity"`) {
-		t.Errorf("%+v", c)
-	}
+	out, err = run.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	require.Equal(t, "ses_1\n", string(out), "CombinedOutput")
+	c := n.received()[0]
+	assert.Equal(t, "POST /v1/sessions", c.method+" "+c.uri, "method +   + uri")
+	assert.Equal(t, "Bearer "+key, c.header.Get("Authorization"), "Authorization")
+	assert.Contains(t, string(c.body), `"kind":"identity"`)
 }

@@ -2,9 +2,11 @@ package client_test
 
 import (
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
 )
@@ -13,10 +15,10 @@ func TestReportNamesMissingGlyphs(t *testing.T) {
 	n := start(t, says(http.StatusOK, "application/pdf", "%PDF", "Gatehouse-Missing-Glyphs", "U+0E01, U+13000"))
 	var file strings.Builder
 	got, err := n.client(t).SessionReport(t.Context(), "ses_1", api.PurposeAudit, api.ReportFileFormatPdf, &file)
-	if err != nil || file.String() != "%PDF" || !slices.Equal(got.MissingGlyphs, []string{"U+0E01", "U+13000"}) {
-		t.Fatalf("%+v, %q, %v", got, file.String(), err)
-	}
-	if asked := n.received()[0]; asked.uri != "/v1/sessions/ses_1/report?format=pdf" || asked.header.Get("Purpose") != "audit" {
-		t.Errorf("%+v", asked)
-	}
+	require.NoError(t, err)
+	require.Equal(t, "%PDF", file.String(), "file")
+	require.Equal(t, []string{"U+0E01", "U+13000"}, got.MissingGlyphs, "MissingGlyphs")
+	asked := n.received()[0]
+	assert.Equal(t, "/v1/sessions/ses_1/report?format=pdf", asked.uri, "asked.uri")
+	assert.Equal(t, "audit", asked.header.Get("Purpose"), "Purpose")
 }

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/store/testport"
@@ -91,9 +94,8 @@ func TestAPauseIsInterrupted(t *testing.T) {
 		time.AfterFunc(50*time.Millisecond, cancel)
 		problem(503, "Retry-After", "20")(w)
 	})
-	if _, err := n.client(t).Status(ctx); !errors.Is(err, context.Canceled) {
-		t.Error(err)
-	}
+	_, err := n.client(t).Status(ctx)
+	assert.ErrorIs(t, err, context.Canceled)
 }
 
 func TestRefusedConnection(t *testing.T) {
@@ -103,9 +105,8 @@ func TestRefusedConnection(t *testing.T) {
 		t.Fatal(err)
 	}
 	begin := time.Now()
-	if _, err := c.RevokeClient(t.Context(), "cli_1"); !errors.Is(err, client.ErrUnreachable) {
-		t.Error(err)
-	}
+	_, err = c.RevokeClient(t.Context(), "cli_1")
+	assert.ErrorIs(t, err, client.ErrUnreachable)
 	if _, err := c.Status(t.Context()); !errors.Is(err, client.ErrUnreachable) || time.Since(begin) < time.Second {
 		t.Errorf("given up after %s: %v", time.Since(begin), err)
 	}
@@ -124,7 +125,7 @@ func TestRefusedConnection(t *testing.T) {
 	})
 	_, err = c.Status(t.Context())
 	if listening := <-back; listening != nil {
-		t.Fatal(listening)
+		t.Fatalf("listening again: %v", listening)
 	}
 	later.Close()
 	if err != nil {
@@ -194,9 +195,7 @@ func TestTheErrorCoversAllServers(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = node.Status(t.Context())
-		if !errors.Is(err, client.ErrUnreachable) {
-			t.Fatalf("%s: %v", servers, err)
-		}
+		require.ErrorIs(t, err, client.ErrUnreachable, servers)
 		for _, part := range []string{want, first, second} {
 			if !strings.Contains(err.Error(), part) {
 				t.Errorf("%q lacks %q", err, part)

@@ -3,9 +3,11 @@ package diagnostics
 import (
 	"errors"
 	"maps"
-	"math"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // server returns a node with two cores that needs one CPU-second per verification.
@@ -41,15 +43,20 @@ func TestCapacity(t *testing.T) {
 		"no memory for another person": {[]Node{server(map[string]float64{"gatehouse_host_memory_available_bytes": 500e6})}, 120, 0, Memory},
 	} {
 		e, err := ComputeCapacity(c.nodes)
-		if err != nil || math.Abs(e.PerMinute-c.perMinute) > 0.01 || math.Abs(e.WithoutOne-c.oneOff) > 0.01 || e.Limit != c.limit {
-			t.Errorf("%s: %+v, %v", name, e, err)
-		}
+		require.NoError(t, err, name)
+		assert.InDelta(t, c.perMinute, e.PerMinute, 0.01, "%s: PerMinute", name)
+		assert.InDelta(t, c.oneOff, e.WithoutOne, 0.01, "%s: WithoutOne", name)
+		assert.Equal(t, c.limit, e.Limit, "%s: Limit", name)
 	}
 	e, err := ComputeCapacity([]Node{server(map[string]float64{"gatehouse_disk_full_expected_seconds": float64(full.AddDate(1, 0, 0).Unix())}),
 		server(map[string]float64{"gatehouse_disk_full_expected_seconds": float64(full.Unix())}), server(nil)})
-	if err != nil || e.DiskFull == nil || !e.DiskFull.Equal(full) || e.People == nil || *e.People != 1e6 || e.Peak != 90 || e.Headroom != 0.75 {
-		t.Errorf("%+v, %v", e, err)
-	}
+	require.NoError(t, err)
+	require.NotNil(t, e.DiskFull, "DiskFull")
+	assert.True(t, e.DiskFull.Equal(full), "DiskFull.Equal: %+v", e)
+	require.NotNil(t, e.People, "People")
+	assert.Equal(t, 1e6, *e.People, "People")
+	assert.Equal(t, 90.0, e.Peak, "Peak")
+	assert.Equal(t, 0.75, e.Headroom, "Headroom")
 	silent := server(nil)
 	delete(silent.Samples, "gatehouse_host_memory_available_bytes") // a unit may hide it (ProcSubset=pid)
 	if e, err := ComputeCapacity([]Node{silent}); err != nil || e.People != nil || e.Limit != CPUs {

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/cluster/pki"
 )
@@ -27,9 +29,8 @@ func TestBanksCertificate(t *testing.T) {
 	}
 	block, _ := pem.Decode(text)
 	request, err := x509.ParseCertificateRequest(block.Bytes)
-	if err != nil || request.CheckSignature() != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, request.CheckSignature())
 	key, _ := pki.NewKey(rand.Reader)
 	ca := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "Bank Root"}, NotAfter: now.AddDate(9, 0, 0), IsCA: true,
 		BasicConstraintsValid: true}
@@ -58,9 +59,8 @@ func TestBanksCertificate(t *testing.T) {
 	}
 	windows := "\ufeff" + strings.ReplaceAll(string(membership.EncodeCertificates(root)), "\n", "\r\n")
 	done, err := InstallCertificate(files.Data, [][]byte{[]byte(windows), good}, now)
-	if err != nil || !strings.Contains(strings.Join(done.Lacks, " "), "10.0.0.1") {
-		t.Fatalf("%+v, %v", done, err)
-	}
+	require.NoError(t, err)
+	require.Contains(t, strings.Join(done.Lacks, " "), "10.0.0.1")
 	err = files.Renew(nil, nil, now)
 	if own, _ := os.ReadFile(files.Own()); err != nil || !strings.HasSuffix(string(own), string(membership.EncodeCertificates(good, root))) {
 		t.Errorf("cert.pem does not verify the node: %v", err)

@@ -1,10 +1,11 @@
 package offline_test
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/offline"
 )
@@ -18,9 +19,8 @@ func FuzzPeers(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		all, err := offline.ParsePeers(b)
 		if err != nil {
-			if !errors.Is(err, offline.ErrRecovery) || all != nil {
-				t.Fatalf("%v, %v", all, err)
-			}
+			require.ErrorIs(t, err, offline.ErrRecovery)
+			require.Nil(t, all, "ParsePeers")
 			return
 		}
 		var again strings.Builder

@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cluster/peer"
 	"gatehouse/cluster/pki"
 )
@@ -49,9 +52,9 @@ func TestMembersReachEachOther(t *testing.T) {
 			}
 		}
 	}
-	if a := nodes[0].Listener(peer.Raft).Addr(); a.String() != "nod_a" || a.Network() != "node" {
-		t.Errorf("%v", a)
-	}
+	a := nodes[0].Listener(peer.Raft).Addr()
+	assert.Equal(t, "nod_a", a.String(), "Addr")
+	assert.Equal(t, "node", a.Network(), "Network")
 }
 
 // shows dials and returns the first bytes received, or the error.
@@ -115,9 +118,9 @@ func TestStrangersReachJoinAlone(t *testing.T) {
 			for _, channel := range members {
 				for _, protocols := range [][]string{{string(channel)}, {string(peer.Join), string(channel)}, {string(channel), string(peer.Join)}} {
 					got, err := shows(to.address, config(protocols...), get)
-					if got != "" || err == nil || errors.Is(err, errTimeout(err)) {
-						t.Errorf("%q: %q, %v", protocols, got, err)
-					}
+					assert.Empty(t, got, "%q: shows", protocols)
+					require.Error(t, err, "%q", protocols)
+					assert.NotErrorIs(t, err, errTimeout(err), "%q", protocols)
 				}
 			}
 			got, err := shows(to.address, config(string(peer.Join)), get)
@@ -157,9 +160,9 @@ func TestWhatIsNotSpoken(t *testing.T) {
 	} {
 		c.InsecureSkipVerify, c.Certificates = true, member
 		got, err := shows(to.address, c, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
-		if got != "" || err == nil || errors.Is(err, errTimeout(err)) {
-			t.Errorf("%s: %q, %v", name, got, err)
-		}
+		assert.Empty(t, got, "%s: shows", name)
+		require.Error(t, err, name)
+		assert.NotErrorIs(t, err, errTimeout(err), name)
 	}
 	raw, err := net.Dial("tcp", to.address)
 	must(t, err)
@@ -252,15 +255,14 @@ func TestIdentityRenewed(t *testing.T) {
 	if _, last := seen(); last == first {
 		t.Error("the certificate is the first one")
 	}
-	if answer, err := a.ask(t, peer.RPC, "nod_b"); err != nil || answer == "" {
-		t.Errorf("%q, %v", answer, err)
-	}
+	answer, err := a.ask(t, peer.RPC, "nod_b")
+	require.NoError(t, err)
+	assert.NotEmpty(t, answer, "answer")
 	// The old CA's certificates are now rejected.
 	own := renewed(t, b, h.authority)
 	b.show(own)
-	if _, err := a.Dial(t.Context(), "nod_b", peer.Raft); !errors.Is(err, pki.ErrUntrusted) {
-		t.Errorf("%v", err)
-	}
+	_, err = a.Dial(t.Context(), "nod_b", peer.Raft)
+	assert.ErrorIs(t, err, pki.ErrUntrusted)
 }
 
 func TestAnIdentityThatCannotBeHad(t *testing.T) {
@@ -269,9 +271,8 @@ func TestAnIdentityThatCannotBeHad(t *testing.T) {
 	h.member(t, "nod_a")
 	lost := errors.New("the key-ring is closed")
 	p := peer.New(peer.Config{Cluster: "clu_a", Node: "nod_b", Directory: h, Now: time.Now, Identity: func() (*peer.Identity, error) { return nil, lost }})
-	if _, err := p.Dial(t.Context(), "nod_a", peer.Raft); !errors.Is(err, lost) {
-		t.Errorf("%v", err)
-	}
+	_, err := p.Dial(t.Context(), "nod_a", peer.Raft)
+	assert.ErrorIs(t, err, lost)
 }
 
 // On the join channel, the CA and the cluster are pinned.
@@ -292,9 +293,9 @@ func TestStranger(t *testing.T) {
 		b, err := io.ReadAll(response.Body)
 		return string(b), err
 	}
-	if got, err := ask("clu_a", pin, to.address); err != nil || got != fmt.Sprintf("%s from %q to nod_a", peer.Join, "") {
-		t.Errorf("%q, %v", got, err)
-	}
+	got, err := ask("clu_a", pin, to.address)
+	require.NoError(t, err)
+	assert.Equal(t, fmt.Sprintf("%s from %q to nod_a", peer.Join, ""), got, "ask")
 	if _, err := ask("clu_a", pki.Fingerprint(newHouse(t).authority.Certificate), to.address); !errors.Is(err, peer.ErrRefused) {
 		t.Errorf("another authority: %v", err)
 	}

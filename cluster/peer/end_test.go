@@ -13,6 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cluster/peer"
 )
 
@@ -129,9 +132,9 @@ func TestRemovedInTheHandshake(t *testing.T) {
 	must(t, err)
 	defer conn.Close()
 	must(t, conn.SetReadDeadline(time.Now().Add(soon)))
-	if line, err := bufio.NewReader(conn).ReadString('\n'); err == nil || errors.Is(err, errTimeout(err)) {
-		t.Errorf("%q, %v", line, err)
-	}
+	line, err := bufio.NewReader(conn).ReadString('\n')
+	require.Error(t, err, "%q", line)
+	assert.NotErrorIs(t, err, errTimeout(err), "%q", line)
 }
 
 func TestCloseEndsEverything(t *testing.T) {
@@ -290,9 +293,9 @@ func TestAPlaneThatIsFull(t *testing.T) {
 	must(t, err)
 	must(t, connected(t, b, "nod_a").Close())
 	must(t, stuck.SetReadDeadline(time.Now().Add(9*time.Second)))
-	if _, err := stuck.Read(make([]byte, 1)); err == nil || errors.Is(err, errTimeout(err)) {
-		t.Errorf("%v", err)
-	}
+	_, err = stuck.Read(make([]byte, 1))
+	require.Error(t, err)
+	assert.NotErrorIs(t, err, errTimeout(err))
 	must(t, stuck.Close())
 }
 
@@ -356,7 +359,6 @@ func TestDialIsBounded(t *testing.T) {
 	must(t, err)
 	defer l.Close()
 	h.at("nod_b", l.Addr().String())
-	if _, err := a.Dial(t.Context(), "nod_b", peer.Raft); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("%v", err)
-	}
+	_, err = a.Dial(t.Context(), "nod_b", peer.Raft)
+	assert.ErrorIs(t, err, context.DeadlineExceeded)
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cluster/pki"
 )
 
@@ -22,9 +24,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, der []byte) {
 		c, err := pki.Parse(der)
 		if err != nil {
-			if !errors.Is(err, pki.ErrCertificate) {
-				t.Errorf("%v", err)
-			}
+			assert.ErrorIs(t, err, pki.ErrCertificate)
 			return
 		}
 		_, node, err := pki.ParseIdentity(c)

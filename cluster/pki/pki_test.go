@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cluster/pki"
 )
 
@@ -68,15 +71,16 @@ func TestIssueAndVerify(t *testing.T) {
 	c := issue(t, a, key, now)
 	c, err := pki.Parse(c.Raw) // as it comes over the network
 	must(t, err)
-	if node, err := verify(c, now, a); err != nil || node != "nod_a" {
-		t.Errorf("%q, %v", node, err)
-	}
+	node, err := verify(c, now, a)
+	require.NoError(t, err)
+	assert.Equal(t, "nod_a", node, "node")
 	if node, err := verify(c, now, authority(t, now), a); err != nil || node != "nod_a" {
 		t.Errorf("among two authorities: %q, %v", node, err)
 	}
-	if cluster, node, err := pki.ParseIdentity(c); err != nil || cluster != "clu_a" || node != "nod_a" {
-		t.Errorf("%q, %q, %v", cluster, node, err)
-	}
+	cluster, node, err := pki.ParseIdentity(c)
+	require.NoError(t, err)
+	assert.Equal(t, "clu_a", cluster, "cluster")
+	assert.Equal(t, "nod_a", node, "node")
 	if of, err := pki.KeyFingerprint(key); err != nil || of != pki.Fingerprint(c) {
 		t.Errorf("the key has another fingerprint than its certificate, %v", err)
 	}
@@ -139,9 +143,8 @@ func TestTimes(t *testing.T) {
 		"after":        {now.Add(pki.Lifetime + time.Second), pki.ErrExpired},
 		"years after":  {now.AddDate(20, 0, 0), pki.ErrExpired},
 	} {
-		if _, err := verify(c, v.at, a); !errors.Is(err, v.want) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := verify(c, v.at, a)
+		assert.ErrorIs(t, err, v.want, name)
 	}
 	if _, err := verify(c, now.AddDate(20, 0, 0), authority(t, now)); !errors.Is(err, pki.ErrUntrusted) {
 		t.Errorf("an expired one of another authority: %v", err)
@@ -155,9 +158,9 @@ func TestTheAuthoritysOwnTimeIsNotAskedFor(t *testing.T) {
 		"made twelve years past": now.AddDate(-12, 0, 0),
 	} {
 		a := authority(t, made)
-		if node, err := verify(issue(t, a, keyOf(t), now), now, a); err != nil || node != "nod_a" {
-			t.Errorf("%s: %q, %v", name, node, err)
-		}
+		node, err := verify(issue(t, a, keyOf(t), now), now, a)
+		require.NoError(t, err, name)
+		assert.Equal(t, "nod_a", node, "%s: node", name)
 	}
 }
 
@@ -203,9 +206,8 @@ func TestRequestsThatAreRefused(t *testing.T) {
 		"another key":  altered(good, bytes.Index(good, []byte{0x03, 0x42, 0x00, 0x04})+20),
 		"no signature": bytes.Replace(good, []byte("\x30\x0a\x06\x08"), []byte("\x30\x0a\x06\x07"), 1),
 	} {
-		if c, err := a.Issue(r, "clu_a", "nod_a", now, rand.Reader); !errors.Is(err, pki.ErrCertificate) {
-			t.Errorf("%s: %v, %v", name, c, err)
-		}
+		c, err := a.Issue(r, "clu_a", "nod_a", now, rand.Reader)
+		assert.ErrorIs(t, err, pki.ErrCertificate, "%s: %v", name, c)
 	}
 }
 
@@ -253,12 +255,10 @@ func TestNames(t *testing.T) {
 		must(t, err)
 		c, err := pki.Parse(der)
 		must(t, err)
-		if _, _, err := pki.ParseIdentity(c); !errors.Is(err, pki.ErrCertificate) {
-			t.Errorf("%s: %v", name, err)
-		}
-		if _, err := pki.Verify(c, "clu_a", []*x509.Certificate{root}, now); !errors.Is(err, pki.ErrCertificate) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, _, err = pki.ParseIdentity(c)
+		assert.ErrorIs(t, err, pki.ErrCertificate, name)
+		_, err = pki.Verify(c, "clu_a", []*x509.Certificate{root}, now)
+		assert.ErrorIs(t, err, pki.ErrCertificate, name)
 	}
 	if _, _, err := pki.ParseIdentity(root); !errors.Is(err, pki.ErrCertificate) {
 		t.Errorf("the authority names a node: %v", err)

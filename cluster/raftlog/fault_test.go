@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/cluster/raftlog"
 )
@@ -42,7 +43,7 @@ func faulty(t *testing.T, at int, fault error) (kind string) {
 	case s.err == nil:
 		t.Fatal("no error came of it")
 	case !errors.Is(s.err, syscall.ENOSPC) && !errors.Is(s.err, syscall.EIO):
-		t.Errorf("%v", s.err)
+		t.Errorf("error %v, want ENOSPC or EIO", s.err)
 	case after > 0 && !reading:
 		t.Errorf("%d more calls were made after it", after)
 	case s.log != nil && !reading && kind != "close":
@@ -121,12 +122,9 @@ func TestAReadFails(t *testing.T) {
 	s.open()
 	s.store(5, 100)
 	d.before = func(s step) error { return syscall.EIO }
-	if err := s.log.GetLog(3, &raft.Log{}); !errors.Is(err, syscall.EIO) {
-		t.Errorf("%v", err)
-	}
-	if _, err := s.log.OldestEntryTime(); !errors.Is(err, syscall.EIO) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, s.log.GetLog(3, &raft.Log{}), syscall.EIO)
+	_, err := s.log.OldestEntryTime()
+	assert.ErrorIs(t, err, syscall.EIO)
 	d.before = nil
 	s.store(5, 100)
 	if err := errors.Join(s.err, s.model.check(s.log, true)); err != nil {
@@ -139,9 +137,7 @@ func TestNoSalt(t *testing.T) {
 	s := newSession(raftlog.Config{Dir: "log", Cluster: cluster, FS: newMemory(), Rand: failing{}})
 	s.open()
 	s.store(1, 10)
-	if !errors.Is(s.err, syscall.EIO) {
-		t.Errorf("%v", s.err)
-	}
+	assert.ErrorIs(t, s.err, syscall.EIO)
 	checkFailStop(t, s.log, s.err)
 }
 

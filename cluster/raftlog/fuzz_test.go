@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cluster/raftlog"
 )
@@ -40,8 +41,8 @@ func FuzzOpen(f *testing.F) {
 		config.FS = to
 		l, err := raftlog.Open(config)
 		if err != nil {
-			if !errors.Is(err, raftlog.ErrDamaged) && !errors.Is(err, raftlog.ErrFormat) && !errors.Is(err, raftlog.ErrCluster) {
-				t.Fatal(err)
+			if !errors.Is(err, raftlog.ErrDamaged) && !errors.Is(err, raftlog.ErrFormat) {
+				require.ErrorIs(t, err, raftlog.ErrCluster)
 			}
 			return
 		}

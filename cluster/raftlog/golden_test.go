@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cluster/raftlog"
 )
@@ -57,9 +59,8 @@ func TestGolden(t *testing.T) {
 		ok(t, os.CopyFS(golden, os.DirFS(dir)))
 	}
 	names, err := filepath.Glob(dir + "/*")
-	if err != nil || len(names) != 2 {
-		t.Fatal(names, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, names, 2, "names")
 	var got []*raft.Log
 	for _, name := range names {
 		made, err1 := os.ReadFile(name)
@@ -68,9 +69,7 @@ func TestGolden(t *testing.T) {
 			t.Errorf("%s is not what it was: %v, %v", filepath.Base(name), err1, err2)
 		}
 		logs, err := read(filepath.Base(name), kept, "clu_golden")
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.NoError(t, err, name)
 		got = append(got, logs...)
 	}
 	copied := filepath.Join(t.TempDir(), "log")

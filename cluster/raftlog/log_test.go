@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cluster/raftlog"
 )
@@ -82,9 +84,8 @@ func TestOpen(t *testing.T) {
 		"a large segment":    {Dir: dir, Cluster: cluster, Segment: 1<<30 + 1},
 		"a negative segment": {Dir: dir, Cluster: cluster, Segment: -1},
 	} {
-		if _, err := raftlog.Open(bad); !errors.Is(err, raftlog.ErrLimit) {
-			t.Errorf("%s: %v", what, err)
-		}
+		_, err := raftlog.Open(bad)
+		assert.ErrorIs(t, err, raftlog.ErrLimit, what)
 	}
 	folder := t.TempDir()
 	ok(t, os.Mkdir(filepath.Join(folder, "00000000000000000001.log"), 0o700))
@@ -122,13 +123,9 @@ func TestRefused(t *testing.T) {
 		"much data":          {[]*raft.Log{{Index: 13}, {Index: 14, Data: make([]byte, raftlog.MaxData+1)}}, raftlog.ErrLimit},
 		"many of extensions": {[]*raft.Log{{Index: 13, Extensions: make([]byte, raftlog.MaxExtensions+1)}}, raftlog.ErrLimit},
 	} {
-		if err := l.StoreLogs(c.logs); !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", what, err)
-		}
+		assert.ErrorIs(t, l.StoreLogs(c.logs), c.want, what)
 	}
-	if err := l.DeleteRange(11, 11); !errors.Is(err, raftlog.ErrMiddle) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, l.DeleteRange(11, 11), raftlog.ErrMiddle)
 	ok(t, l.DeleteRange(13, 99)) // as far as there are any: none
 	ok(t, l.DeleteRange(1, 9))
 	ok(t, l.DeleteRange(12, 11))
@@ -164,9 +161,14 @@ func TestLargest(t *testing.T) {
 	ok(t, m.check(l, true))
 	ok(t, l.Close())
 	r, err := raftlog.Inspect(dir, cluster)
-	if err != nil || r.First != 100 || r.Last != 109 || r.Segments != 2 || r.Bytes < 10<<20 || r.Bytes > 13<<20 || r.Torn != 0 || r.Damage != nil {
-		t.Errorf("%+v, %v", r, err)
-	}
+	require.NoError(t, err)
+	assert.EqualValues(t, 100, r.First, "First")
+	assert.EqualValues(t, 109, r.Last, "Last")
+	assert.Equal(t, 2, r.Segments, "Segments")
+	assert.GreaterOrEqual(t, r.Bytes, int64(10<<20), "Bytes")
+	assert.LessOrEqual(t, r.Bytes, int64(13<<20), "Bytes")
+	assert.Zero(t, r.Torn, "Torn")
+	assert.NoError(t, r.Damage)
 	l = open1(t, raftlog.Config{Dir: dir})
 	ok(t, m.check(l, true))
 	ok(t, l.DeleteRange(103, 109))

@@ -2,11 +2,11 @@ package raftlog_test
 
 import (
 	"bytes"
-	"fmt"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/cluster/raftlog"
 )
@@ -165,7 +165,7 @@ func TestPowerCutAtEveryByte(t *testing.T) {
 	}
 	t.Logf("%d calls, %d writes, %d syncs, %d renames, %d files removed; the log was opened on %d disks",
 		calls, steps["write"], steps["sync"], steps["rename"], steps["remove"], c.disks)
-	if calls < 40 || steps["rename"] < 10 || steps["remove"] < 10 {
-		t.Error(fmt.Sprint("the script does too little: ", calls, steps))
-	}
+	assert.GreaterOrEqual(t, calls, 40, "calls")
+	assert.GreaterOrEqual(t, steps["rename"], 10, "steps[rename]")
+	assert.GreaterOrEqual(t, steps["remove"], 10, "steps[remove]")
 }

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cluster/raftlog"
 )
@@ -28,9 +30,8 @@ func filled(t testing.TB) (*session, *memory) {
 	if s.err != nil {
 		t.Fatal(s.err)
 	}
-	if err := s.log.Close(); err != nil || len(d.names) < 3 {
-		t.Fatal(len(d.names), err)
-	}
+	require.NoError(t, s.log.Close())
+	require.GreaterOrEqual(t, len(d.names), 3, "length of names")
 	return s, d
 }
 
@@ -140,9 +141,7 @@ func TestAnotherEntryInAPlace(t *testing.T) {
 	f.now = slices.Clone(f.now)
 	f.now[512+32+23] = 2 // the index
 	fixSums(f.now)
-	if err := l.GetLog(1, &raft.Log{}); !errors.Is(err, raftlog.ErrDamaged) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, l.GetLog(1, &raft.Log{}), raftlog.ErrDamaged)
 	ok(t, l.GetLog(2, &raft.Log{}))
 }
 
@@ -213,9 +212,7 @@ func TestFilesAreWrong(t *testing.T) {
 	} {
 		s.config.FS = c.disk
 		l, err := raftlog.Open(s.config)
-		if !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", what, err)
-		}
+		assert.ErrorIs(t, err, c.want, what)
 		if l == nil {
 			continue
 		}
@@ -236,9 +233,8 @@ func TestFilesAreWrong(t *testing.T) {
 		}
 	}
 	other.config.Cluster, other.config.FS = "clu_other", otherDisk
-	if _, err := raftlog.Open(other.config); !errors.Is(err, raftlog.ErrCluster) {
-		t.Errorf("%v", err)
-	}
+	_, err := raftlog.Open(other.config)
+	assert.ErrorIs(t, err, raftlog.ErrCluster)
 }
 
 // Inspect reports what Open would find, and changes nothing.
@@ -278,22 +274,21 @@ func TestInspect(t *testing.T) {
 		}
 		r, err := raftlog.Inspect(dir, c.cluster)
 		want := raftlog.Report{First: min(c.last, 1), Last: c.last, Segments: len(names), Bytes: size, Torn: r.Torn, Damage: r.Damage}
-		if err != nil || r != want || (r.Torn > 0) != c.torn || !errors.Is(r.Damage, c.damage) {
-			t.Errorf("%s: %+v, %v", what, r, err)
-		}
+		require.NoError(t, err, what)
+		assert.Equal(t, want, r, "%s: Inspect", what)
+		assert.Equal(t, c.torn, r.Torn > 0, "%s: Torn > 0: %+v", what, r)
+		assert.ErrorIs(t, r.Damage, c.damage, what)
 		if after := fmt.Sprint(os.ReadDir(dir)); after != before {
 			t.Errorf("%s: %s is now %s", what, before, after)
 		}
 	}
-	if _, err := raftlog.Inspect(filepath.Join(t.TempDir(), "none"), cluster); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("%v", err)
-	}
-	if _, err := raftlog.Inspect(t.TempDir(), ""); !errors.Is(err, raftlog.ErrLimit) {
-		t.Errorf("%v", err)
-	}
-	if r, err := raftlog.Inspect(t.TempDir(), cluster); err != nil || r != (raftlog.Report{}) {
-		t.Errorf("%+v, %v", r, err)
-	}
+	_, err := raftlog.Inspect(filepath.Join(t.TempDir(), "none"), cluster)
+	assert.ErrorIs(t, err, os.ErrNotExist)
+	_, err = raftlog.Inspect(t.TempDir(), "")
+	assert.ErrorIs(t, err, raftlog.ErrLimit)
+	r, err := raftlog.Inspect(t.TempDir(), cluster)
+	require.NoError(t, err)
+	assert.Equal(t, raftlog.Report{}, r, "Inspect")
 }
 
 func base(name string) (index uint64) {

@@ -37,7 +37,7 @@ func BenchmarkHealing(b *testing.B) {
 		}
 		b.StartTimer()
 		if _, err := replica.Pass(c.nodes[0].Replica, context.Background()); err != nil || c.nodes[0].Stats().Healed != 100 {
-			b.Fatal(err, c.nodes[0].Stats())
+			b.Fatalf("%v, %+v; want 100 healed blobs", err, c.nodes[0].Stats())
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,6 +14,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cluster/replica"
 	"gatehouse/store/blob"
@@ -31,14 +33,10 @@ func (m *node) ask(t testing.TB, method, path string, body io.Reader, size int64
 		q.ContentLength = size
 	}
 	a, err := m.client.Do(q)
-	if err != nil {
-		t.Fatalf("%s %s: %v", method, path, err)
-	}
+	require.NoError(t, err, "%s %s", method, path)
 	defer a.Body.Close()
 	answer, err = io.ReadAll(a.Body)
-	if err != nil {
-		t.Fatalf("%s %s: %v", method, path, err)
-	}
+	require.NoError(t, err, "%s %s", method, path)
 	return a.StatusCode, answer, a.Header
 }
 
@@ -93,17 +91,15 @@ func TestHandlerTakes(t *testing.T) {
 		{"another size than is here", there, bytes.NewReader(whole), 0, 409},
 	} {
 		status, answer, _ := a.ask(t, "PUT", "/blobs/"+c.name, c.body, c.size)
-		if status != c.want {
-			t.Errorf("%s: %d, %s", c.what, status, answer)
-		}
+		assert.Equal(t, c.want, status, "%s: status: %s", c.what, answer)
 		if left := a.files(t); len(left) != 1 {
 			t.Errorf("%s: it leaves %v", c.what, left)
 		}
 	}
 	for range 2 { // the second is here already
-		if status, answer, _ := a.ask(t, "PUT", "/blobs/"+name, bytes.NewReader(whole), 0); status != 204 || !a.whole(name) {
-			t.Errorf("%d, %s", status, answer)
-		}
+		status, answer, _ := a.ask(t, "PUT", "/blobs/"+name, bytes.NewReader(whole), 0)
+		assert.Equal(t, 204, status, "status: %s", answer)
+		assert.True(t, a.whole(name), "whole: %s", answer)
 	}
 	if status, _, _ := a.ask(t, "DELETE", "/blobs/"+name, nil, 0); status != 405 || !a.whole(name) {
 		t.Errorf("DELETE: %d", status)
@@ -120,9 +116,8 @@ func TestFullDiskTakesNoBytes(t *testing.T) {
 	c := build(t, 2, nil)
 	a, b := c.nodes[0], c.nodes[1]
 	b.free.Store(1 << 20)
-	if _, err := a.put(random(1 << 20)); !errors.Is(err, replica.ErrOneCopy) {
-		t.Errorf("%v", err)
-	}
+	_, err := a.put(random(1 << 20))
+	assert.ErrorIs(t, err, replica.ErrOneCopy)
 	if n := a.sent.Load(); n != 0 {
 		t.Errorf("%d bytes were sent", n)
 	}
@@ -140,9 +135,8 @@ func TestHandlerLists(t *testing.T) {
 		}
 	}
 	status, got, _ := a.ask(t, "POST", "/blobs/have", strings.NewReader(replica.WriteNames(all)), 0)
-	if status != 200 || string(got) != replica.WriteNames(here) {
-		t.Errorf("%d, %q", status, got)
-	}
+	assert.Equal(t, 200, status, "status")
+	assert.Equal(t, replica.WriteNames(here), string(got), "ask")
 	line := strings.Repeat("0", 64) + "\n"
 	for what, body := range map[string]string{
 		"too many":    strings.Repeat(line, 1001),
@@ -151,9 +145,8 @@ func TestHandlerLists(t *testing.T) {
 		"upper case":  strings.Repeat("A", 64) + "\n",
 		"a path":      strings.Repeat("../", 21) + "x\n",
 	} {
-		if status, got, _ := a.ask(t, "POST", "/blobs/have", strings.NewReader(body), 0); status != 400 {
-			t.Errorf("%s: %d, %q", what, status, got)
-		}
+		status, got, _ := a.ask(t, "POST", "/blobs/have", strings.NewReader(body), 0)
+		assert.Equal(t, 400, status, "%s: status: %q", what, got)
 	}
 	if status, got, _ := a.ask(t, "POST", "/blobs/have", nil, 0); status != 200 || len(got) != 0 {
 		t.Errorf("none: %d, %q", status, got)
@@ -190,9 +183,8 @@ func TestHandlerWaitsForNobody(t *testing.T) {
 	a := build(t, 1, func(t replica.Limits) { *t.Writers, *t.Idle = 1, 500*time.Millisecond }).nodes[0]
 	begun := time.Now()
 	answer, err := io.ReadAll(a.stallingPut(t, random(100<<10))) // until it is cut off
-	if err != nil || !bytes.HasPrefix(answer, []byte("HTTP/1.1 408 ")) {
-		t.Errorf("%.40q, %v", answer, err)
-	}
+	require.NoError(t, err)
+	assert.True(t, bytes.HasPrefix(answer, []byte("HTTP/1.1 408 ")), "start of answer: %.40q", answer)
 	if took := time.Since(begun); took < 400*time.Millisecond {
 		t.Errorf("after %v", took)
 	}
@@ -245,12 +237,11 @@ func TestHandlerOnABrokenDisk(t *testing.T) {
 	if err := os.Remove(filepath.Join(a.dir, "blobs", "tmp")); err != nil {
 		t.Fatal(err)
 	}
-	if status, _, _ := a.ask(t, "PUT", "/blobs/"+named([]byte("x")), strings.NewReader("x"), 0); status != 500 {
-		t.Errorf("%d", status)
-	}
-	if _, _, stopped := a.told(); len(stopped) != 1 || !errors.Is(stopped[0], blob.ErrSync) {
-		t.Errorf("%v", stopped)
-	}
+	status, _, _ := a.ask(t, "PUT", "/blobs/"+named([]byte("x")), strings.NewReader("x"), 0)
+	assert.Equal(t, 500, status, "status")
+	_, _, stopped := a.told()
+	require.Len(t, stopped, 1, "stopped")
+	assert.ErrorIs(t, stopped[0], blob.ErrSync)
 }
 
 func FuzzNames(f *testing.F) {

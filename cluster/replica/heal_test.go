@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cluster/replica"
 	"gatehouse/store/blob"
 	"gatehouse/store/testwait"
@@ -62,9 +64,9 @@ func TestHealing(t *testing.T) {
 		t.Error("one node gives all")
 	}
 	s := b.Stats()
-	if s.Healed != 15 || s.Lost != 0 || s.Lacking != 15 {
-		t.Errorf("%+v", s)
-	}
+	assert.EqualValues(t, 15, s.Healed, "Healed")
+	assert.Zero(t, s.Lost, "Lost")
+	assert.Equal(t, 15, s.Lacking, "Lacking")
 
 	for _, name := range names {
 		if err := a.blobs.Remove(name); err != nil {
@@ -223,9 +225,9 @@ func TestLost(t *testing.T) {
 		slices.Sort(lost)
 		return slices.Equal(lost, want)
 	})
-	if s := a.Stats(); s.Lost != 2 || s.Missing != 2 {
-		t.Errorf("%+v", s)
-	}
+	s := a.Stats()
+	assert.Equal(t, 2, s.Lost, "Lost")
+	assert.Equal(t, 2, s.Missing, "Missing")
 
 	// One reappears, and no loss is reported twice.
 	if err := os.Rename(filepath.Join(third.dir, "aside"), third.file(gone)); err != nil {
@@ -263,9 +265,9 @@ func TestErasedIsNotLost(t *testing.T) {
 	c.mu.Unlock()
 	before := a.Stats().LastPass
 	testwait.For(t, "a pass when it was", func() bool { s := a.Stats(); return s.Missing == 0 && s.LastPass.Sub(before) > 500*time.Millisecond })
-	if _, lost, _ := a.told(); len(lost) != 0 || a.Stats().Missing != 0 {
-		t.Errorf("%v, %+v", lost, a.Stats())
-	}
+	_, lost, _ := a.told()
+	assert.Empty(t, lost, "lost")
+	assert.Zero(t, a.Stats().Missing, "Stats.Missing")
 }
 
 // Healing proceeds when more unavailable blobs come first than one listing holds.
@@ -284,9 +286,10 @@ func TestHealingBehindTheHopeless(t *testing.T) {
 	a.run(t)
 	testwait.For(t, "A has all that B has", func() bool { return hasAll(a, names) })
 	testwait.For(t, "the pass ends", func() bool { return !a.Stats().LastPass.IsZero() })
-	if s := a.Stats(); s.Missing != 10 || s.Healed != 7 || s.Lacking != 27 {
-		t.Errorf("%+v", s)
-	}
+	s := a.Stats()
+	assert.Equal(t, 10, s.Missing, "Missing")
+	assert.EqualValues(t, 7, s.Healed, "Healed")
+	assert.Equal(t, 27, s.Lacking, "Lacking")
 }
 
 // A hung node does not block healing.
@@ -337,14 +340,13 @@ func TestHealingOntoAFullDisk(t *testing.T) {
 	a.free.Store(1 << 20)
 	a.run(t)
 	testwait.For(t, "it tries", func() bool { return b.gets.Load() > 2 })
-	if s := a.Stats(); s.Missing != 5 || s.Healed != 0 {
-		t.Errorf("%+v", s)
-	}
+	s := a.Stats()
+	assert.Equal(t, 5, s.Missing, "Missing")
+	assert.Zero(t, s.Healed, "Healed")
 	a.free.Store(plenty)
 	testwait.For(t, "A has all", func() bool { return hasAll(a, c.names()) })
-	if _, lost, stopped := a.told(); len(lost)+len(stopped) != 0 {
-		t.Errorf("%v, %v", lost, stopped)
-	}
+	_, lost, stopped := a.told()
+	assert.Zero(t, len(lost)+len(stopped), "length of lost + length of stopped")
 }
 
 func TestHealingOntoABrokenDisk(t *testing.T) {

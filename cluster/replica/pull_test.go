@@ -18,6 +18,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cluster/replica"
 	"gatehouse/store/blob"
 	"gatehouse/store/testwait"
@@ -37,9 +40,10 @@ func TestOpenFetches(t *testing.T) {
 	if !a.whole(name) || third.gets.Load() != 1 {
 		t.Errorf("kept: %v, transfers: %d", a.whole(name), third.gets.Load())
 	}
-	if s := a.Stats(); s.Healed != 1 || s.Bytes < 200<<10 || s.Rotten != 0 {
-		t.Errorf("%+v", s)
-	}
+	s := a.Stats()
+	assert.EqualValues(t, 1, s.Healed, "Healed")
+	assert.GreaterOrEqual(t, s.Bytes, int64(200<<10), "Bytes")
+	assert.Zero(t, s.Rotten, "Rotten")
 }
 
 func TestManyOpenOne(t *testing.T) {
@@ -106,18 +110,14 @@ func TestGivingUp(t *testing.T) {
 	two := open(ctx2)
 	testwait.For(t, "the second caller to join the transfer", func() bool { return replica.Waiting(a.Replica, name) == 2 })
 	leave1()
-	if err := <-one; !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, <-one, context.Canceled)
 	select {
 	case <-ended:
 		t.Fatal("the first who leaves ends it for all")
 	case <-time.After(50 * time.Millisecond):
 	}
 	leave2()
-	if err := <-two; !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, <-two, context.Canceled)
 	select {
 	case <-ended:
 	case <-time.After(5 * time.Minute):
@@ -126,9 +126,8 @@ func TestGivingUp(t *testing.T) {
 	three := open(context.Background())
 	<-begun
 	close(goOn)
-	if err := <-three; err != nil || !a.whole(name) {
-		t.Errorf("%v", err)
-	}
+	require.NoError(t, <-three)
+	assert.True(t, a.whole(name), "whole")
 }
 
 // serving lists the ways in which a node can misbehave when asked for a blob.
@@ -268,17 +267,15 @@ func TestNobodyHasIt(t *testing.T) {
 	c := build(t, 3, nil)
 	a := c.nodes[0]
 	name := strings.Repeat("0", 64)
-	if _, err := a.read(name); !errors.Is(err, replica.ErrNoCopy) || !errors.Is(err, blob.ErrNotFound) || errors.Is(err, replica.ErrUnreached) {
-		t.Errorf("%v", err)
-	}
-	if err := a.Heal(context.Background(), name); !errors.Is(err, replica.ErrNoCopy) {
-		t.Errorf("%v", err)
-	}
+	_, err := a.read(name)
+	assert.ErrorIs(t, err, replica.ErrNoCopy)
+	assert.ErrorIs(t, err, blob.ErrNotFound)
+	assert.NotErrorIs(t, err, replica.ErrUnreached)
+	assert.ErrorIs(t, a.Heal(context.Background(), name), replica.ErrNoCopy)
 	before := c.nodes[1].gets.Load()
 	for _, no := range []string{"", "ab", "../../../../etc/passwd", strings.Repeat("A", 64), "have"} {
-		if _, err := a.read(no); !errors.Is(err, blob.ErrNotFound) {
-			t.Errorf("%q: %v", no, err)
-		}
+		_, err := a.read(no)
+		assert.ErrorIs(t, err, blob.ErrNotFound, "%q", no)
 	}
 	if n := c.nodes[1].gets.Load(); n != before {
 		t.Errorf("%d requests for what is no name", n-before)
@@ -326,9 +323,10 @@ func TestDamagedHere(t *testing.T) {
 				t.Errorf("the damaged one is not kept: %v", err)
 			}
 			testwait.For(t, "Repaired is told", func() bool { r, _, _ := a.told(); return len(r) == 1 && r[0] == name })
-			if s := a.Stats(); s.Rotten != 1 || s.Repaired != 1 || s.Healed != 1 {
-				t.Errorf("%+v", s)
-			}
+			s := a.Stats()
+			assert.EqualValues(t, 1, s.Rotten, "Rotten")
+			assert.EqualValues(t, 1, s.Repaired, "Repaired")
+			assert.EqualValues(t, 1, s.Healed, "Healed")
 		})
 	}
 }
@@ -381,12 +379,10 @@ func TestWrongKey(t *testing.T) {
 	name := keep(t, []byte("secret"), a, b)
 	other := header
 	other.Subject = "sub_b"
-	if _, err := a.Open(context.Background(), otherKey{}, header, name); !errors.Is(err, blob.ErrDamaged) {
-		t.Errorf("%v", err)
-	}
-	if _, err := a.Open(context.Background(), key{}, other, name); !errors.Is(err, blob.ErrHeader) {
-		t.Errorf("%v", err)
-	}
+	_, err := a.Open(context.Background(), otherKey{}, header, name)
+	assert.ErrorIs(t, err, blob.ErrDamaged)
+	_, err = a.Open(context.Background(), key{}, other, name)
+	assert.ErrorIs(t, err, blob.ErrHeader)
 	if !a.whole(name) || b.gets.Load() != 0 || a.Stats().Rotten != 0 {
 		t.Errorf("whole: %v, %d transfers, %+v", a.whole(name), b.gets.Load(), a.Stats())
 	}
@@ -398,13 +394,13 @@ func TestFetchOntoAFullDisk(t *testing.T) {
 	a, b := c.nodes[0], c.nodes[1]
 	name := keep(t, []byte("x"), b)
 	a.free.Store(1 << 20)
-	if _, err := a.read(name); !errors.Is(err, blob.ErrFull) || errors.Is(err, blob.ErrNotFound) {
-		t.Errorf("%v", err)
-	}
+	_, err := a.read(name)
+	assert.ErrorIs(t, err, blob.ErrFull)
+	assert.NotErrorIs(t, err, blob.ErrNotFound)
 	a.free.Store(plenty)
-	if got, err := a.read(name); err != nil || string(got) != "x" {
-		t.Errorf("%q, %v", got, err)
-	}
+	got, err := a.read(name)
+	require.NoError(t, err)
+	assert.Equal(t, "x", string(got), "read")
 }
 
 // A slow local disk is not mistaken for a stalled peer. The clock is fake, so that a busy machine cannot

@@ -14,6 +14,9 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cluster/replica"
 	"gatehouse/store/blob"
 	"gatehouse/store/testwait"
@@ -92,9 +95,9 @@ func TestPutWaits(t *testing.T) {
 func TestPutAlone(t *testing.T) {
 	t.Parallel()
 	a := build(t, 1, nil).nodes[0]
-	if ref, err := a.put([]byte("x")); err != nil || !a.whole(ref.Name) {
-		t.Errorf("%+v, %v", ref, err)
-	}
+	ref, err := a.put([]byte("x"))
+	require.NoError(t, err)
+	assert.True(t, a.whole(ref.Name), "whole: %+v", ref)
 }
 
 // wrong lists the ways in which a node can fail.
@@ -168,9 +171,8 @@ func TestPutKeepsNoSingleCopy(t *testing.T) {
 				f(m)
 			}
 			ref, err := a.put(random(1 << 20))
-			if !errors.Is(err, replica.ErrOneCopy) || ref != (blob.Ref{}) {
-				t.Errorf("%+v, %v", ref, err)
-			}
+			assert.ErrorIs(t, err, replica.ErrOneCopy)
+			assert.Equal(t, blob.Ref{}, ref, "ref")
 			if left := a.files(t); len(left) != 0 {
 				t.Errorf("it leaves %v", left)
 			}
@@ -191,9 +193,8 @@ func TestPutCancelled(t *testing.T) {
 		<-b.end
 	})
 	_, err := a.Put(ctx, key{}, header, strings.NewReader("x"), 1)
-	if !errors.Is(err, context.Canceled) || errors.Is(err, replica.ErrOneCopy) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, err, context.Canceled)
+	assert.NotErrorIs(t, err, replica.ErrOneCopy)
 	if left := a.files(t); len(left) != 0 {
 		t.Errorf("it leaves %v", left)
 	}
@@ -218,9 +219,8 @@ func TestPutRefused(t *testing.T) {
 		}
 	}
 	a.free.Store(0)
-	if _, err := a.put([]byte("x")); !errors.Is(err, blob.ErrFull) {
-		t.Errorf("%v", err)
-	}
+	_, err := a.put([]byte("x"))
+	assert.ErrorIs(t, err, blob.ErrFull)
 	if n := b.puts.Load(); n != 0 || len(a.files(t)) != 0 {
 		t.Errorf("%d requests, %v left", n, a.files(t))
 	}

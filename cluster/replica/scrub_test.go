@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cluster/replica"
 	"gatehouse/store/testwait"
 )
@@ -49,9 +51,11 @@ func TestScrub(t *testing.T) {
 		t.Errorf("%d in quarantine, %v", len(kept), err)
 	}
 	s := a.Stats()
-	if s.Rotten != 5 || s.Repaired != 3 || s.Lost != 1 || s.Missing != 1 || s.Scrubbed < 20 {
-		t.Errorf("%+v", s)
-	}
+	assert.EqualValues(t, 5, s.Rotten, "Rotten")
+	assert.EqualValues(t, 3, s.Repaired, "Repaired")
+	assert.Equal(t, 1, s.Lost, "Lost")
+	assert.Equal(t, 1, s.Missing, "Missing")
+	assert.GreaterOrEqual(t, s.Scrubbed, int64(20), "Scrubbed")
 	if n := b.gets.Load(); n < 3 {
 		t.Errorf("%d transfers", n)
 	}

@@ -2,7 +2,6 @@ package watch_test
 
 import (
 	"context"
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
 	"gatehouse/cluster"
@@ -34,9 +35,10 @@ func TestProbe(t *testing.T) {
 	testwait.For(t, "the first writes", func() bool { return d.Latency() > 0 })
 	stop()
 	must(t, <-ran)
-	if i, err := os.Stat(filepath.Join(dir, "probe")); err != nil || i.Size() != 512 || i.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v", i, err)
-	}
+	i, err := os.Stat(filepath.Join(dir, "probe"))
+	require.NoError(t, err)
+	assert.EqualValues(t, 512, i.Size(), "Size")
+	assert.EqualValues(t, 0o600, i.Mode().Perm(), "Perm")
 }
 
 // A suspended process or a hypervisor snapshot delays one or two writes, which does not make the disk slow.
@@ -55,9 +57,9 @@ func TestProbeThatFails(t *testing.T) {
 	t.Parallel()
 	_, stop, ran := probing(t, filepath.Join(t.TempDir(), "none"))
 	defer stop()
-	if err := <-ran; !errors.Is(err, cluster.ErrDisk) || !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("%v", err)
-	}
+	err := <-ran
+	assert.ErrorIs(t, err, cluster.ErrDisk)
+	assert.ErrorIs(t, err, os.ErrNotExist)
 }
 
 // A full disk is not a disk failure.

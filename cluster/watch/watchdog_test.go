@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cluster"
 	"gatehouse/cluster/watch"
 )
@@ -393,9 +395,7 @@ func TestLeadershipIsNotPassedToAndFro(t *testing.T) {
 				t.Errorf("handed over at %v", n.handed)
 			}
 		}
-		if len(n.fatal) != 0 {
-			t.Error(n.fatal)
-		}
+		assert.Empty(t, n.fatal, "fatal")
 	})
 }
 
@@ -407,9 +407,7 @@ func TestALeaderThatMustStay(t *testing.T) {
 		if len(n.handed) != 0 || n.hears() != "clock_behind leader_kept" || len(d.Alarms()) != 2 {
 			t.Fatalf("handed over at %v, told %q", n.handed, n.hears())
 		}
-		if !strings.Contains(n.told[0].Detail, "2m0s") {
-			t.Errorf("%q", n.told[0].Detail)
-		}
+		assert.Contains(t, n.told[0].Detail, "2m0s")
 		n.set(func() { n.successor = "nod_c" })
 		sleep(2 * time.Second)
 		if !slices.Equal(n.to, []string{"nod_c"}) || n.hears() != "clock_behind leader_kept -leader_kept" {

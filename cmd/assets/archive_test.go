@@ -8,8 +8,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // TestExtract extracts a file from the non-zip archives, and detects wrong contents under its name.
@@ -58,17 +60,16 @@ func TestExtract(t *testing.T) {
 	} {
 		a := c.a
 		a.Files = []lockedFile{want}
-		if found, err := extract(t.Context(), &a, c.bytes, deb); err != nil || string(found[0]) != "hello" {
-			t.Errorf("%s: %q, %v", a.File, found, err)
-		}
+		found, err := extract(t.Context(), &a, c.bytes, deb)
+		require.NoError(t, err, a.File)
+		assert.Equal(t, "hello", string(found[0]), "%s: found[0]", a.File)
 		a.Files = []lockedFile{{Path: "package/a", Bytes: 5, SHA256: sha([]byte("world"))}}
-		if _, err := extract(t.Context(), &a, c.bytes, deb); !errors.Is(err, errChanged) || !strings.Contains(err.Error(), a.File+": package/a") {
-			t.Errorf("%s: %v", a.File, err)
-		}
+		_, err = extract(t.Context(), &a, c.bytes, deb)
+		assert.ErrorIs(t, err, errChanged, a.File)
+		assert.ErrorContains(t, err, a.File+": package/a", a.File)
 		a.Files = []lockedFile{{Path: "package/link", Bytes: 5, SHA256: want.SHA256}}
-		if _, err := extract(t.Context(), &a, c.bytes, deb); err == nil || !strings.Contains(err.Error(), "has no file package/link") {
-			t.Errorf("%s: %v", a.File, err)
-		}
+		_, err = extract(t.Context(), &a, c.bytes, deb)
+		assert.ErrorContains(t, err, "has no file package/link", a.File)
 	}
 	a := artefact{Kind: "npm", File: "x.tgz", Files: []lockedFile{want}}
 	if _, err := extract(t.Context(), &a, tgz.Bytes()[:tgz.Len()/2], ""); err == nil {

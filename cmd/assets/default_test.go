@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
 )
@@ -109,9 +111,7 @@ func TestDefaultPack(t *testing.T) {
 			}
 			return nil
 		})
-		if err != nil {
-			t.Errorf("%s: %v", m.Name, err)
-		}
+		assert.NoError(t, err, m.Name)
 		if err := s.Close(); err != nil {
 			t.Error(err)
 		}

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // A library with a telemetry client is refused by name, and nothing is written.
@@ -21,9 +23,8 @@ func TestTelemetry(t *testing.T) {
 	} {
 		s := newSiteOf(t, c.file)
 		err := s.run()
-		if errors.Is(err, errTelemetry) != c.refused || (err != nil) != c.refused {
-			t.Errorf("%q: %v", c.file, err)
-		}
+		assert.Equal(t, c.refused, errors.Is(err, errTelemetry), "%q: whether the error is errTelemetry: %v", c.file, err)
+		assert.Equal(t, c.refused, err != nil, "%q: whether run fails: %v", c.file, err)
 		if c.refused && !strings.Contains(err.Error(), "pkg 1: pkg/model.bin: ") {
 			t.Errorf("it does not say which file: %v", err)
 		}

@@ -1,6 +1,10 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
 
 func TestComparison(t *testing.T) {
 	const was = `{"id": "a", "audit": {"size": 1}, "reasons": [{"rule": "r"}]}`
@@ -13,8 +17,7 @@ func TestComparison(t *testing.T) {
 		`{"id": ["a"], "reasons": {"rule": "r"}}`:                                           2,
 	} {
 		var c comparison
-		if c.walk("", decode[any](was), decode[any](is)); len(c.differences) != differences {
-			t.Errorf("%s: %q", is, c.differences)
-		}
+		c.walk("", decode[any](was), decode[any](is))
+		assert.Len(t, c.differences, differences, "%s: differences", is)
 	}
 }

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cmd/eval/figure"
 )
 
@@ -325,9 +327,8 @@ func TestKeys(t *testing.T) {
 	if code := run(t.Context(), []string{"keys", "--rows", "100"}, &out, &errOut); code != 0 {
 		t.Fatalf("exit code %d: %s", code, errOut.String())
 	}
-	if !strings.Contains(out.String(), "figure rotation_people ") || strings.Contains(out.String(), "skipped") {
-		t.Error(out.String())
-	}
+	assert.Contains(t, out.String(), "figure rotation_people ")
+	assert.NotContains(t, out.String(), "skipped")
 	left, err := filepath.Glob(filepath.Join(figure.BuildDir, "eval-*"))
 	if err != nil || len(left) > 0 {
 		t.Errorf("data is left: %v, %v", left, err)

@@ -93,7 +93,6 @@ func TestFullTierFollowsHelpers(t *testing.T) {
 		"plain": `func TestOther(t *testing.T) {}`,
 	}))
 	var out strings.Builder
-	if err := printFullTier(&out, []string{"./plain", "./marked"}); err != nil || out.String() != "-run=^(TestByHelper|TestMarked)$\n./marked\n" {
-		t.Errorf("%q, %v", &out, err)
-	}
+	require.NoError(t, printFullTier(&out, []string{"./plain", "./marked"}))
+	assert.Equal(t, "-run=^(TestByHelper|TestMarked)$\n./marked\n", out.String(), "Builder")
 }

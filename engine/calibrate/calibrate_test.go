@@ -9,6 +9,9 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 const dimension = 48
@@ -97,9 +100,8 @@ func TestGroupRates(t *testing.T) {
 	var names []string
 	for _, r := range rows {
 		names = append(names, r.Group+"/"+r.Sex)
-		if !(r.Low < r.Rate && r.Rate < r.High) {
-			t.Errorf("%+v", r)
-		}
+		assert.Less(t, r.Low, r.Rate, "Low")
+		assert.Less(t, r.Rate, r.High, "Rate")
 	}
 	if want := []string{"a/f", "a/m", "b/f", "b/m", "a/", "b/", "/f", "/m", "/"}; !slices.Equal(names, want) {
 		t.Fatalf("rows %v, want %v", names, want)
@@ -118,9 +120,9 @@ func TestGroupRates(t *testing.T) {
 
 func TestDET(t *testing.T) {
 	curves := must(DET(t.Context(), population(1, 200, 2, 3)))
-	if len(curves) != 3 || curves[0].MatedPairs != 200 || curves[0].ImpostorPairs != curves[1].ImpostorPairs+curves[2].ImpostorPairs {
-		t.Fatalf("%+v", curves)
-	}
+	require.Len(t, curves, 3, "curves")
+	require.Equal(t, 200, curves[0].MatedPairs, "curves[0].MatedPairs")
+	require.Equal(t, curves[1].ImpostorPairs+curves[2].ImpostorPairs, curves[0].ImpostorPairs, "curves[0].ImpostorPairs")
 	for _, c := range curves {
 		for i, p := range c.Points[1:] {
 			if before := c.Points[i]; p.Threshold <= before.Threshold || p.FMR >= before.FMR || p.FNMR < before.FNMR {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func blankJPEG(t testing.TB, width, height int) []byte {
@@ -59,9 +61,7 @@ func FuzzDecodeFrames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		pictures, err := decodeFrames(t.Context(), slices.Repeat([]Frame{{JPEG: data}}, MinFrames))
 		if err != nil {
-			if !errors.Is(err, ErrFrames) {
-				t.Fatal(err)
-			}
+			require.ErrorIs(t, err, ErrFrames)
 			return
 		}
 		if repeated, _ := findRepeats(pictures); !repeated || max(pictures[0].Width, pictures[0].Height) > workingSide {

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine"
 	"gatehouse/engine/challenge"
 	"gatehouse/engine/enginetest"
@@ -208,9 +210,10 @@ func TestTremorWithoutAReflectionOnlyLengthensTheTry(t *testing.T) {
 		frames = append(frames, challenge.Frame{JPEG: s.encode(shaken.Image(), 85), At: time.Duration(at) * time.Millisecond})
 	}
 	v, err := challenge.Judge(s.engine.Faces, challenge.Try{Flash: true, Done: []challenge.Observation{s.measure(colours, frames)}})
-	if s.must(err); v.Over || v.Last != "" || v.Needed != 5 {
-		t.Errorf("%+v", v)
-	}
+	s.must(err)
+	assert.False(t, v.Over, "Over")
+	assert.Empty(t, v.Last, "Last")
+	assert.Equal(t, 5, v.Needed, "Needed")
 }
 
 func TestLongPathPassesWithoutColours(t *testing.T) {
@@ -269,7 +272,6 @@ func TestBentPictureIsFlat(t *testing.T) {
 		p := sheet.Render(head.Pose{Yaw: yaw, X: 2 * float64(i), Distance: 380}, head.Light{}, head.Camera{})
 		frames = append(frames, challenge.Frame{JPEG: s.encode(p.Image(), 80), At: time.Duration(i) * 4e8})
 	}
-	if o := s.measure(challenge.Movement(challenge.TurnLeft), frames); o.Finding != challenge.Flat {
-		t.Errorf("%q: %+v", o.Finding, o.Depth)
-	}
+	o := s.measure(challenge.Movement(challenge.TurnLeft), frames)
+	assert.Equal(t, challenge.Flat, o.Finding, "Finding")
 }

@@ -3,6 +3,8 @@ package challenge
 import (
 	"math/rand/v2"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // turning returns a track with the given yaws, spread over a step.
@@ -34,9 +36,7 @@ func TestTurnsAsPeopleMakeThem(t *testing.T) {
 		{"shuffled", []float64{0, 30, 1, 31, 29, 0, 30, 8, 32, 30, 22, 29, 30, 31, 30, 30}, Unclear},
 		{"turns the other way first", []float64{0, -28, -30, 0, 28, 30}, WrongMovement},
 	} {
-		if got := checkMovement(TurnLeft, turning(c.yaws...)); got != c.want {
-			t.Errorf("%s: %q", c.name, got)
-		}
+		assert.Equal(t, c.want, checkMovement(TurnLeft, turning(c.yaws...)), "%s: checkMovement", c.name)
 	}
 }
 

@@ -7,6 +7,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"
 )
@@ -92,14 +95,14 @@ func TestCertificateFiles(t *testing.T) {
 	der := issuer(testissuer.Options{}).CSCA.Raw
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 	for _, b := range [][]byte{der, text, slices.Concat([]byte("\ufeff"), bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n")))} {
-		if c, err := chip.ParseCertificate(b); err != nil || !bytes.Equal(c.Raw, der) || c.CheckCSCA() != nil {
-			t.Errorf("%.20q: %v", b, err)
-		}
+		c, err := chip.ParseCertificate(b)
+		require.NoError(t, err, "%.20q", b)
+		assert.Equal(t, der, c.Raw, "%.20q: Raw", b)
+		assert.NoError(t, c.CheckCSCA(), "%.20q", b)
 	}
 	for _, b := range [][]byte{nil, slices.Concat(text, text), der[:100], []byte("text")} {
-		if _, err := chip.ParseCertificate(b); !errors.Is(err, chip.ErrMalformed) {
-			t.Errorf("%.20q: %v", b, err)
-		}
+		_, err := chip.ParseCertificate(b)
+		assert.ErrorIs(t, err, chip.ErrMalformed, "%.20q", b)
 	}
 }
 

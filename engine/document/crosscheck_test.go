@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/document/mrz"
 )
 
@@ -162,16 +164,14 @@ func TestInitialIsNotFoundInTheSurname(t *testing.T) {
 	d := passport()
 	d.MRZ.Fields.GivenNames, d.MRZ.Fields.NameTruncated = "M", true
 	d.fillFields()
-	if d.comparePrinted(column("MÜLLER-LÜDENSCHEIDT", "Given names", "ANNA"), false); d.Fields["given_names"].Agreement != Conflicts {
-		t.Errorf("%+v", d.Fields["given_names"])
-	}
+	d.comparePrinted(column("MÜLLER-LÜDENSCHEIDT", "Given names", "ANNA"), false)
+	assert.Equal(t, Conflicts, d.Fields["given_names"].Agreement, "Fields[given_names].Agreement")
 }
 
 func TestDateInTwoParts(t *testing.T) {
 	d := passport()
-	if d.comparePrinted(page(at(0, 0, "09 OKT/OCT"), at(130, 0, "1971 123456782")), false); d.Fields["birth"].Agreement != Confirmed {
-		t.Errorf("%+v", d.Fields["birth"])
-	}
+	d.comparePrinted(page(at(0, 0, "09 OKT/OCT"), at(130, 0, "1971 123456782")), false)
+	assert.Equal(t, Confirmed, d.Fields["birth"].Agreement, "Fields[birth].Agreement")
 }
 
 // A short number occurs in many texts, so only an exact match confirms it.

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
 )
@@ -186,14 +188,11 @@ func TestUpsideDownMRZIsNoPrint(t *testing.T) {
 func TestNoContradictions(t *testing.T) {
 	d := mrzOnly(t, "640812", "991231")
 	d.comparePrinted(page(at(0, 0, "31 12 9999"), at(0, 100, "12 08 2019")), false)
-	if !d.Trusted {
-		t.Errorf("%+v", d.Conflicts)
-	}
+	assert.True(t, d.Trusted, "Trusted")
 	d = mrzOnly(t, "640812", "310303")
 	d.Type = Visa
-	if d.comparePrinted(page(at(0, 0, "Passport No"), at(0, 24, "D99X11T47")), false); !d.Trusted {
-		t.Errorf("%+v", d.Conflicts)
-	}
+	d.comparePrinted(page(at(0, 0, "Passport No"), at(0, 24, "D99X11T47")), false)
+	assert.True(t, d.Trusted, "Trusted")
 }
 
 // A conflict on one side remains even if the other side confirms the value.

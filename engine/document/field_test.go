@@ -3,8 +3,9 @@ package document_test
 import (
 	"encoding/json"
 	"reflect"
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/engine/document"
 )
@@ -35,10 +36,11 @@ func TestMerge(t *testing.T) {
 		printed := document.Reading{Source: document.FromPrint, Values: map[string]string{c.field: c.print}}
 		d := merged(printed, barcode)
 		f := d.Fields[c.field]
-		if f.Value != c.barcode || f.ValueIn(document.FromPrint) != c.print || f.Agree != c.agree || (len(d.Conflicts) == 0) != c.agree ||
-			!slices.Equal(f.Sources, []document.Source{document.FromBarcode, document.FromPrint}) {
-			t.Errorf("%+v: %+v, %+v", c, f, d.Conflicts)
-		}
+		assert.Equal(t, c.barcode, f.Value, "%+v: Value", c)
+		assert.Equal(t, c.print, f.ValueIn(document.FromPrint), "%+v: ValueIn", c)
+		assert.Equal(t, c.agree, f.Agree, "%+v: Agree", c)
+		assert.Equal(t, c.agree, len(d.Conflicts) == 0, "%+v: length of Conflicts == 0: %+v", c, d.Conflicts)
+		assert.Equal(t, []document.Source{document.FromBarcode, document.FromPrint}, f.Sources, "%+v: Sources", c)
 		if other := merged(barcode, printed).Fields[c.field]; !reflect.DeepEqual(f, other) {
 			t.Errorf("%+v in the other order: %+v", c, other)
 		}
@@ -52,9 +54,11 @@ func TestMerge(t *testing.T) {
 func TestChipDisagreesWithoutAConflict(t *testing.T) {
 	d := merged(document.Reading{Source: document.FromMRZ, Values: map[string]string{"number": "L898902C3"}})
 	differing := d.Merge(document.Reading{Source: document.FromChip, Values: map[string]string{"number": "L898902C4"}})
-	if f := d.Fields["number"]; !slices.Equal(differing, []string{"number"}) || f.Agree || f.ValueIn(document.FromChip) != "L898902C4" || d.Conflicts != nil {
-		t.Errorf("%v, %+v, %+v", differing, f, d.Conflicts)
-	}
+	f := d.Fields["number"]
+	assert.Equal(t, []string{"number"}, differing, "differing")
+	assert.False(t, f.Agree, "Agree")
+	assert.Equal(t, "L898902C4", f.ValueIn(document.FromChip), "ValueIn")
+	assert.Nil(t, d.Conflicts, "Conflicts")
 }
 
 func TestStoredFieldGetsItsSources(t *testing.T) {
@@ -62,7 +66,7 @@ func TestStoredFieldGetsItsSources(t *testing.T) {
 	if err := json.Unmarshal([]byte(`{"value":"OKONKWO","visual":"LINDQVIST","agreement":"conflicts"}`), &f); err != nil {
 		t.Fatal(err)
 	}
-	if f.Agree || f.ValueIn(document.FromMRZ) != "OKONKWO" || f.ValueIn(document.FromPrint) != "LINDQVIST" {
-		t.Errorf("%+v", f)
-	}
+	assert.False(t, f.Agree, "Agree")
+	assert.Equal(t, "OKONKWO", f.ValueIn(document.FromMRZ), "ValueIn")
+	assert.Equal(t, "LINDQVIST", f.ValueIn(document.FromPrint), "ValueIn")
 }

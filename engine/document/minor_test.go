@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/specimen"
@@ -23,8 +25,7 @@ func TestMayShowMinor(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if d.Print = (&document.PrintCheckResult{Issued: c.issued}); d.MayShowMinor(today) != c.want {
-			t.Errorf("%+v", c)
-		}
+		d.Print = (&document.PrintCheckResult{Issued: c.issued})
+		assert.Equal(t, c.want, d.MayShowMinor(today), "MayShowMinor: %+v", c)
 	}
 }

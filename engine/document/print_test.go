@@ -4,6 +4,9 @@ import (
 	"context"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
@@ -128,9 +131,8 @@ func TestNamesElsewhere(t *testing.T) {
 	clear(note.Pix[len(note.Pix)*6/10:])
 	read, _, err := enginetest.Shared(t).Documents.ReadSides(t.Context(), []*picture.Picture{forged, note},
 		document.Options{Today: today, Text: document.TextCompared})
-	if err != nil || len(read[0].Conflicts) != 2 {
-		t.Errorf("%+v, %v", read[0].Fields, err)
-	}
+	require.NoError(t, err)
+	assert.Len(t, read[0].Conflicts, 2, "read[0].Conflicts")
 }
 
 // A card's front has no MRZ, and is known by its title.
@@ -138,7 +140,7 @@ func TestFrontOfACard(t *testing.T) {
 	front := holder(t, mrz.TD1, "640812", nil)
 	clear(front.Pix[len(front.Pix)*6/10:])
 	d, err := enginetest.Shared(t).Documents.Read(t.Context(), front, document.Options{Today: today, Text: document.TextCompared})
-	if err != nil || d.MRZ != nil || d.Type != document.IdentityCard {
-		t.Errorf("%+v, %v", d, err)
-	}
+	require.NoError(t, err)
+	assert.Nil(t, d.MRZ, "MRZ")
+	assert.Equal(t, document.IdentityCard, d.Type, "Type")
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/document/layout"
 )
 
@@ -22,7 +24,7 @@ func TestUnsurePrintIsKeptForScreening(t *testing.T) {
 func TestDoubtfulNameIsDropped(t *testing.T) {
 	d := &Document{Fields: map[string]Field{}, Outcome: layout.UnknownLayout}
 	d.Merge(Reading{Source: FromPrint, Values: map[string]string{FieldGiven: "BEPA", FieldBirth: "1984-08-12"}})
-	if d.dropDoubtfulName(); len(d.Values()) != 1 || d.Identity() != nil {
-		t.Errorf("%v", d.Values())
-	}
+	d.dropDoubtfulName()
+	assert.Len(t, d.Values(), 1, "Values")
+	assert.Nil(t, d.Identity(), "Identity")
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine"
 	"gatehouse/engine/onnxwriter"
 	"gatehouse/engine/pack"
@@ -95,9 +97,7 @@ func (b *BankPack) File(t testing.TB) []byte {
 
 func must(t testing.TB, err error) {
 	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 }
 
 // SecondSpace returns an engine with another template space, for tests of a model migration. Its pack is e's, with only
@@ -108,9 +108,7 @@ func SecondSpace(t testing.TB, e *engine.Engine) *engine.Engine {
 	p.Models = slices.DeleteFunc(slices.Clone(p.Models), func(m pack.Model) bool { return m.Task == pack.FaceEmbed && m.Name != kept })
 	p.Calibration.Match.EmbeddingID, p.Calibration.Match.Normalisation = "second", nil
 	second, err := e.WithPack(&p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { second.Close() })
 	return second
 }

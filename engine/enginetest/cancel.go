@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
 	"gatehouse/store/testtier"
@@ -20,9 +22,7 @@ func Stops(t *testing.T, work func(context.Context) error) {
 	whole := time.Duration(math.MaxInt64)
 	for range 2 { // the first run may do one-time initialisation
 		began := cpuTime(t)
-		if err := work(context.Background()); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, work(context.Background()))
 		whole = min(whole, cpuTime(t)-began)
 	}
 	shares := []time.Duration{0, whole / 8, whole / 4, whole / 2}
@@ -78,8 +78,6 @@ func afterCancel(t *testing.T, share time.Duration, work func(context.Context) e
 
 func cpuTime(t testing.TB) time.Duration {
 	var now unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_PROCESS_CPUTIME_ID, &now); err != nil {
-		t.Error(err)
-	}
+	assert.NoError(t, unix.ClockGettime(unix.CLOCK_PROCESS_CPUTIME_ID, &now))
 	return time.Duration(now.Nano())
 }

@@ -10,6 +10,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/onnx/onnxtest"
@@ -20,9 +23,7 @@ import (
 func Asset(t testing.TB, name string) []byte {
 	t.Helper()
 	b, err := ReadAsset(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return b
 }
 
@@ -97,9 +98,7 @@ func Pack(t testing.TB) *pack.Pack {
 func Packs(t testing.TB) []*pack.Pack {
 	t.Helper()
 	packs, err := pack.OpenBuiltin(Asset(t, "default.pack"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return packs
 }
 
@@ -107,13 +106,9 @@ func Packs(t testing.TB) []*pack.Pack {
 func Open(t testing.TB) *engine.Engine {
 	t.Helper()
 	e, err := engine.Open(Config(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() {
-		if err := e.Close(); err != nil {
-			t.Error(err)
-		}
+		assert.NoError(t, e.Close())
 	})
 	return e
 }

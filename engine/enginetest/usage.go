@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -20,9 +22,7 @@ func Measure(t testing.TB) Usage {
 	t.Helper()
 	live := liveBytes()
 	files, err := os.ReadDir("/proc/self/fd")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return Usage{runtime.NumGoroutine(), len(files), live}
 }
 

@@ -1,9 +1,11 @@
 package face_test
 
 import (
-	"errors"
 	"math"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
@@ -33,9 +35,9 @@ func TestSuperimpose(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, err := face.Superimpose(one, other); err != nil || !got.IsCopy() {
-				t.Errorf("%s %s: %+v, %v", name, change, got, err)
-			}
+			got, err := face.Superimpose(one, other)
+			require.NoError(t, err, "%s %s", name, change)
+			assert.True(t, got.IsCopy(), "%s %s: IsCopy: %+v", name, change, got)
 		}
 	}
 	for x, p := range aligned {
@@ -45,9 +47,8 @@ func TestSuperimpose(t *testing.T) {
 			}
 		}
 	}
-	if _, err := face.Superimpose(aligned["obama"], picture.New(64, 64)); !errors.Is(err, face.ErrNotAligned) {
-		t.Error(err)
-	}
+	_, err := face.Superimpose(aligned["obama"], picture.New(64, 64))
+	assert.ErrorIs(t, err, face.ErrNotAligned)
 	if got, err := face.Superimpose(picture.New(112, 112), picture.New(112, 112)); err != nil || got.IsCopy() {
 		t.Errorf("two black pictures: %+v, %v", got, err)
 	}
@@ -98,9 +99,10 @@ func TestOcclusion(t *testing.T) {
 		if got := f.Defect(aligned); got != c.want {
 			t.Errorf("%s: %q, want %q; %.0f pixels between the eyes", name, got, c.want, f.EyeDistance())
 		}
-		if l, err := a.AssessLiveness(ctx, c.p, f); err != nil || (l.Verdict == face.NotAssessable) != (c.want != "") || l.Defect != c.want {
-			t.Errorf("%s: %+v, %v", name, l, err)
-		}
+		l, err := a.AssessLiveness(ctx, c.p, f)
+		require.NoError(t, err, name)
+		assert.Equal(t, c.want != "", l.Verdict == face.NotAssessable, "%s: Verdict == face.NotAssessable: %+v", name, l)
+		assert.Equal(t, c.want, l.Defect, "%s: Defect", name)
 	}
 }
 

@@ -7,6 +7,9 @@ import (
 	"math"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
@@ -99,9 +102,10 @@ func TestSamples(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, n := range face.QualityNames() {
-			if m, ok := q[n]; !ok || !m.Passed || m.Unit == "" {
-				t.Errorf("%s: %s %+v", name, n, m)
-			}
+			m, ok := q[n]
+			require.True(t, ok, "%s: MeasureQuality[n]: %s", name, n)
+			assert.True(t, m.Passed, "%s: Passed: %s", name, n)
+			assert.NotEmpty(t, m.Unit, "%s: Unit: %s", name, n)
 		}
 	}
 }
@@ -130,8 +134,13 @@ func TestSimilaritiesOfEachPack(t *testing.T) {
 				t.Fatal(err)
 			}
 			near(t, fmt.Sprint(p.Name(), pairs[i]), r.Similarity, want, .01)
-			if same := want > .5; r.Match != same || same && r.FMR > 1e-5 || !same && r.FMR < .01 {
-				t.Errorf("%s, %s: %+v", p.Name(), pairs[i], r)
+			same := want > .5
+			assert.Equal(t, same, r.Match, "%s, %s: Match", p.Name(), pairs[i])
+			if same {
+				assert.LessOrEqual(t, r.FMR, 1e-5, "%s, %s: FMR", p.Name(), pairs[i])
+			}
+			if !same {
+				assert.GreaterOrEqual(t, r.FMR, .01, "%s, %s: FMR", p.Name(), pairs[i])
 			}
 		}
 	}
@@ -249,9 +258,9 @@ func TestLivenessNeedsSurroundings(t *testing.T) {
 	b := largest(t, a, p).Box
 	tight := p.Extract(400, 500, picture.Crop(b.X-b.W*.1, b.Y-b.H*.1, b.W*1.2, b.H*1.2, 400, 500), picture.Replicate)
 	l, err := a.AssessLiveness(ctx, tight, largest(t, a, tight))
-	if err != nil || l.Verdict != face.NotAssessable || l.ContextRatio >= 1.5 {
-		t.Errorf("%+v, %v", l, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, face.NotAssessable, l.Verdict, "Verdict")
+	assert.Less(t, l.ContextRatio, 1.5, "ContextRatio")
 }
 
 func TestFuse(t *testing.T) {

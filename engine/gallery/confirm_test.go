@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/gallery"
 )
 
@@ -36,9 +38,7 @@ func TestVectorsConfirmTheResult(t *testing.T) {
 	for _, c := range all[:30] {
 		g.vectors.Delete(c.Number)
 	}
-	if d := differ(search(t, g, probe, q), answer(all[30:], q)); d != "" {
-		t.Error(d)
-	}
+	assert.Empty(t, differ(search(t, g, probe, q), answer(all[30:], q)), "differ")
 	q.Engine = gallery.Graph
 	found := search(t, g, probe, q)
 	if len(found) != q.K || slices.ContainsFunc(found, func(c gallery.Candidate) bool { return slices.Contains(all[:30], c) }) {
@@ -46,8 +46,7 @@ func TestVectorsConfirmTheResult(t *testing.T) {
 	}
 	failure = errors.New("sealed")
 	for _, q.Engine = range []gallery.Engine{gallery.Exact, gallery.Graph} {
-		if _, err := g.Search(t.Context(), template(probe), q); !errors.Is(err, failure) {
-			t.Errorf("%s: %v", q.Engine, err)
-		}
+		_, err := g.Search(t.Context(), template(probe), q)
+		assert.ErrorIs(t, err, failure, "%s", q.Engine)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/gallery"
 )
 
@@ -38,8 +40,10 @@ func FuzzReadSnapshot(f *testing.F) {
 		c := gallery.Config{Name: h.Name, Model: h.Model, Dimension: h.Dimension, Workers: 2, Vector: func(uint64) ([]float32, error) { return v, nil }}
 		g, _, err := gallery.ReadSnapshot(t.Context(), c, bytes.NewReader(b), int64(len(b)), nil)
 		if err != nil {
-			if g != nil || !errors.Is(err, gallery.ErrSnapshot) && !(c.Model == "" && errors.Is(err, gallery.ErrConfig)) {
-				t.Fatalf("%v, %v", g, err)
+			require.Nil(t, g, "ReadSnapshot")
+			if !errors.Is(err, gallery.ErrSnapshot) {
+				require.Empty(t, c.Model, "Model")
+				require.ErrorIs(t, err, gallery.ErrConfig)
 			}
 			return
 		}

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/testwait"
@@ -251,9 +253,8 @@ func TestGraphErrors(t *testing.T) {
 		{K: 10, Engine: gallery.Graph, Effort: 4097},
 		{K: 10, Engine: gallery.Graph, Effort: -1},
 	} {
-		if _, err := g.Search(ctx, me, q); !errors.Is(err, gallery.ErrQuery) {
-			t.Errorf("%+v: %v", q, err)
-		}
+		_, err := g.Search(ctx, me, q)
+		assert.ErrorIs(t, err, gallery.ErrQuery, "%+v", q)
 	}
 	if got, err := g.Search(ctx, me, gallery.Query{K: 1000, Min: -1, Engine: gallery.Graph}); err != nil || len(got) != 100 {
 		t.Errorf("a k above the default effort: %d, %v", len(got), err)
@@ -333,13 +334,13 @@ func TestGraphAllAtOnce(t *testing.T) {
 	}
 	group.Go(func() {
 		for i := uint64(1501); !over.Load(); i++ {
-			if err := g.Enrol(i, personPicture(people, i, 0)); !expected(err) {
-				t.Error(err)
-			}
+			err := g.Enrol(i, personPicture(people, i, 0))
+			assert.True(t, expected(err), "expected: %v", err)
 			newest.Store(i)
 			if i%2 == 0 {
-				if err := g.Remove(i - 1500); !expected(err) && !errors.Is(err, gallery.ErrUnknown) {
-					t.Error(err)
+				err := g.Remove(i - 1500)
+				if !expected(err) {
+					assert.ErrorIs(t, err, gallery.ErrUnknown)
 				}
 				if i-1500 == removed.Load()+2 && g.Remove(i-1501) == nil {
 					removed.Store(i - 1500)
@@ -349,9 +350,8 @@ func TestGraphAllAtOnce(t *testing.T) {
 	})
 	group.Go(func() {
 		for !over.Load() {
-			if err := g.BuildGraph(context.Background(), gallery.GraphConfig{M: 8, Construction: 40}); !expected(err) {
-				t.Error(err)
-			}
+			err := g.BuildGraph(context.Background(), gallery.GraphConfig{M: 8, Construction: 40})
+			assert.True(t, expected(err), "expected: %v", err)
 		}
 	})
 	var compactions atomic.Int64

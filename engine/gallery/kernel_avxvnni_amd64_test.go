@@ -22,6 +22,7 @@ import (
 	"testing"
 	"unsafe"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/cpu"
 )
 
@@ -229,7 +230,6 @@ func TestVNNIKernelInAnotherEncoding(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-v", "-overlay", path, "-run", "^TestKernelsAgree$", ".").CombinedOutput()
-	if err != nil || !bytes.Contains(out, []byte("--- PASS: TestKernelsAgree/avx-vnni")) {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	require.NoError(t, err, "%s", out)
+	require.Contains(t, string(out), "--- PASS: TestKernelsAgree/avx-vnni")
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/gallery"
 )
 
@@ -91,9 +93,8 @@ func TestSearchMeetsRemoval(t *testing.T) {
 				ctx := &meeting{Context: t.Context(), do: func() { removed, failed = do(g) }}
 				ctx.at.Store(at + 1)
 				found, err := g.Search(ctx, template(probe), gallery.Query{K: 10, Min: -1})
-				if err != nil || failed != nil {
-					t.Fatal(err, failed)
-				}
+				require.NoError(t, err)
+				require.NoError(t, failed)
 				var want []gallery.Candidate
 				for _, c := range best {
 					if !slices.Contains(removed, c.Number) && len(want) < 10 {

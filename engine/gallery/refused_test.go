@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/gallery"
 )
 
@@ -166,9 +168,7 @@ func TestLeastSimilarity(t *testing.T) {
 	}
 	enrol(t, g, 1, opposite)
 	got := search(t, g, v, gallery.Query{K: 1, Min: -1})
-	if d := differ(got, []gallery.Candidate{{Number: 1, Similarity: -1}}); d != "" {
-		t.Error(d)
-	}
+	assert.Empty(t, differ(got, []gallery.Candidate{{Number: 1, Similarity: -1}}), "differ")
 }
 
 // Lengths that are not exactly 1 give similarities beyond 1 and -1. They are clamped, and so tie.

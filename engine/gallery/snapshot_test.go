@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/gallery"
 )
 
@@ -141,9 +143,8 @@ func readGolden(t *testing.T, golden []byte, current bool) {
 	}
 	found, err := g.Search(t.Context(), gallery.Template{Model: "model-a", Vector: []float32{1, 0, 0, 0, 0}}, gallery.Query{K: 9, Min: -1})
 	want := []gallery.Candidate{{3, 1}, {9, float64(float32(0.6))}, {11, 0.5}, {4, 0}}
-	if d := differ(found, want); d != "" || err != nil {
-		t.Fatal(d, err)
-	}
+	require.Empty(t, differ(found, want), "differ")
+	require.NoError(t, err)
 	if again := snapshotOf(t, &stored{Gallery: g}, 77); len(again) != len(smallCodes().bytes()) || current && !bytes.Equal(again, golden) {
 		t.Fatal("what was read is not written again in the current format")
 	}
@@ -157,17 +158,17 @@ func readGolden(t *testing.T, golden []byte, current bool) {
 	if err := g.Enrol(12, v); !errors.Is(err, gallery.ErrOrder) {
 		t.Fatalf("a number that was taken: %v", err)
 	}
-	if err := errors.Join(g.Enrol(13, v), g.Remove(4)); err != nil || g.Len() != 4 {
-		t.Fatal(err, g.Len())
-	}
+	require.NoError(t, errors.Join(g.Enrol(13, v), g.Remove(4)))
+	require.Equal(t, 4, g.Len(), "read.Len")
 }
 
 func TestEmptySnapshot(t *testing.T) {
 	s := &snapshot{model: "m", dimension: 7, last: 5, index: 9}
 	g, index, err := read(t, s.config(), s.bytes(), int64(len(s.bytes())))
-	if err != nil || index != 9 || g.Len() != 0 || g.LastNumber() != 5 {
-		t.Fatal(g, index, err)
-	}
+	require.NoError(t, err)
+	require.EqualValues(t, 9, index, "index")
+	require.Zero(t, g.Len(), "read.Len")
+	require.EqualValues(t, 5, g.LastNumber(), "LastNumber")
 }
 
 // TestDamagedSnapshot flips every bit, and truncates at every offset.

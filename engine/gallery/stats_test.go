@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/gallery"
 )
 
@@ -93,9 +95,7 @@ func TestCompact(t *testing.T) {
 			enrol(t, g, rows+1, m.vectors[len(m.vectors)-1])
 			probe := draw(r)
 			q := gallery.Query{K: 20, Min: -1}
-			if d := differ(search(t, g, probe, q), answer(m.all(probe), q)); d != "" {
-				t.Error(d)
-			}
+			assert.Empty(t, differ(search(t, g, probe, q), answer(m.all(probe), q)), "differ")
 		})
 	}
 }

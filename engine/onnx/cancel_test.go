@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/onnxwriter"
@@ -80,9 +83,7 @@ func TestCancelledWhileWaiting(t *testing.T) {
 		return rt.Do(cancelledAfter(20*time.Millisecond), func() error { return errors.New("it ran without a worker") })
 	}
 	for name, wait := range map[string]func() error{"run": never, "other work": work} {
-		if err := wait(); !errors.Is(err, context.Canceled) { // else it waits for ever
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.ErrorIs(t, wait(), context.Canceled, name) // else it waits for ever
 	}
 	close(leave)
 	if err := errors.Join(<-held, s.Run(t.Context(), four, count, ignore)); err != nil {
@@ -101,8 +102,6 @@ func TestCancelledBefore(t *testing.T) {
 	cancel()
 	s := session(t, open(t, 1), halves(t), "x", "double")
 	for range 100 { // a free worker must not win over the cancellation
-		if err := s.Run(ctx, four, count, ignore); !errors.Is(err, context.Canceled) {
-			t.Fatalf("%v", err)
-		}
+		require.ErrorIs(t, s.Run(ctx, four, count, ignore), context.Canceled)
 	}
 }

@@ -2,10 +2,11 @@ package onnx_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/engine/onnx"
 	"gatehouse/store/testwait"
@@ -25,9 +26,7 @@ func (d testPool) wants(ctx context.Context, c onnx.Claim) run {
 		defer close(one.ended)
 		leave, err := d.Enter(c.Context(ctx))
 		if err != nil {
-			if !errors.Is(err, context.Canceled) {
-				d.t.Error(err)
-			}
+			assert.ErrorIs(d.t, err, context.Canceled)
 			return
 		}
 		close(one.begun)
@@ -91,9 +90,9 @@ func TestBulkWorkPauses(t *testing.T) {
 		waiting[next] = d.wants(ctx, onnx.Claim{Owner: next})
 		d.waits(2)
 	}
-	if order[0] != "single" || of["single"] < 45 || of["bulk"] < 45 {
-		t.Errorf("%v", order)
-	}
+	assert.Equal(t, "single", order[0], "order[0]")
+	assert.GreaterOrEqual(t, of["single"], 45, "of[single]")
+	assert.GreaterOrEqual(t, of["bulk"], 45, "of[bulk]")
 	for _, one := range []run{now, waiting["single"], waiting["bulk"]} {
 		close(one.end)
 	}

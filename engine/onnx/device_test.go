@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
 	"gatehouse/store/testwait"
@@ -197,9 +200,7 @@ func TestGPUTakesBatches(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var gone sync.WaitGroup
 	asks(ctx, s, 99, &gone, func(err error) {
-		if !errors.Is(err, context.Canceled) {
-			t.Error(err)
-		}
+		assert.ErrorIs(t, err, context.Canceled)
 	})
 	for i := range 37 {
 		asks(t.Context(), s, float32(i), &done, well)
@@ -213,9 +214,12 @@ func TestGPUTakesBatches(t *testing.T) {
 	if want := []int64{1, 32, 8, 1}; !slices.Equal(d.batches, want) || d.first[3] != 50 {
 		t.Errorf("batches of %v, want %v, and what can wait last: %v", d.batches, want, d.first)
 	}
-	if c := rt.Devices()[0]; c.Pictures != 39 || c.Batches != 4 || c.Failures != 0 || c.Busy == 0 || c.Problem != "" {
-		t.Errorf("%+v", c)
-	}
+	c := rt.Devices()[0]
+	assert.EqualValues(t, 39, c.Pictures, "Pictures")
+	assert.EqualValues(t, 4, c.Batches, "Batches")
+	assert.Zero(t, c.Failures, "Failures")
+	assert.NotZero(t, c.Busy, "Busy")
+	assert.Empty(t, c.Problem, "Problem")
 }
 
 // If a GPU fails, the CPU takes over without errors, and less work is admitted.
@@ -304,24 +308,19 @@ func TestGPUIsNotToBlame(t *testing.T) {
 	rt, _ := withGPU(t, plainGPU)
 	s := rt.NewSession("the model", halves(t), "x", []string{"double"}, onnx.Shape{1, 3}, onnx.Shape{1, 4})
 	defer s.Close()
-	if err := s.Warm(); err != nil || fmt.Sprint(s.GPUShapes("gpu:0")) != "[[1 4]]" {
-		t.Error(err, s.GPUShapes("gpu:0"))
-	}
-	if err := s.Run(t.Context(), []int64{1, 3}, count[:3], ignore); !errors.Is(err, onnx.ErrModel) {
-		t.Error(err)
-	}
-	if c := rt.Devices()[0]; c.Problem != "" || c.Failures != 0 {
-		t.Errorf("%+v", c)
-	}
+	require.NoError(t, s.Warm())
+	assert.Equal(t, "[[1 4]]", fmt.Sprint(s.GPUShapes("gpu:0")), "GPUShapes")
+	assert.ErrorIs(t, s.Run(t.Context(), []int64{1, 3}, count[:3], ignore), onnx.ErrModel)
+	c := rt.Devices()[0]
+	assert.Empty(t, c.Problem, "Problem")
+	assert.Zero(t, c.Failures, "Failures")
 }
 
 // An unusable GPU is reported at startup, with the loader's message.
 func TestGPUThatCannotBeUsed(t *testing.T) {
 	rt, _ := withGPU(t, func(d *standIn, _ *onnx.Config) { d.loading = errors.New("libcuda.so.1: no such file") })
 	err := onGPU(t, rt).Warm()
-	if err == nil || !strings.Contains(err.Error(), "the model on gpu:0: libcuda.so.1") {
-		t.Error(err)
-	}
+	assert.ErrorContains(t, err, "the model on gpu:0: libcuda.so.1")
 }
 
 // hot is a GPU at its temperature limit.
@@ -331,12 +330,10 @@ func (hot) Health() (onnx.Health, bool) { return onnx.Health{Degrees: 90, Thrott
 
 func TestHotGPURests(t *testing.T) {
 	rt, d := withGPU(t, func(d *standIn, c *onnx.Config) { c.Devices = []onnx.Device{hot{d}} })
-	if c := rt.Devices()[0]; !strings.Contains(c.Problem, "90 °C") {
-		t.Errorf("%+v", c)
-	}
-	if err := warmOnGPU(t, rt, d).Run(t.Context(), four, count, ignore); err != nil || d.loads != 0 {
-		t.Error(err, d.batches)
-	}
+	c := rt.Devices()[0]
+	assert.Contains(t, c.Problem, "90 °C")
+	require.NoError(t, warmOnGPU(t, rt, d).Run(t.Context(), four, count, ignore))
+	assert.Zero(t, d.loads, "loads")
 }
 
 // management is a fake driver library, following nvml.h.
@@ -357,9 +354,8 @@ func TestWhatTheDriverSays(t *testing.T) {
 	if err := os.WriteFile(source, []byte(management), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := exec.Command("cc", "-shared", "-fPIC", "-o", lib, source).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := exec.Command("cc", "-shared", "-fPIC", "-o", lib, source).CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	t.Setenv("CUDA_VISIBLE_DEVICES", "1, MIG-3,GPU-absent")
 	for gpu, degrees := range []int{62, 63, 0, 0} {
 		if h, ok := onnx.ReadHealth(lib, gpu); h.Degrees != degrees || ok != (degrees != 0) {
@@ -369,9 +365,9 @@ func TestWhatTheDriverSays(t *testing.T) {
 	if err := os.Unsetenv("CUDA_VISIBLE_DEVICES"); err != nil {
 		t.Fatal(err)
 	}
-	if h, ok := onnx.ReadHealth(lib, 1); !ok || h != (onnx.Health{Used: 1 << 30, Memory: 16 << 30, Load: .5, Degrees: 62, ThrottleDegrees: 95}) {
-		t.Errorf("%+v, %t", h, ok)
-	}
+	h, ok := onnx.ReadHealth(lib, 1)
+	require.True(t, ok, "ReadHealth")
+	assert.Equal(t, onnx.Health{Used: 1 << 30, Memory: 16 << 30, Load: .5, Degrees: 62, ThrottleDegrees: 95}, h, "ReadHealth")
 	if h, ok := onnx.ReadHealth(lib, 0); !ok || h.Memory != 16<<30 || h.Degrees != 0 {
 		t.Errorf("a virtual GPU without a thermometer: %+v, %t", h, ok)
 	}
@@ -379,9 +375,8 @@ func TestWhatTheDriverSays(t *testing.T) {
 		lib string
 		gpu int
 	}{{lib, 2}, {"libnowhere.so", 0}} {
-		if h, ok := onnx.ReadHealth(none.lib, none.gpu); ok {
-			t.Errorf("%+v: %+v", none, h)
-		}
+		h, ok := onnx.ReadHealth(none.lib, none.gpu)
+		assert.False(t, ok, "%+v: ReadHealth: %+v", none, h)
 	}
 }
 
@@ -391,7 +386,7 @@ func TestNamesOfGPUs(t *testing.T) {
 			t.Errorf("%q is %v", name, c)
 		}
 	}
-	if c, ok := onnx.ParseCUDA("cuda:3"); !ok || c != 3 {
-		t.Error(c, ok)
-	}
+	c, ok := onnx.ParseCUDA("cuda:3")
+	require.True(t, ok, "ParseCUDA")
+	assert.EqualValues(t, 3, c, "ParseCUDA")
 }

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
@@ -55,9 +58,8 @@ func TestEachShapeIsCrossChecked(t *testing.T) {
 	double(t, s, 1)
 	d.after = func(v []float32) { clear(v) }
 	double(t, s, 5)
-	if c := rt.Devices()[0]; c.Failures != 1 {
-		t.Errorf("%+v", c)
-	}
+	c := rt.Devices()[0]
+	assert.EqualValues(t, 1, c.Failures, "Failures")
 }
 
 // One shape's agreement does not vouch for another that has run in the meantime.
@@ -66,15 +68,12 @@ func TestShapeIsCrossCheckedUntilItAgrees(t *testing.T) {
 	s := warmOnGPU(t, rt, d)
 	ctx, cancel := context.WithCancel(t.Context())
 	d.before = func(int64) error { cancel(); return nil } // so that nobody checks this batch
-	if err := s.Run(ctx, []int64{5, 4}, make([]float32, 20), ignore); !errors.Is(err, context.Canceled) {
-		t.Fatal(err)
-	}
+	require.ErrorIs(t, s.Run(ctx, []int64{5, 4}, make([]float32, 20), ignore), context.Canceled)
 	double(t, s, 1)
 	d.after = func(v []float32) { clear(v) }
 	double(t, s, 5)
-	if c := rt.Devices()[0]; c.Failures != 1 {
-		t.Errorf("%+v", c)
-	}
+	c := rt.Devices()[0]
+	assert.EqualValues(t, 1, c.Failures, "Failures")
 }
 
 // Neither freeing nor loading again needs more than the requests that arrive.
@@ -144,18 +143,15 @@ func TestGPUThatOtherProgramsUse(t *testing.T) {
 	}
 	rt, d := withGPU(t, func(d *standIn, _ *onnx.Config) { d.loading = onnx.ErrOutOfMemory })
 	double(t, warmOnGPU(t, rt, d), 1)
-	if c := rt.Devices()[0]; !strings.Contains(c.Problem, "out of memory") {
-		t.Errorf("%+v", c)
-	}
+	c := rt.Devices()[0]
+	assert.Contains(t, c.Problem, "out of memory")
 }
 
 // A model that arrives later takes memory from the largest batches, and gives it back when it is closed.
 func TestModelsShareTheMemory(t *testing.T) {
 	rt, d := withGPU(t, func(d *standIn, _ *onnx.Config) { d.memory = 2 * (512 + 4*65) << 20 }) // four networks
 	first, second := warmOnGPU(t, rt, d), warmOnGPU(t, rt, d)
-	if got := fmt.Sprint(first.GPUShapes("gpu:0"), second.GPUShapes("gpu:0")); got != "[[1 4] [8 4]] [[1 4] [8 4]]" {
-		t.Error(got)
-	}
+	assert.Equal(t, "[[1 4] [8 4]] [[1 4] [8 4]]", fmt.Sprint(first.GPUShapes("gpu:0"), second.GPUShapes("gpu:0")), "GPUShapes")
 	if err := first.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -200,9 +196,8 @@ func TestPackFitsTheGPU(t *testing.T) {
 		if d.MemoryReserved > int64(size/2) {
 			t.Errorf("%d MiB: %+v", size>>20, d)
 		}
-		if err := e.Close(); err != nil || e.Devices()[0].Networks != 0 {
-			t.Error(err, e.Devices())
-		}
+		require.NoError(t, e.Close())
+		assert.Zero(t, e.Devices()[0].Networks, "Devices[0].Networks")
 	}
 	if networks[t4] != networks[80<<30] || networks[small] >= networks[t4] {
 		t.Errorf("networks by memory: %v", networks)
@@ -229,9 +224,9 @@ func TestDevicesChangeWhileRunning(t *testing.T) {
 	if c := rt.Devices()[0]; c.Failures != 0 || d.openNetworks() != 3 {
 		t.Errorf("%d networks are open: %+v", d.openNetworks(), c)
 	}
-	if err := rt.SetDevices(nil, false); err != nil || d.openNetworks() != 0 || rt.Workers() != 1 {
-		t.Error(err, d.openNetworks(), rt.Workers())
-	}
+	require.NoError(t, rt.SetDevices(nil, false))
+	assert.Zero(t, d.openNetworks(), "openNetworks")
+	assert.Equal(t, 1, rt.Workers(), "Workers")
 }
 
 // second is another GPU.
@@ -249,9 +244,9 @@ func TestFailingGPUDoesNotReplaceAWorkingOne(t *testing.T) {
 	}
 	broken := &standIn{t: t, rt: d.rt, before: func(int64) error { return errors.New("no kernel image") }}
 	err := rt.SetDevices([]onnx.Device{second{broken}}, false)
-	if err == nil || !strings.Contains(err.Error(), "no kernel image") || len(n.GPUShapes("gpu:0")) != 3 || broken.openNetworks() != 0 {
-		t.Errorf("%v, %+v", err, rt.Devices())
-	}
+	assert.ErrorContains(t, err, "no kernel image")
+	assert.Len(t, n.GPUShapes("gpu:0"), 3, "GPUShapes")
+	assert.Zero(t, broken.openNetworks(), "openNetworks")
 }
 
 func TestErrorsOfCUDA(t *testing.T) {

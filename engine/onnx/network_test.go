@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
@@ -70,9 +73,9 @@ func TestRuntimeThatIsNone(t *testing.T) {
 	if os.Getenv(child) == "" {
 		c := exec.Command(os.Args[0], "-test.run=^TestRuntimeThatIsNone$", "-test.v")
 		c.Env = append(os.Environ(), child+"=1")
-		if out, err := c.CombinedOutput(); err != nil || !strings.Contains(string(out), "--- PASS") {
-			t.Errorf("%v\n%s", err, out)
-		}
+		out, err := c.CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		assert.Contains(t, string(out), "--- PASS")
 		return
 	}
 	good := enginetest.Runtime(t)
@@ -85,9 +88,9 @@ func TestRuntimeThatIsNone(t *testing.T) {
 	} {
 		bad := good
 		spoil(&bad)
-		if _, err := onnx.Open(bad); !errors.Is(err, onnx.ErrRuntime) || !strings.Contains(err.Error(), ".so") {
-			t.Errorf("%v", err)
-		}
+		_, err := onnx.Open(bad)
+		assert.ErrorIs(t, err, onnx.ErrRuntime)
+		assert.ErrorContains(t, err, ".so")
 	}
 	rt, err := onnx.Open(good)
 	if err != nil {

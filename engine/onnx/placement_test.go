@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
@@ -232,9 +235,9 @@ func TestGPUThatIsWrongAtTheStartGetsNoWork(t *testing.T) {
 	if d := rt.Devices()[0]; fp32+fp16 != 0 || d.Pictures != 0 || !strings.Contains(d.Problem, "face.visibility on gpu:0") {
 		t.Errorf("%d networks, %+v", fp32+fp16, d)
 	}
-	if rows := rt.Placements(); placedOn(rt) != "cpu fp32" || !rows[1].Wrong {
-		t.Errorf("%+v", rows)
-	}
+	rows := rt.Placements()
+	assert.Equal(t, "cpu fp32", placedOn(rt), "placedOn")
+	assert.True(t, rows[1].Wrong, "rows[1].Wrong")
 }
 
 // An overflow is caught in any run, not only in those that are sampled.
@@ -272,7 +275,6 @@ func TestNothingIsMeasuredWithoutAGPU(t *testing.T) {
 
 func TestGPUAddedLaterIsMeasured(t *testing.T) {
 	rt, _, g := warmLandmarks(t, millis(4, 32), millis(2, 16), func(c *onnx.Config) { c.Devices = nil })
-	if err := rt.SetDevices([]onnx.Device{g}, false); err != nil || placedOn(rt) != "gpu:0 fp16" {
-		t.Errorf("%v, %+v", err, rt.Placements())
-	}
+	require.NoError(t, rt.SetDevices([]onnx.Device{g}, false))
+	assert.Equal(t, "gpu:0 fp16", placedOn(rt), "placedOn")
 }

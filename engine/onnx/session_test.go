@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/onnxwriter"
@@ -95,9 +97,8 @@ func TestOutputsComeAsAsked(t *testing.T) {
 
 func TestErrorOfTheCallerComesBack(t *testing.T) {
 	mine := errors.New("mine")
-	if err := session(t, open(t, 1), halves(t), "x", "double").Run(t.Context(), four, count, func([]onnx.Output) error { return mine }); !errors.Is(err, mine) {
-		t.Errorf("%v", err)
-	}
+	err := session(t, open(t, 1), halves(t), "x", "double").Run(t.Context(), four, count, func([]onnx.Output) error { return mine })
+	assert.ErrorIs(t, err, mine)
 }
 
 // An unusable model returns an error with its name on every call.
@@ -128,9 +129,8 @@ func TestUselessModels(t *testing.T) {
 					t.Error("outputs were handed out")
 					return nil
 				})
-				if !errors.Is(err, onnx.ErrModel) || !strings.Contains(err.Error(), "the model") {
-					t.Errorf("%v", err)
-				}
+				assert.ErrorIs(t, err, onnx.ErrModel)
+				assert.ErrorContains(t, err, "the model")
 			}
 		})
 	}

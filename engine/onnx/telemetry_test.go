@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/onnx"
 )
 
@@ -40,14 +42,12 @@ func TestTelemetryIsOffBeforeAnythingLoads(t *testing.T) {
 	library, heard := filepath.Join(dir, "liblistener.so"), filepath.Join(dir, "heard")
 	cc := exec.Command("gcc", "-shared", "-fPIC", "-x", "c", "-o", library, "-")
 	cc.Stdin = strings.NewReader(listener)
-	if out, err := cc.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := cc.CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	again := exec.Command(os.Args[0], "-test.run=^TestTelemetryIsOffBeforeAnythingLoads$")
 	again.Env = append(slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "ORT_") }), "LISTENER="+library, "HEARD="+heard)
-	if out, err := again.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err = again.CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	if b, err := os.ReadFile(heard); err != nil || string(b) != "1" {
 		t.Errorf("the library found %q, %v", b, err)
 	}

@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/onnx"
 )
 
@@ -36,8 +38,9 @@ func TestNetworkStaysOnOneThread(t *testing.T) {
 		var caller sync.WaitGroup
 		caller.Go(func() {
 			runtime.LockOSThread() // The thread ends with this goroutine, so each caller has another.
-			if out, err := m.Run(four, count); err != nil || len(out) != 1 {
-				t.Error(out, err)
+			out, err := m.Run(four, count)
+			if assert.NoError(t, err) {
+				assert.Len(t, out, 1, "Run")
 			}
 		})
 		caller.Wait()
@@ -45,7 +48,7 @@ func TestNetworkStaysOnOneThread(t *testing.T) {
 	if err := m.Close(); !errors.Is(err, onnx.ErrLost) || len(calls) != 1 {
 		t.Errorf("closing returned %v; calls by thread: %v", err, calls)
 	}
-	if m, err := onnx.LoadPinned(func() (onnx.LoadedModel, error) { return nil, onnx.ErrMemoryLimit }); m != nil || !errors.Is(err, onnx.ErrMemoryLimit) {
-		t.Error(m, err)
-	}
+	loadedModel, err := onnx.LoadPinned(func() (onnx.LoadedModel, error) { return nil, onnx.ErrMemoryLimit })
+	assert.Nil(t, loadedModel, "LoadPinned")
+	assert.ErrorIs(t, err, onnx.ErrMemoryLimit)
 }

@@ -4,6 +4,9 @@ import (
 	"math"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/pack"
 )
 
@@ -114,9 +117,9 @@ func TestThresholdOfNobody(t *testing.T) {
 	m := spread(1)
 	none, a := m.SearchThreshold(0.01, 0)
 	one, b := m.SearchThreshold(0.01, 1)
-	if none != one || a || b {
-		t.Errorf("%g %v, %g %v", none, a, one, b)
-	}
+	assert.Equal(t, one, none, "none")
+	require.False(t, a, "SearchThreshold")
+	assert.False(t, b, "SearchThreshold")
 }
 
 // Within its table, SearchFMR equals FalseMatchRate. Above it, the rate keeps falling and is marked as

@@ -1,10 +1,11 @@
 package pack_test
 
 import (
-	"errors"
 	"math"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/engine/pack"
 )
@@ -29,9 +30,8 @@ func TestNormalisation(t *testing.T) {
 		d := small()
 		d.calibration.Match.Normalisation = normalisation()
 		spoil(d.calibration.Match.Normalisation)
-		if _, err := pack.Open(zipped(t, d.files(t), nil)); !errors.Is(err, pack.ErrCalibration) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := pack.Open(zipped(t, d.files(t), nil))
+		assert.ErrorIs(t, err, pack.ErrCalibration, name)
 	}
 }
 

@@ -13,6 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"
@@ -93,9 +96,10 @@ func TestAlreadyCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	for _, s := range samples(t) {
-		if p, err := picture.Decode(ctx, s.data, picture.DefaultLimits()); p != nil || !errors.Is(err, context.Canceled) || picture.IsRefusal(err) {
-			t.Errorf("%s: %v", s.name, err)
-		}
+		p, err := picture.Decode(ctx, s.data, picture.DefaultLimits())
+		assert.Nil(t, p, "%s: Decode", s.name)
+		assert.ErrorIs(t, err, context.Canceled, s.name)
+		assert.False(t, picture.IsRefusal(err), "%s: IsRefusal: %v", s.name, err)
 	}
 }
 
@@ -104,9 +108,7 @@ func TestDeadlineGoesUnharmed(t *testing.T) {
 	defer cancel()
 	for _, s := range samples(t) {
 		p, err := picture.Decode(ctx, s.data, picture.DefaultLimits())
-		if err != nil {
-			t.Fatalf("%s: %v", s.name, err)
-		}
+		require.NoError(t, err, s.name)
 		alike(t, p, s.want, s.mean, s.worst)
 	}
 }
@@ -118,9 +120,7 @@ func TestCancelledWhileDecoding(t *testing.T) {
 		t.Run(string(format), func(t *testing.T) {
 			enginetest.Stops(t, func(ctx context.Context) error {
 				p, err := picture.Decode(ctx, data, picture.DefaultLimits())
-				if (p == nil) == (err == nil) {
-					t.Errorf("%v, %v", p, err)
-				}
+				assert.NotEqual(t, err == nil, p == nil, "Decode == nil: %v, %v", p, err)
 				return err
 			})
 		})
@@ -133,9 +133,9 @@ func TestAbandonedDecodersAreFew(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for range 20 {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Millisecond)
-		if p, err := picture.Decode(ctx, data, picture.DefaultLimits()); p != nil || !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("%v", err)
-		}
+		p, err := picture.Decode(ctx, data, picture.DefaultLimits())
+		assert.Nil(t, p, "Decode")
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
 		cancel()
 	}
 	if n := runtime.NumGoroutine() - before; n > 2*runtime.GOMAXPROCS(0) { // a goroutine frees its slot before it exits

@@ -153,7 +153,7 @@ func TestRefused(t *testing.T) {
 	} {
 		p, err := decode([]byte(c.data), picture.DefaultLimits())
 		if p != nil || !errors.Is(err, c.want) || !picture.IsRefusal(err) {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: %v; want the refusal %v", c.name, err, c.want)
 		} else if !strings.Contains(err.Error(), c.say) {
 			t.Errorf("%s: %q does not say %q", c.name, err, c.say)
 		}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"
 )
@@ -106,9 +108,8 @@ func TestForeignDamaged(t *testing.T) {
 func TestForeignLimits(t *testing.T) {
 	for _, s := range sandboxedSamples(t) {
 		for _, lim := range []picture.Limits{{Bytes: len(s.data) - 1, Pixels: knownW * knownH}, {Bytes: len(s.data), Pixels: knownW*knownH - 1}} {
-			if _, err := decode(s.data, lim); !errors.Is(err, picture.ErrTooLarge) {
-				t.Errorf("%s, %+v: %v", s.name, lim, err)
-			}
+			_, err := decode(s.data, lim)
+			assert.ErrorIs(t, err, picture.ErrTooLarge, "%s, %+v", s.name, lim)
 		}
 	}
 }
@@ -121,9 +122,8 @@ func TestHEICLies(t *testing.T) {
 	if bytes.Equal(small, grid) {
 		t.Fatal("no tile of 64×64")
 	}
-	if _, err := decode(small, picture.DefaultLimits()); !errors.Is(err, picture.ErrCorrupt) {
-		t.Errorf("%v", err)
-	}
+	_, err := decode(small, picture.DefaultLimits())
+	assert.ErrorIs(t, err, picture.ErrCorrupt)
 }
 
 func TestWithoutDecoders(t *testing.T) {
@@ -147,9 +147,8 @@ func TestDecodersWithTheHostsLibraries(t *testing.T) {
 		return decoders(name)
 	}
 	for _, name := range []string{"still.heic", "one.pdf"} {
-		if _, err := picture.DecodePages(t.Context(), file(t, name), lim); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := picture.DecodePages(t.Context(), file(t, name), lim)
+		assert.NoError(t, err, name)
 	}
 }
 
@@ -184,9 +183,8 @@ func TestForeignMemory(t *testing.T) {
 		"lossless.jp2": 16 * knownW * knownH} {
 		lim := picture.DefaultLimits()
 		lim.Memory = held
-		if _, err := decode(file(t, name), lim); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := decode(file(t, name), lim)
+		assert.NoError(t, err, name)
 		lim.Memory--
 		if _, err := picture.Decode(t.Context(), file(t, name), lim); !errors.Is(err, picture.ErrTooLarge) {
 			t.Errorf("%s, a byte less: %v", name, err)

@@ -12,6 +12,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/picture"
 )
 
@@ -123,9 +126,7 @@ func TestLyingWithinLimits(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var err error
 			cost := measure(t, func() { _, err = decode(data, lim) })
-			if !isOne(err, picture.ErrTruncated, picture.ErrCorrupt) {
-				t.Errorf("%v", err)
-			}
+			assert.True(t, isOne(err, picture.ErrTruncated, picture.ErrCorrupt), "isOne: %v", err)
 			if cost.heap > 24*int64(lim.Pixels) || cost.resident > 64<<20 {
 				t.Errorf("it took %.1f bytes of heap a pixel, %d MB resident", float64(cost.heap)/float64(lim.Pixels), cost.resident>>20)
 			}
@@ -206,8 +207,7 @@ func peak(t *testing.T) int64 {
 	}
 	_, rest, ok := strings.Cut(string(status), "VmHWM:")
 	kb, err := strconv.ParseInt(strings.Fields(rest + " ?")[0], 10, 64)
-	if !ok || err != nil {
-		t.Fatal(errors.Join(errors.New("no VmHWM"), err))
-	}
+	require.True(t, ok, "status")
+	require.NoError(t, err)
 	return kb << 10
 }

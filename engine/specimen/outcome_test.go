@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
@@ -74,9 +76,7 @@ func TestOutcomesSurviveTheirClients(t *testing.T) {
 			if i > 0 && name != "as it is" && name != "a thumbnail" {
 				continue
 			}
-			if got := named(client(p, uint64(i))); got != o.Name {
-				t.Errorf("%s, %s: %q", o.Name, name, got)
-			}
+			assert.Equal(t, o.Name, named(client(p, uint64(i))), "%s, %s: named", o.Name, name)
 		}
 	}
 }
@@ -94,9 +94,7 @@ func TestOtherPicturesNameNoOutcome(t *testing.T) {
 	passport := draw(t, options(t, mrz.TD3, 1)).Image
 	for name, p := range map[string]*picture.Picture{"a gradient": gradient(300, 400), "a passport": passport,
 		"one pixel": picture.New(1, 1), "black": picture.New(500, 500)} {
-		if got := named(p); got != "" {
-			t.Errorf("%s: %s", name, got)
-		}
+		assert.Empty(t, named(p), "%s: named", name)
 	}
 }
 

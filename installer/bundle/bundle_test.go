@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/installer/bundle"
@@ -83,18 +85,18 @@ func TestABundleIsWhatWasSigned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.Version != "1.2.3" || got.SHA256 != fmt.Sprintf("%x", sha256.Sum256(b)) || len(got.Signers) != 2 ||
-		!strings.HasPrefix(got.Signers[1], "cleo.example+") {
-		t.Errorf("%+v", got)
-	}
+	assert.Equal(t, "1.2.3", got.Version, "Version")
+	assert.Equal(t, fmt.Sprintf("%x", sha256.Sum256(b)), got.SHA256, "SHA256")
+	require.Len(t, got.Signers, 2, "Signers")
+	assert.Regexp(t, `^cleo\.example\+`, got.Signers[1])
 	for name, want := range content {
 		f, err := got.File(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if b, err := io.ReadAll(f); err != nil || string(b) != want {
-			t.Errorf("%s: %q, %v", name, b, err)
-		}
+		b, err := io.ReadAll(f)
+		require.NoError(t, err, name)
+		assert.Equal(t, want, string(b), "%s: ReadAll", name)
 	}
 	if _, err := got.File("other"); err == nil {
 		t.Error("it has a file that nobody put there")
@@ -108,9 +110,9 @@ func TestABundleIsWhatWasSigned(t *testing.T) {
 func TestAKnownBundle(t *testing.T) {
 	for _, b := range [][]byte{made(t), made(t, newKey(t, "anna.example"))} {
 		text := b[512 : 512+bytes.Index(b[512:], []byte("\n\n"))+1]
-		if got, err := bundle.OpenWithManifest(bytes.NewReader(b), int64(len(b)), text); err != nil || len(got.Files) != 2 {
-			t.Errorf("%+v, %v", got, err)
-		}
+		got, err := bundle.OpenWithManifest(bytes.NewReader(b), int64(len(b)), text)
+		require.NoError(t, err)
+		assert.Len(t, got.Files, 2, "Files")
 		if _, err := bundle.OpenWithManifest(bytes.NewReader(b), int64(len(b)),
 			bytes.Replace(text, []byte("1.2.3"), []byte("1.2.4"), 1)); !errors.Is(err, bundle.ErrOther) {
 			t.Errorf("another one: %v", err)
@@ -156,9 +158,8 @@ func TestWhoSigned(t *testing.T) {
 		"a stranger as well":  {[]key{eve, anna, ben}, keys(t, 2, anna, ben), bundle.ErrKey},
 		"a development build": {[]key{anna}, &bundle.Keys{}, bundle.ErrNoKeys},
 	} {
-		if _, err := open(made(t, c.signers...), c.keys); !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := open(made(t, c.signers...), c.keys)
+		assert.ErrorIs(t, err, c.want, name)
 	}
 	// A duplicated signature counts once.
 	b := made(t, anna)
@@ -182,9 +183,8 @@ func TestTheMediumChangesLater(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := io.ReadAll(f); !errors.Is(err, bundle.ErrChanged) {
-		t.Errorf("%v", err)
-	}
+	_, err = io.ReadAll(f)
+	assert.ErrorIs(t, err, bundle.ErrChanged)
 }
 
 func TestKeysThatAreNone(t *testing.T) {
@@ -197,9 +197,8 @@ func TestKeysThatAreNone(t *testing.T) {
 		"1," + anna.public + "\n" + anna.public: "there twice",
 		"1," + strings.Replace(anna.public, "anna", "bert", 1): "not a release key",
 	} {
-		if _, err := bundle.ParseKeys(text); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%q: %v", text, err)
-		}
+		_, err := bundle.ParseKeys(text)
+		assert.ErrorContains(t, err, says, "%q", text)
 	}
 	if k, err := bundle.ParseKeys("\n"); err != nil || k.Threshold() != 0 || len(k.Names()) != 0 {
 		t.Errorf("no keys: %+v, %v", k, err)
@@ -209,9 +208,7 @@ func TestKeysThatAreNone(t *testing.T) {
 func TestNamesOfFiles(t *testing.T) {
 	for _, name := range []string{"", ".hidden", "a/b", "../gatehouse", "release", strings.Repeat("a", 101)} {
 		err := bundle.Write(io.Discard, "1.2.3", []bundle.Source{{Name: name, Bytes: 1, From: strings.NewReader("x")}})
-		if !errors.Is(err, bundle.ErrFormat) {
-			t.Errorf("%q: %v", name, err)
-		}
+		assert.ErrorIs(t, err, bundle.ErrFormat, "%q", name)
 	}
 }
 
@@ -223,9 +220,9 @@ func TestGolden(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := open(b, keys(t, 2, anna, ben)); err != nil || got.Version != "1.2.3" {
-		t.Errorf("%+v, %v", got, err)
-	}
+	got, err := open(b, keys(t, 2, anna, ben))
+	require.NoError(t, err)
+	assert.Equal(t, "1.2.3", got.Version, "Version")
 	if !bytes.Equal(b, made(t, anna, ben)) {
 		t.Error("what is written now differs: a change of the format needs a number of its own")
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/installer/bundle"
 )
 
@@ -83,8 +85,7 @@ func TestRepackedBundlesAreRefused(t *testing.T) {
 		"a second file of the same name":    {now[0], now[1], now[2], older[1]},
 		"a file less":                       {now[0], now[1]},
 	} {
-		if _, err := open(pack(t, members...), trusted); !errors.Is(err, bundle.ErrChanged) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := open(pack(t, members...), trusted)
+		assert.ErrorIs(t, err, bundle.ErrChanged, name)
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/installer"
 	"gatehouse/installer/upgrade"
 )
@@ -306,9 +308,7 @@ func TestTwoAtOnce(t *testing.T) {
 			all.Go(func() { errs[i] = c.nodes[i+1].server().Apply(t.Context()) })
 		}
 		all.Wait()
-		if (errs[0] == nil) == (errs[1] == nil) {
-			t.Errorf("%v; %v", errs[0], errs[1])
-		}
+		assert.NotEqual(t, errs[1] == nil, errs[0] == nil, "whether errs[0] succeeds: %v, %v", errs[0], errs[1])
 		is(t, errors.Join(errs...), upgrade.ErrNotNow, "is being upgraded")
 	})
 }

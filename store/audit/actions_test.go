@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/audit"
 )
 
@@ -50,9 +52,9 @@ func TestActions(t *testing.T) {
 	}
 	form := regexp.MustCompile(`^[a-z]+(\.[a-z]+){1,2}$`)
 	for _, a := range all {
-		if !a.Valid() || a.Description() == "" || !form.MatchString(string(a)) {
-			t.Errorf("%q: %q", a, a.Description())
-		}
+		assert.True(t, a.Valid(), "%q: Valid", a)
+		assert.NotEmpty(t, a.Description(), "%q: Description", a)
+		assert.Regexp(t, form, string(a), "%q", a)
 	}
 	for _, a := range []audit.Action{"", "session", "session.Create", "session.create ", "zzz"} {
 		if a.Valid() || a.Description() != "" {

@@ -1,11 +1,12 @@
 package audit_test
 
 import (
-	"errors"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/audit"
 )
@@ -20,9 +21,9 @@ func certificate() *audit.Certificate {
 func TestCertificate(t *testing.T) {
 	c := certificate()
 	text := string(golden(t, "certificate", []byte(c.Text())))
-	if got, err := audit.ParseCertificate(text); err != nil || !reflect.DeepEqual(got, c) {
-		t.Errorf("%+v, %v", got, err)
-	}
+	got, err := audit.ParseCertificate(text)
+	require.NoError(t, err)
+	assert.Equal(t, c, got, "ParseCertificate")
 	for what, text := range map[string]string{
 		"nothing":       "",
 		"a checkpoint":  log1 + "\n17\nAAAA\n",
@@ -33,9 +34,8 @@ func TestCertificate(t *testing.T) {
 		"no log":        strings.Replace(text, log1, "x", 1),
 		"no time":       strings.Replace(text, "node nod_b pending", "node nod_b", 1),
 	} {
-		if c, err := audit.ParseCertificate(text); !errors.Is(err, audit.ErrCertificate) {
-			t.Errorf("%s: %+v, %v", what, c, err)
-		}
+		c, err := audit.ParseCertificate(text)
+		assert.ErrorIs(t, err, audit.ErrCertificate, "%s: %+v", what, c)
 	}
 	for what, change := range map[string]struct {
 		do   func(*audit.Certificate)
@@ -59,18 +59,18 @@ func TestCertificateWithFormerBackups(t *testing.T) {
 	before := c.Text()
 	c.FormerBackups = []time.Time{c.Erased, c.Keys}
 	want := before + "former-backup 2026-12-23T01:00:00Z\nformer-backup 2026-12-23T07:00:00Z\n"
-	if got, err := audit.ParseCertificate(want); err != nil || !reflect.DeepEqual(got, c) {
-		t.Errorf("%+v, %v", got, err)
-	}
+	got, err := audit.ParseCertificate(want)
+	require.NoError(t, err)
+	assert.Equal(t, c, got, "ParseCertificate")
 }
 
 func TestCertificateWithTiers(t *testing.T) {
 	c := certificate()
 	want := c.Text() + "tier pending\nformer-tier 2026-12-23T01:00:00Z\n"
 	c.TierPending, c.FormerTiers = true, []time.Time{c.Erased}
-	if got, err := audit.ParseCertificate(want); err != nil || !reflect.DeepEqual(got, c) {
-		t.Errorf("%+v, %v", got, err)
-	}
+	got, err := audit.ParseCertificate(want)
+	require.NoError(t, err)
+	assert.Equal(t, c, got, "ParseCertificate")
 	if c.Nodes, c.Backup = nil, c.Issued; c.Complete() {
 		t.Error("complete although the tier is pending")
 	}
@@ -81,8 +81,11 @@ func FuzzParseCertificate(f *testing.F) {
 	f.Add("gatehouse erasure 1\nnode x pending\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		c, err := audit.ParseCertificate(text)
-		if err != nil && !errors.Is(err, audit.ErrCertificate) || err == nil && c.Text() != text {
-			t.Fatalf("%+v, %v", c, err)
+		if err != nil {
+			require.ErrorIs(t, err, audit.ErrCertificate)
+		}
+		if err == nil {
+			require.Equal(t, text, c.Text(), "Text")
 		}
 	})
 }

@@ -1,12 +1,13 @@
 package audit_test
 
 import (
-	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"github.com/transparency-dev/formats/log"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
@@ -52,8 +53,10 @@ func TestOrigin(t *testing.T) {
 		{"a b", "t", 1, ""}, {"c", "t+", 1, ""}, {"c/d", "t", 1, ""}, {"c", "..", 1, ""}, {"c", "é", 1, ""}, {long + "a", "t", 1, ""},
 	} {
 		got, err := audit.Origin(c.cluster, c.tenant, c.epoch)
-		if got != c.want || (err == nil) != (c.want != "") || err != nil && !errors.Is(err, audit.ErrOrigin) {
-			t.Errorf("%+v: %q, %v", c, got, err)
+		assert.Equal(t, c.want, got, "%+v: Origin", c)
+		assert.Equal(t, c.want != "", err == nil, "%+v: whether Origin succeeds: %v", c, err)
+		if err != nil {
+			assert.ErrorIs(t, err, audit.ErrOrigin, "%+v", c)
 		}
 		if err == nil {
 			if cluster, tenant, epoch, err := audit.ParseOrigin(got); cluster != c.cluster || tenant != c.tenant || epoch != c.epoch || err != nil {
@@ -62,9 +65,8 @@ func TestOrigin(t *testing.T) {
 		}
 	}
 	for _, s := range []string{"", "a", "a/b", "a/b/c", "a/b/1", "a/b/e", "a/b/e0", "a/b/e01", "a/b/e+1", "a/b/e1/", "/a/b/e1", "a/b/e99999999999999999999"} {
-		if _, _, _, err := audit.ParseOrigin(s); !errors.Is(err, audit.ErrOrigin) {
-			t.Errorf("%q: %v", s, err)
-		}
+		_, _, _, err := audit.ParseOrigin(s)
+		assert.ErrorIs(t, err, audit.ErrOrigin, "%q", s)
 	}
 }
 
@@ -78,17 +80,22 @@ func TestCheckpointIsReadByOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := root(t, size, m)
-		if theirs.Origin != log1 || theirs.Size != uint64(size) || string(theirs.Hash) != string(r[:]) || len(n.Sigs) != 1 {
-			t.Errorf("%+v", theirs)
-		}
+		assert.Equal(t, log1, theirs.Origin, "theirs.Origin")
+		assert.Equal(t, uint64(size), theirs.Size, "theirs.Size")
+		assert.Equal(t, string(r[:]), string(theirs.Hash), "theirs.Hash")
+		assert.Len(t, n.Sigs, 1, "Sigs")
 		ours, err := audit.VerifyCheckpoint(b, log1, note.VerifierList(v))
-		if err != nil || ours.Origin != log1 || ours.Size != size || ours.Root != r || len(ours.Signatures) != 1 || ours.Text() != n.Text {
-			t.Errorf("%+v, %v", ours, err)
-		}
+		require.NoError(t, err)
+		assert.Equal(t, log1, ours.Origin, "ours.Origin")
+		assert.Equal(t, size, ours.Size, "ours.Size")
+		assert.Equal(t, r, ours.Root, "ours.Root")
+		assert.Len(t, ours.Signatures, 1, "ours.Signatures")
+		assert.Equal(t, n.Text, ours.Text(), "Text")
 		bare, err := audit.ParseCheckpoint(b)
-		if err != nil || bare.Size != size || bare.Root != r || len(bare.Signatures) != 0 {
-			t.Errorf("%+v, %v", bare, err)
-		}
+		require.NoError(t, err)
+		assert.Equal(t, size, bare.Size, "bare.Size")
+		assert.Equal(t, r, bare.Root, "bare.Root")
+		assert.Empty(t, bare.Signatures, "bare.Signatures")
 	}
 }
 
@@ -106,13 +113,13 @@ func TestCosignaturesAndUnknownKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, err := audit.VerifyCheckpoint(b, log1, note.VerifierList(logV, cosignerV))
-	if err != nil || len(c.Signatures) != 2 || c.Signatures[0].Name != log1 || c.Signatures[1].Name != "nod_2" {
-		t.Errorf("%+v, %v", c, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, c.Signatures, 2, "Signatures")
+	assert.Equal(t, log1, c.Signatures[0].Name, "Signatures[0].Name")
+	assert.Equal(t, "nod_2", c.Signatures[1].Name, "Signatures[1].Name")
 	// A cosignature alone is not enough.
-	if _, err := audit.VerifyCheckpoint(b, log1, note.VerifierList(cosignerV)); !errors.Is(err, audit.ErrSignature) {
-		t.Error(err)
-	}
+	_, err = audit.VerifyCheckpoint(b, log1, note.VerifierList(cosignerV))
+	assert.ErrorIs(t, err, audit.ErrSignature)
 }
 
 // During key rotation, pinning either key verifies, also with other implementations.
@@ -123,23 +130,22 @@ func TestCheckpointOfTwoKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, seed := range []string{"new", "old"} {
-		if c, err := audit.VerifyCheckpoint(b, log1, known(t, log1, seed)); err != nil || len(c.Signatures) != 1 || c.Size != 5 {
-			t.Errorf("%s: %+v, %v", seed, c, err)
-		}
+		c, err := audit.VerifyCheckpoint(b, log1, known(t, log1, seed))
+		require.NoError(t, err, seed)
+		assert.Len(t, c.Signatures, 1, "%s: Signatures", seed)
+		assert.EqualValues(t, 5, c.Size, "%s: Size", seed)
 		_, v := key(t, log1, seed)
-		if _, _, _, err := log.ParseCheckpoint(b, log1, v); err != nil {
-			t.Errorf("%s: %v", seed, err)
-		}
+		_, _, _, err = log.ParseCheckpoint(b, log1, v)
+		assert.NoError(t, err, seed)
 	}
 	_, fresh := key(t, log1, "new")
 	_, old := key(t, log1, "old")
 	c, err := audit.VerifyCheckpoint(b, log1, note.VerifierList(old, fresh))
-	if err != nil || len(c.Signatures) != 2 || c.Signatures[0].Hash != fresh.KeyHash() {
-		t.Errorf("%+v, %v", c, err)
-	}
-	if _, err := audit.VerifyCheckpoint(b, log1, known(t, log1, "other")); !errors.Is(err, audit.ErrSignature) {
-		t.Error(err)
-	}
+	require.NoError(t, err)
+	require.Len(t, c.Signatures, 2, "Signatures")
+	assert.Equal(t, fresh.KeyHash(), c.Signatures[0].Hash, "Signatures[0].Hash")
+	_, err = audit.VerifyCheckpoint(b, log1, known(t, log1, "other"))
+	assert.ErrorIs(t, err, audit.ErrSignature)
 }
 
 func TestCheckpointOfOthersRefused(t *testing.T) {
@@ -158,9 +164,9 @@ func TestCheckpointOfOthersRefused(t *testing.T) {
 		"same key, two names": {[]byte(strings.Replace(string(b), "clu_a", "clu_b", 1)), "clu_b/ten_b/e1",
 			known(t, log1, "seed")},
 	} {
-		if got, err := audit.VerifyCheckpoint(c.b, c.origin, c.known); got != nil || !errors.Is(err, audit.ErrSignature) {
-			t.Errorf("%s: %+v, %v", name, got, err)
-		}
+		got, err := audit.VerifyCheckpoint(c.b, c.origin, c.known)
+		assert.Nil(t, got, "%s: VerifyCheckpoint", name)
+		assert.ErrorIs(t, err, audit.ErrSignature, name)
 	}
 }
 
@@ -188,9 +194,9 @@ func TestMalformedCheckpoint(t *testing.T) {
 		"too large":        good + strings.Repeat(good[strings.Index(good, "— "):], audit.MaxCheckpoint/100),
 		"many signatures":  good + strings.Repeat(good[strings.Index(good, "— "):], 101),
 	} {
-		if c, err := audit.ParseCheckpoint([]byte(s)); c != nil || !errors.Is(err, audit.ErrCheckpoint) {
-			t.Errorf("%s: %+v, %v", name, c, err)
-		}
+		c, err := audit.ParseCheckpoint([]byte(s))
+		assert.Nil(t, c, "%s: ParseCheckpoint", name)
+		assert.ErrorIs(t, err, audit.ErrCheckpoint, name)
 	}
 }
 

@@ -1,8 +1,10 @@
 package audit_test
 
 import (
-	"errors"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/audit"
 )
@@ -27,17 +29,15 @@ func TestCommitmentVector(t *testing.T) {
 		t.Errorf("%s, want %s", text, want)
 	}
 	var back audit.Commitment
-	if err := back.UnmarshalText(text); err != nil || back != c {
-		t.Errorf("%v %v", back, err)
-	}
+	require.NoError(t, back.UnmarshalText(text))
+	assert.Equal(t, c, back, "back")
 }
 
 func TestOnlyItsOpeningOpens(t *testing.T) {
 	o := opening()
 	c, err := o.Commit("ten_b")
-	if err != nil || !o.Opens("ten_b", c) {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.True(t, o.Opens("ten_b", c), "Opens")
 	for name, change := range map[string]func(*audit.Opening){
 		"field":          func(o *audit.Opening) { o.Field = "document.numbe" },
 		"value":          func(o *audit.Opening) { o.Value = "L898902C4" },
@@ -65,9 +65,8 @@ func TestOpeningWithoutRandomValue(t *testing.T) {
 	o := opening()
 	o.R = [32]byte{}
 	c, err := o.Commit("ten_b")
-	if c != (audit.Commitment{}) || !errors.Is(err, audit.ErrOpening) {
-		t.Errorf("%v, %v", c, err)
-	}
+	assert.Equal(t, audit.Commitment{}, c, "Commit")
+	assert.ErrorIs(t, err, audit.ErrOpening)
 	if o.Opens("ten_b", c) {
 		t.Error("an opening that was never filled opens an empty commitment")
 	}

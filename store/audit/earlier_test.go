@@ -3,13 +3,14 @@ package audit_test
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"github.com/transparency-dev/merkle/proof"
 	"github.com/transparency-dev/merkle/rfc6962"
 	"golang.org/x/mod/sumdb/note"
@@ -52,9 +53,9 @@ func TestSignEarlier(t *testing.T) {
 			"beyond its leaves": {31, m, errNoHash},
 			"beyond any":        {1 << 53, m, audit.ErrSize},
 		} {
-			if b, err := s.SignEarlier(log1, c.size, c.h); b != nil || !errors.Is(err, c.want) {
-				t.Errorf("%s: %s, %v", name, b, err)
-			}
+			b, err := s.SignEarlier(log1, c.size, c.h)
+			assert.Nil(t, b, "%s: SignEarlier", name)
+			assert.ErrorIs(t, err, c.want, name)
 		}
 		never(t, s)
 	}
@@ -204,9 +205,9 @@ func TestSignText(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, seed := range []string{"new", "old"} {
-		if n, err := note.Open(b, known(t, log1, seed)); err != nil || n.Text != text {
-			t.Errorf("%s: %+v, %v", seed, n, err)
-		}
+		n, err := note.Open(b, known(t, log1, seed))
+		require.NoError(t, err, seed)
+		assert.Equal(t, text, n.Text, "%s: Text", seed)
 	}
 	if c, err := audit.ParseCheckpoint(b); !errors.Is(err, audit.ErrCheckpoint) {
 		t.Errorf("it is a checkpoint: %+v, %v", c, err)
@@ -225,8 +226,8 @@ func TestSignText(t *testing.T) {
 		"with half a character":       "gatehouse/bundle/1\n\xc3\n",
 		"a blank line before another": "\ngatehouse/bundle/1\n",
 	} {
-		if b, err := s.SignText(log1, text); b != nil || !errors.Is(err, audit.ErrNote) {
-			t.Errorf("%s: %s, %v", name, fmt.Sprintf("%.100s", b), err)
-		}
+		b, err := s.SignText(log1, text)
+		assert.Nil(t, b, "%s: SignText", name)
+		assert.ErrorIs(t, err, audit.ErrNote, name)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/audit"
 )
 
@@ -35,9 +37,8 @@ func FuzzDecodeLeaf(f *testing.F) {
 			}
 		}
 		if err != nil {
-			if l != nil || !among(err, audit.ErrLeaf, audit.ErrLeafTooLarge, audit.ErrNotCanonical, audit.ErrText) {
-				t.Fatalf("%+v, %v", l, err)
-			}
+			require.Nil(t, l, "DecodeLeaf")
+			require.True(t, among(err, audit.ErrLeaf, audit.ErrLeafTooLarge, audit.ErrNotCanonical, audit.ErrText), "among: %v", err)
 			return
 		}
 		// An action of a later release can be read, but not written.
@@ -55,15 +56,17 @@ func FuzzParseCheckpoint(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		c, err := audit.ParseCheckpoint(b)
 		if err != nil {
-			if c != nil || !errors.Is(err, audit.ErrCheckpoint) {
-				t.Fatalf("%+v, %v", c, err)
-			}
+			require.Nil(t, c, "ParseCheckpoint")
+			require.ErrorIs(t, err, audit.ErrCheckpoint)
 		} else if !bytes.HasPrefix(b, []byte(c.Text()+"\n")) || len(c.Signatures) != 0 {
 			t.Fatalf("%q gives %+v", b, c)
 		}
-		if c, err := audit.VerifyCheckpoint(b, log1, verifiers); err == nil && len(c.Signatures) == 0 ||
-			err != nil && !among(err, audit.ErrCheckpoint, audit.ErrSignature) {
-			t.Fatalf("%+v, %v", c, err)
+		c, err = audit.VerifyCheckpoint(b, log1, verifiers)
+		if err == nil {
+			require.NotEmpty(t, c.Signatures, "Signatures")
+		}
+		if err != nil {
+			require.True(t, among(err, audit.ErrCheckpoint, audit.ErrSignature), "among: %v", err)
 		}
 	})
 }
@@ -78,17 +81,15 @@ func FuzzParseProof(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		p, err := audit.ParseProof(b)
 		if err != nil {
-			if p != nil || !errors.Is(err, audit.ErrProofFile) {
-				t.Fatalf("%+v, %v", p, err)
-			}
+			require.Nil(t, p, "ParseProof")
+			require.ErrorIs(t, err, audit.ErrProofFile)
 			return
 		}
 		if !bytes.Equal(p.Encode(), b) {
 			t.Fatalf("%q has another spelling", b)
 		}
-		if _, err := p.Verify([]byte("no leaf of any tree"), log1, verifiers); !among(err, audit.ErrProof, audit.ErrSignature, audit.ErrSize) {
-			t.Fatalf("%v", err)
-		}
+		_, err = p.Verify([]byte("no leaf of any tree"), log1, verifiers)
+		require.True(t, among(err, audit.ErrProof, audit.ErrSignature, audit.ErrSize), "among: %v", err)
 	})
 }
 
@@ -108,8 +109,10 @@ func FuzzLastSigned(f *testing.F) {
 		if err := os.WriteFile(path, b, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if s, err := audit.OpenSigner(path, nil); (s == nil) != (err != nil) || err != nil && !errors.Is(err, audit.ErrLastSigned) {
-			t.Fatalf("%v", err)
+		s, err := audit.OpenSigner(path, nil)
+		require.Equal(t, err != nil, s == nil, "OpenSigner == nil: %v", err)
+		if err != nil {
+			require.ErrorIs(t, err, audit.ErrLastSigned)
 		}
 	})
 }

@@ -5,8 +5,10 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/audit"
 )
@@ -38,9 +40,9 @@ func TestGoldenFiles(t *testing.T) {
 	m := &memory{}
 	for name, l := range map[string]*audit.Leaf{"start.json": started, "document.json": read} {
 		b := golden(t, name, encode(t, l))
-		if got, err := audit.DecodeLeaf(b); err != nil || !reflect.DeepEqual(got, l) {
-			t.Errorf("%s: %+v, %v", name, got, err)
-		}
+		got, err := audit.DecodeLeaf(b)
+		require.NoError(t, err, name)
+		assert.Equal(t, l, got, "%s: DecodeLeaf", name)
 	}
 	m.add(t, encode(t, started))
 	m.add(t, encode(t, read))
@@ -55,9 +57,9 @@ func TestGoldenFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkpoint := golden(t, "checkpoint", b)
-	if c, err := audit.VerifyCheckpoint(checkpoint, log1, known(t, log1, "golden")); err != nil || c.Root != root(t, 2, m) {
-		t.Errorf("%+v, %v", c, err)
-	}
+	c, err := audit.VerifyCheckpoint(checkpoint, log1, known(t, log1, "golden"))
+	require.NoError(t, err)
+	assert.Equal(t, root(t, 2, m), c.Root, "Root")
 
 	hashes, err := audit.InclusionProof(2, 1, m)
 	if err != nil {

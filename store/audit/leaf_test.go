@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/gowebpki/jcs"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/audit"
 )
@@ -71,9 +73,8 @@ func TestLeafRoundTrip(t *testing.T) {
 			t.Errorf("%s:\n%s\nanother implementation of RFC 8785:\n%s", name, b, want)
 		}
 		got, err := audit.DecodeLeaf(b)
-		if err != nil || !reflect.DeepEqual(got, l) {
-			t.Errorf("%s: %+v, %v", name, got, err)
-		}
+		require.NoError(t, err, name)
+		assert.Equal(t, l, got, "%s: DecodeLeaf", name)
 	}
 }
 
@@ -139,12 +140,11 @@ func TestAnyLeafIsCanonical(t *testing.T) {
 		if errors.Is(err, audit.ErrLeafTooLarge) {
 			continue
 		}
-		if err != nil || string(b) != canonical(t, l) {
-			t.Fatalf("%v\n%s\n%s", err, b, canonical(t, l))
-		}
-		if got, err := audit.DecodeLeaf(b); err != nil || !reflect.DeepEqual(got, l) {
-			t.Fatalf("%s: %v", b, err)
-		}
+		require.NoError(t, err, "%s", b)
+		require.Equal(t, canonical(t, l), string(b), "Encode")
+		got, err := audit.DecodeLeaf(b)
+		require.NoError(t, err, "%s", b)
+		require.Equal(t, l, got, "%s: DecodeLeaf", b)
 	}
 }
 
@@ -205,9 +205,9 @@ func TestLeafRefused(t *testing.T) {
 	} {
 		l := small()
 		c.change(l)
-		if b, err := l.Encode(); b != nil || !errors.Is(err, c.want) {
-			t.Errorf("%s: %s, %v", name, b, err)
-		}
+		b, err := l.Encode()
+		assert.Nil(t, b, "%s: Encode", name)
+		assert.ErrorIs(t, err, c.want, name)
 	}
 }
 
@@ -215,13 +215,12 @@ func TestDeepestData(t *testing.T) {
 	l := small()
 	nested := map[string]any{"a": map[string]any{"a": map[string]any{"a": map[string]any{}}}}
 	l.Data = nested // four, data itself counted
-	if got, err := audit.DecodeLeaf(encode(t, l)); err != nil || !reflect.DeepEqual(got, l) {
-		t.Errorf("%+v, %v", got, err)
-	}
+	got, err := audit.DecodeLeaf(encode(t, l))
+	require.NoError(t, err)
+	assert.Equal(t, l, got, "DecodeLeaf")
 	l.Data = map[string]any{"a": nested}
-	if _, err := l.Encode(); !errors.Is(err, audit.ErrLeaf) {
-		t.Error(err)
-	}
+	_, err = l.Encode()
+	assert.ErrorIs(t, err, audit.ErrLeaf)
 }
 
 func TestLargestLeaf(t *testing.T) {
@@ -229,19 +228,15 @@ func TestLargestLeaf(t *testing.T) {
 	l.Data = map[string]any{"a": ""}
 	l.Data["a"] = strings.Repeat("a", audit.MaxLeaf-len(encode(t, l)))
 	b := encode(t, l)
-	if len(b) != audit.MaxLeaf {
-		t.Fatal(len(b))
-	}
+	require.Len(t, b, audit.MaxLeaf, "encode")
 	if _, err := audit.DecodeLeaf(b); err != nil {
 		t.Error(err)
 	}
 	l.Data["a"] = l.Data["a"].(string) + "a"
-	if _, err := l.Encode(); !errors.Is(err, audit.ErrLeafTooLarge) {
-		t.Error(err)
-	}
-	if _, err := audit.DecodeLeaf(append(b, ' ')); !errors.Is(err, audit.ErrLeafTooLarge) {
-		t.Error(err)
-	}
+	_, err := l.Encode()
+	assert.ErrorIs(t, err, audit.ErrLeafTooLarge)
+	_, err = audit.DecodeLeaf(append(b, ' '))
+	assert.ErrorIs(t, err, audit.ErrLeafTooLarge)
 }
 
 func TestDecodeLeafRefuses(t *testing.T) {
@@ -297,9 +292,9 @@ func TestDecodeLeafRefuses(t *testing.T) {
 		"time, year 9999":    {replace(`"ts":"2026`, `"ts":"9999`), audit.ErrLeaf},
 		"time, a number":     {replace(`"ts":"2026-11-22T10:00:00.123456789Z"`, `"ts":1795341600`), audit.ErrLeaf},
 	} {
-		if l, err := audit.DecodeLeaf([]byte(c.text)); l != nil || !errors.Is(err, c.want) {
-			t.Errorf("%s: %v, %v", name, l, err)
-		}
+		l, err := audit.DecodeLeaf([]byte(c.text))
+		assert.Nil(t, l, "%s: DecodeLeaf", name)
+		assert.ErrorIs(t, err, c.want, name)
 	}
 }
 

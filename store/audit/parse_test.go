@@ -3,8 +3,9 @@ package audit_test
 import (
 	"bytes"
 	"math/rand/v2"
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/audit"
 )
@@ -16,9 +17,9 @@ func TestFastAndPatientReadAlike(t *testing.T) {
 	for _, b := range leaves {
 		fast, ok := audit.ParseLeaf(b)
 		slow, err := audit.Patient(b)
-		if !ok || err != nil || !reflect.DeepEqual(fast, slow) {
-			t.Fatalf("%q\n%+v, %v\n%+v, %v", b, fast, ok, slow, err)
-		}
+		require.True(t, ok, "ParseLeaf: %q", b)
+		require.NoError(t, err, "%q", b)
+		require.Equal(t, slow, fast, "fast: %q", b)
 	}
 	r := rand.New(rand.NewPCG(1, 2))
 	pieces := [][]byte{[]byte(`"`), []byte(`\`), []byte(`\u0041`), []byte(`\/`), []byte(`,`), []byte(`{}`), []byte(`[]`),
@@ -50,8 +51,9 @@ func TestFastAndPatientReadAlike(t *testing.T) {
 		}
 		slow, err := audit.Patient(b)
 		fast, ok := audit.ParseLeaf(b)
-		if ok && (err != nil || !reflect.DeepEqual(fast, slow)) {
-			t.Fatalf("%q\n%+v\n%+v, %v", b, fast, slow, err)
+		if ok {
+			require.NoError(t, err, "%q", b)
+			require.Equal(t, slow, fast, "fast")
 		}
 		if err == nil {
 			read++

@@ -3,10 +3,11 @@ package audit_test
 import (
 	"bytes"
 	"errors"
-	"reflect"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	formats "github.com/transparency-dev/formats/proof"
 
 	"gatehouse/store/audit"
@@ -36,12 +37,11 @@ func TestProofFile(t *testing.T) {
 				t.Errorf("another implementation: %+v, %v", theirs, err)
 			}
 			got, err := audit.ParseProof(b)
-			if err != nil || !reflect.DeepEqual(got, p) {
-				t.Fatalf("%+v, %v", got, err)
-			}
-			if head, err := got.Verify(record(c.seq), log1, known(t, log1, "seed")); err != nil || head.Size != c.size {
-				t.Errorf("%+v, %v", head, err)
-			}
+			require.NoError(t, err)
+			require.Equal(t, p, got, "ParseProof")
+			head, err := got.Verify(record(c.seq), log1, known(t, log1, "seed"))
+			require.NoError(t, err)
+			assert.Equal(t, c.size, head.Size, "head.Size")
 			if _, err := got.Verify(record(c.seq+1), log1, known(t, log1, "seed")); !errors.Is(err, audit.ErrProof) {
 				t.Errorf("another leaf: %v", err)
 			}
@@ -62,9 +62,8 @@ func TestProofBeyondTheTree(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := got.Verify(record(7), log1, known(t, log1, "seed")); !errors.Is(err, audit.ErrSize) {
-		t.Error(err)
-	}
+	_, err = got.Verify(record(7), log1, known(t, log1, "seed"))
+	assert.ErrorIs(t, err, audit.ErrSize)
 }
 
 func TestMalformedProof(t *testing.T) {
@@ -101,8 +100,8 @@ func TestMalformedProof(t *testing.T) {
 		"carriage returns":  strings.ReplaceAll(good, "\n", "\r\n"),
 		"too large":         good + strings.Repeat("a", 1<<20),
 	} {
-		if got, err := audit.ParseProof([]byte(s)); got != nil || !errors.Is(err, audit.ErrProofFile) {
-			t.Errorf("%s: %+v, %v", name, got, err)
-		}
+		got, err := audit.ParseProof([]byte(s))
+		assert.Nil(t, got, "%s: ParseProof", name)
+		assert.ErrorIs(t, err, audit.ErrProofFile, name)
 	}
 }

@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/store/audit"
@@ -82,12 +83,11 @@ func TestSignerNeverContradictsItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, err := audit.VerifyCheckpoint(b, log1, known(t, log1, "seed"))
-	if err != nil || c.Size != 30 || c.Root != root(t, 30, m) {
-		t.Errorf("%+v, %v", c, err)
-	}
-	if _, err := s.Sign(log1, 20, m); !errors.Is(err, audit.ErrRollback) {
-		t.Error(err)
-	}
+	require.NoError(t, err)
+	assert.EqualValues(t, 30, c.Size, "Size")
+	assert.Equal(t, root(t, 30, m), c.Root, "Root")
+	_, err = s.Sign(log1, 20, m)
+	assert.ErrorIs(t, err, audit.ErrRollback)
 }
 
 func TestSameHeadIsNotWrittenAgain(t *testing.T) {
@@ -135,9 +135,10 @@ func TestCrashBetweenRecordAndSignature(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if b, err := s.Sign(log1, 20, m); b != nil || !errors.Is(err, errDied) || !reached {
-		t.Fatalf("%s, %v", b, err)
-	}
+	b, err := s.Sign(log1, 20, m)
+	require.Nil(t, b, "Sign")
+	require.ErrorIs(t, err, errDied)
+	require.True(t, reached, "reached")
 	after := openSigner(t, path, "seed")
 	never(t, after)
 	if _, err := after.Sign(log1, 20, m); err != nil {
@@ -178,15 +179,11 @@ func TestAnEarlierEpochIsClosed(t *testing.T) {
 	}
 	for _, s := range []*audit.Signer{s, openSigner(t, path, "seed")} {
 		for _, origin := range []string{log1, log2, "clu_a/ten_b/e9"} {
-			if _, err := s.Sign(origin, 9, m); !errors.Is(err, audit.ErrRollback) {
-				t.Errorf("%s: %v", origin, err)
-			}
-			if _, err := s.SignEarlier(origin, 4, m); !errors.Is(err, audit.ErrRollback) {
-				t.Errorf("%s: %v", origin, err)
-			}
-			if err := s.Check(origin, 9, m); !errors.Is(err, audit.ErrRollback) {
-				t.Errorf("%s: %v", origin, err)
-			}
+			_, err := s.Sign(origin, 9, m)
+			assert.ErrorIs(t, err, audit.ErrRollback, origin)
+			_, err = s.SignEarlier(origin, 4, m)
+			assert.ErrorIs(t, err, audit.ErrRollback, origin)
+			assert.ErrorIs(t, s.Check(origin, 9, m), audit.ErrRollback, origin)
 		}
 		if _, err := s.Sign("clu_a/ten_c/e1", 9, m); err != nil {
 			t.Error(err)
@@ -217,19 +214,17 @@ func TestSignerRefusesKeysAndNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if b, err := s.Sign(c.origin, 3, m); b != nil || !errors.Is(err, c.want) {
-			t.Errorf("%s: %s, %v", name, b, err)
-		}
-		if b, err := s.SignEarlier(c.origin, 3, m); b != nil || !errors.Is(err, c.want) {
-			t.Errorf("%s: %s, %v", name, b, err)
-		}
-		if b, err := s.SignText(c.origin, "gatehouse/test/1\n"); b != nil || !errors.Is(err, c.want) {
-			t.Errorf("%s: %s, %v", name, b, err)
-		}
+		b, err := s.Sign(c.origin, 3, m)
+		assert.Nil(t, b, "%s: Sign", name)
+		assert.ErrorIs(t, err, c.want, name)
+		b, err = s.SignEarlier(c.origin, 3, m)
+		assert.Nil(t, b, "%s: SignEarlier", name)
+		assert.ErrorIs(t, err, c.want, name)
+		b, err = s.SignText(c.origin, "gatehouse/test/1\n")
+		assert.Nil(t, b, "%s: SignText", name)
+		assert.ErrorIs(t, err, c.want, name)
 	}
-	if err := openSigner(t, path, "seed").Check("example.com/log", 3, m); !errors.Is(err, audit.ErrOrigin) {
-		t.Error(err)
-	}
+	assert.ErrorIs(t, openSigner(t, path, "seed").Check("example.com/log", 3, m), audit.ErrOrigin)
 	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("something was recorded: %v", err)
 	}
@@ -260,9 +255,7 @@ func TestManyLogsAtOnce(t *testing.T) {
 	again := openSigner(t, path, "seed")
 	for tenant := range 4 {
 		origin := fmt.Sprintf("clu_a/ten_%d/e1", tenant)
-		if err := again.Check(origin, 39, m); !errors.Is(err, audit.ErrRollback) {
-			t.Errorf("%s: %v", origin, err)
-		}
+		assert.ErrorIs(t, again.Check(origin, 39, m), audit.ErrRollback, origin)
 		if err := again.Check(origin, 40, m); err != nil {
 			t.Error(err)
 		}
@@ -286,9 +279,10 @@ func TestDamagedLastSigned(t *testing.T) {
 		if err := os.WriteFile(path, b, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if s, err := audit.OpenSigner(path, keys(t, "seed")); s != nil || !errors.Is(err, audit.ErrLastSigned) || !strings.Contains(err.Error(), path) {
-			t.Fatalf("%s: %v", name, err)
-		}
+		s, err := audit.OpenSigner(path, keys(t, "seed"))
+		require.Nil(t, s, "%s: OpenSigner", name)
+		require.ErrorIs(t, err, audit.ErrLastSigned, name)
+		require.ErrorContains(t, err, path, name)
 	}
 	for n := range good {
 		refused(fmt.Sprintf("cut to %d bytes", n), good[:n])
@@ -307,9 +301,9 @@ func TestDamagedLastSigned(t *testing.T) {
 	if err := os.Mkdir(path, 0o700); err != nil { // it cannot be read
 		t.Fatal(err)
 	}
-	if _, err := audit.OpenSigner(path, keys(t, "seed")); err == nil || errors.Is(err, audit.ErrLastSigned) {
-		t.Error(err)
-	}
+	_, err = audit.OpenSigner(path, keys(t, "seed"))
+	require.Error(t, err)
+	assert.NotErrorIs(t, err, audit.ErrLastSigned)
 }
 
 func TestLastSignedIsPrivate(t *testing.T) {
@@ -317,7 +311,7 @@ func TestLastSignedIsPrivate(t *testing.T) {
 	if _, err := openSigner(t, path, "seed").Sign(log1, 1, grown(t, 1)); err != nil {
 		t.Fatal(err)
 	}
-	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v", info.Mode(), err)
-	}
+	info, err := os.Stat(path)
+	require.NoError(t, err)
+	assert.EqualValues(t, 0o600, info.Mode().Perm(), "Perm")
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/transparency-dev/merkle/proof"
 	"github.com/transparency-dev/merkle/rfc6962"
 	"golang.org/x/mod/sumdb/tlog"
@@ -234,8 +235,6 @@ func TestMissingHashIsReported(t *testing.T) {
 	_, extended := audit.ConsistencyProof(3, 8, m)
 	_, _, appended := audit.Append(7, nil, m)
 	for i, err := range []error{rooted, included, extended, appended} {
-		if !errors.Is(err, errNoHash) {
-			t.Errorf("%d: %v", i, err)
-		}
+		assert.ErrorIs(t, err, errNoHash, "%d", i)
 	}
 }

@@ -1,9 +1,11 @@
 package backup
 
 import (
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // Signing a URL shows the host and the region of a request without sending it.
@@ -21,8 +23,8 @@ func TestAmazonHostIsKept(t *testing.T) {
 			t.Fatal(err)
 		}
 		u, err := b.store.PresignedGetObject(t.Context(), "bank", "piece", time.Minute, nil)
-		if err != nil || u.Host != c.wantHost || !strings.Contains(u.Query().Get("X-Amz-Credential"), "/"+c.wantRegion+"/") {
-			t.Errorf("%+v: %v, %v", c, u, err)
-		}
+		require.NoError(t, err, "%+v", c)
+		assert.Equal(t, c.wantHost, u.Host, "%+v: Host", c)
+		assert.Contains(t, u.Query().Get("X-Amz-Credential"), "/"+c.wantRegion+"/", "%+v", c)
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
 	"gatehouse/store/backup"
@@ -43,9 +45,7 @@ func TestRebuild(t *testing.T) {
 	}
 	v, err := w.archive.VerifyPieces(t.Context())
 	must(t, err)
-	if v.Copies != 2 {
-		t.Errorf("%+v", v)
-	}
+	assert.Equal(t, 2, v.Copies, "Copies")
 }
 
 // The state can be restored to any time, also in the middle of a piece. Entry n has the timestamp n seconds.
@@ -79,9 +79,8 @@ func TestUntil(t *testing.T) {
 func piece(t *testing.T, w *world, pattern string, n int) string {
 	t.Helper()
 	all, err := filepath.Glob(filepath.Join(w.dir, pattern))
-	if err != nil || len(all) <= n {
-		t.Fatalf("%q, %v", all, err)
-	}
+	require.NoError(t, err)
+	require.Greater(t, len(all), n, "length of Glob")
 	return all[n]
 }
 
@@ -173,9 +172,7 @@ func TestFailingTargets(t *testing.T) {
 		dir := mounted(t, "-t", "tmpfs", "-o", "size=64k", "tmpfs")
 		d, err := backup.OpenDir(dir, "nod_a")
 		must(t, err)
-		if err := d.Put(t.Context(), "a/b", bytes.NewReader(make([]byte, 1<<20))); !errors.Is(err, unix.ENOSPC) {
-			t.Error(err)
-		}
+		assert.ErrorIs(t, d.Put(t.Context(), "a/b", bytes.NewReader(make([]byte, 1<<20))), unix.ENOSPC)
 		whole(t, dir)
 		must(t, d.Put(t.Context(), "a/b", strings.NewReader("small")))
 	})
@@ -186,9 +183,7 @@ func TestFailingTargets(t *testing.T) {
 		}
 		d, err := backup.OpenDir(dir, "nod_a")
 		must(t, err)
-		if err := d.Put(t.Context(), "a/b", strings.NewReader("x")); !errors.Is(err, unix.EROFS) {
-			t.Error(err)
-		}
+		assert.ErrorIs(t, d.Put(t.Context(), "a/b", strings.NewReader("x")), unix.EROFS)
 	})
 	t.Run("gone in the middle", func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "target")
@@ -201,9 +196,7 @@ func TestFailingTargets(t *testing.T) {
 		if _, err := os.Stat(dir); err == nil {
 			t.Error("what was not mounted was made anew")
 		}
-		if err := d.Put(t.Context(), "a/c", strings.NewReader("x")); !errors.Is(err, fs.ErrNotExist) {
-			t.Error(err)
-		}
+		assert.ErrorIs(t, d.Put(t.Context(), "a/c", strings.NewReader("x")), fs.ErrNotExist)
 	})
 	t.Run("a crash", func(t *testing.T) {
 		dir := t.TempDir()
@@ -244,9 +237,8 @@ func TestWhoseTargetItIs(t *testing.T) {
 	if err := w.archive.CreateBranch(t.Context(), 1, "another"); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("two begin one branch: %v", err)
 	}
-	if owner, err := w.archive.BranchOwner(t.Context(), 1); owner != "one" {
-		t.Errorf("%q, %v", owner, err)
-	}
+	owner, err := w.archive.BranchOwner(t.Context(), 1)
+	assert.Equal(t, "one", owner, "owner: %v", err)
 }
 
 // Copies of the keys are deleted after thirty days, except the newest.
@@ -284,9 +276,7 @@ func TestKeysGrowOld(t *testing.T) {
 	must(t, copies.CheckSecret(t.Context(), secret))
 	other, err := backup.NewSecret(rand.Reader)
 	must(t, err)
-	if err := copies.CheckSecret(t.Context(), other); !errors.Is(err, backup.ErrSecret) {
-		t.Error(err)
-	}
+	assert.ErrorIs(t, copies.CheckSecret(t.Context(), other), backup.ErrSecret)
 	sum := k.RingSum()
 	back, err := copies.Restore(t.Context(), secret, sum[:], t.TempDir(), rand.Reader, func(s *keys.Store) error {
 		_, err := s.AddKeyFile(filepath.Join(t.TempDir(), "key"))
@@ -412,9 +402,7 @@ func TestCutOff(t *testing.T) {
 	must(t, err)
 	_, err = backup.Prune(t.Context(), data, d, backup.KeyRetention, true, now) // it keeps the note, not the stray files after it
 	must(t, err)
-	if err := k.CheckEndMarker(t.Context(), w.archive); !errors.Is(err, backup.ErrTruncated) {
-		t.Error(err)
-	}
+	assert.ErrorIs(t, k.CheckEndMarker(t.Context(), w.archive), backup.ErrTruncated)
 }
 
 func TestSecretText(t *testing.T) {
@@ -431,16 +419,16 @@ func TestSecretText(t *testing.T) {
 	}
 	utf16 := "\xff\xfe" + strings.Join(strings.Split(text+"\r\n", ""), "\x00") + "\x00"
 	for _, typed := range []string{"\ufeff" + text + "\r\n", strings.ReplaceAll(text, "-", " "), strings.ReplaceAll(text, "-", "\u2013"), utf16} {
-		if again, err := backup.ParseSecret(typed); err != nil || again.Text() != text {
-			t.Errorf("%q: %v", typed, err)
-		}
+		again, err := backup.ParseSecret(typed)
+		require.NoError(t, err, "%q", typed)
+		assert.Equal(t, text, again.Text(), "%q: Text", typed)
 	}
 	wrong := []byte(text)
 	wrong[20] = map[bool]byte{true: 'b', false: 'a'}[wrong[20] == 'a']
 	for _, text := range []string{"", "ghr1-", string(wrong), text + "a", strings.Repeat("a", 1000)} {
-		if _, err := backup.ParseSecret(text); !errors.Is(err, backup.ErrMalformedSecret) || strings.Contains(err.Error(), string(wrong[5:15])) {
-			t.Errorf("%q: %v", text, err)
-		}
+		_, err := backup.ParseSecret(text)
+		assert.ErrorIs(t, err, backup.ErrMalformedSecret, "%q", text)
+		assert.NotContains(t, err.Error(), string(wrong[5:15]), "%q", text)
 	}
 }
 
@@ -460,9 +448,7 @@ func TestGoldenArchive(t *testing.T) {
 	}
 	must(t, a.ReadPicture(t.Context(), "ab", func(f backup.File) error {
 		b, err := io.ReadAll(f)
-		if string(b) != "picture" {
-			t.Errorf("%q", b)
-		}
+		assert.Equal(t, "picture", string(b), "ReadAll")
 		return err
 	}))
 }
@@ -475,10 +461,8 @@ func FuzzPiece(f *testing.F) {
 	f.Add(b)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		a := backup.NewArchive(only(b), cluster, [32]byte{1})
-		if err := a.ReadPicture(context.Background(), "ab", func(p backup.File) error { _, err := io.Copy(io.Discard, p); return err }); !errors.Is(err,
-			backup.ErrDamaged) {
-			t.Errorf("%v", err)
-		}
+		err := a.ReadPicture(context.Background(), "ab", func(p backup.File) error { _, err := io.Copy(io.Discard, p); return err })
+		assert.ErrorIs(t, err, backup.ErrDamaged)
 	})
 }
 
@@ -494,8 +478,11 @@ func FuzzLog(f *testing.F) {
 			before = e.Index
 			return nil
 		})
-		if err != nil && !errors.Is(err, backup.ErrDamaged) || err == nil && last < before {
-			t.Errorf("%d, %v", last, err)
+		if err != nil {
+			assert.ErrorIs(t, err, backup.ErrDamaged)
+		}
+		if err == nil {
+			assert.GreaterOrEqual(t, last, before, "last")
 		}
 	})
 }

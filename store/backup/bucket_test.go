@@ -19,6 +19,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 
 	"gatehouse/store/backup"
@@ -50,9 +52,8 @@ func TestStore(t *testing.T) {
 		t.Errorf("up to entry %d", i)
 	}
 	v, err := w.archive.VerifyPieces(t.Context())
-	if must(t, err); v.Copies != 1 {
-		t.Errorf("%+v", v)
-	}
+	must(t, err)
+	assert.Equal(t, 1, v.Copies, "Copies")
 	large := make([]byte, 40<<20) // in three parts
 	rand.Read(large)
 	must(t, b.Put(t.Context(), "large", bytes.NewReader(large)))
@@ -70,9 +71,8 @@ func TestStore(t *testing.T) {
 	if err := b.Remove(t.Context(), "large"); !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("who must not delete did: %v", err)
 	}
-	if _, err := b.Get(t.Context(), "none"); !errors.Is(err, fs.ErrNotExist) {
-		t.Error(err)
-	}
+	_, err = b.Get(t.Context(), "none")
+	assert.ErrorIs(t, err, fs.ErrNotExist)
 	failing := io.MultiReader(bytes.NewReader(large), after(func() {}), failed{})
 	if err := b.Put(t.Context(), "half", failing); !errors.Is(err, errFailed) {
 		t.Errorf("half a piece: %v", err)
@@ -100,10 +100,10 @@ func TestStore(t *testing.T) {
 		must(t, err)
 		_, err = b.List(t.Context(), "")
 		put := b.Put(t.Context(), "x", strings.NewReader("x"))
-		if !errors.Is(err, backup.ErrStore) || !errors.Is(put, backup.ErrStore) || !strings.Contains(err.Error(), c.says) ||
-			!strings.Contains(put.Error(), c.says) {
-			t.Errorf("%s: %v; %v", what, err, put)
-		}
+		assert.ErrorIs(t, err, backup.ErrStore, what)
+		assert.ErrorIs(t, put, backup.ErrStore, what)
+		assert.ErrorContains(t, err, c.says, what)
+		assert.ErrorContains(t, put, c.says, what)
 	}
 }
 
@@ -236,9 +236,8 @@ func TestStoreRefuses(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := b.List(ctx, ""); !errors.Is(err, context.Canceled) {
-		t.Error(err)
-	}
+	_, err = b.List(ctx, "")
+	assert.ErrorIs(t, err, context.Canceled)
 }
 
 func TestLocations(t *testing.T) {
@@ -251,9 +250,10 @@ func TestLocations(t *testing.T) {
 		"https://s3.bank.example/bucket?proxy=proxy:3128": false, "https://s3.bank.example/bucket?proxy=http://a:b@proxy:3128": false,
 		"https://169.254.0.1/bucket?proxy=http://proxy:3128": false, "https://s3.bank.example/bucket?region=a&region=b": false,
 	} {
-		if _, err := (backup.Location{Address: address, Access: access}).Open("nod_a"); (err == nil) != good ||
-			err != nil && !errors.Is(err, backup.ErrLocation) {
-			t.Errorf("%s: %v", address, err)
+		_, err := (backup.Location{Address: address, Access: access}).Open("nod_a")
+		assert.Equal(t, good, err == nil, "%s: whether Open succeeds: %v", address, err)
+		if err != nil {
+			assert.ErrorIs(t, err, backup.ErrLocation, address)
 		}
 	}
 	if _, err := (backup.Location{Address: "https://s3.bank.example/bucket"}).Open("nod_a"); !errors.Is(err, backup.ErrLocation) {
@@ -261,29 +261,26 @@ func TestLocations(t *testing.T) {
 	}
 	for address, local := range map[string]bool{"169.254.0.1:443": true, "[fe80::1]:443": true, "[fe80::1%eth0]:443": true,
 		"[::ffff:169.254.0.1]:443": true, "10.0.0.1:443": false, "127.0.0.1:9000": false} {
-		if err := backup.NotLocal("tcp", address, nil); (err != nil) != local {
-			t.Errorf("%s: %v", address, err)
-		}
+		err := backup.NotLocal("tcp", address, nil)
+		assert.Equal(t, local, err != nil, "%s: whether NotLocal fails: %v", address, err)
 	}
 	const file = "# stores\nhttps://one/ k1 s1\n\nhttps://one/keys k2 s2\n"
 	for address, want := range map[string]string{"https://one/data": "k1", "https://one/keys/x": "k2", "https://two/": ""} {
-		if a, err := backup.ParseCredentials(file, address); a.Key != want || (err == nil) != (want != "") {
-			t.Errorf("%s: %q, %v", address, a.Key, err)
-		}
+		a, err := backup.ParseCredentials(file, address)
+		assert.Equal(t, want, a.Key, "%s: Key", address)
+		assert.Equal(t, want != "", err == nil, "%s: whether ParseCredentials succeeds: %v", address, err)
 	}
-	if _, err := backup.ParseCredentials("https://one/ secret", "https://one/"); !errors.Is(err, backup.ErrLocation) ||
-		strings.Contains(err.Error(), "secret") {
-		t.Error(err)
-	}
+	_, err := backup.ParseCredentials("https://one/ secret", "https://one/")
+	assert.ErrorIs(t, err, backup.ErrLocation)
+	assert.NotContains(t, err.Error(), "secret")
 }
 
 func TestAddressIsCheckedBeforeCredentials(t *testing.T) {
 	const address, form = "s3://bucket/x", "https://s3.bank.example:9000/BUCKET/FOLDER"
 	_, read := backup.ParseCredentials("https://one/ k s\n", address)
 	for _, err := range []error{backup.Location{Address: address}.Check(), read} {
-		if !errors.Is(err, backup.ErrLocation) || !strings.Contains(err.Error(), form) {
-			t.Error(err)
-		}
+		assert.ErrorIs(t, err, backup.ErrLocation)
+		assert.ErrorContains(t, err, form)
 	}
 	for _, good := range []string{form, "/mnt/backup"} {
 		must(t, backup.Location{Address: good}.Check())
@@ -299,9 +296,9 @@ func TestCredentialsEncodings(t *testing.T) {
 	}
 	little, big := utf16(unicode.LittleEndian, unicode.UseBOM), utf16(unicode.BigEndian, unicode.UseBOM)
 	for _, file := range []string{text, "\ufeff" + text, "# f\xfcr Latin-1\n" + text, little, big} {
-		if a, err := backup.ParseCredentials(file, "https://one/data"); err != nil || a != (backup.Credentials{Key: "key", Secret: "secret"}) {
-			t.Errorf("%q: %+v, %v", file, a, err)
-		}
+		a, err := backup.ParseCredentials(file, "https://one/data")
+		require.NoError(t, err, "%q", file)
+		assert.Equal(t, backup.Credentials{Key: "key", Secret: "secret"}, a, "%q: ParseCredentials", file)
 	}
 	if _, err := backup.ParseCredentials(utf16(unicode.LittleEndian, unicode.IgnoreBOM), "https://one/data"); err == nil ||
 		!strings.Contains(err.Error(), "UTF-16") {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/sys/unix"
 
 	"gatehouse/store/backup"
@@ -57,9 +58,9 @@ func TestFence(t *testing.T) {
 	must(t, err)
 	for name, signed := range map[string][]byte{"empty": nil, "forged": forged, "altered": bytes.Replace(good, []byte(":7"), []byte(":8"), 1)} {
 		must(t, backup.ReplaceFence(t.Context(), target, 3, signed))
-		if found, _, err := backup.FindFence(t.Context(), target, cluster, 1, own); found != nil || !errors.Is(err, backup.ErrFence) {
-			t.Errorf("%s: %+v, %v", name, found, err)
-		}
+		found, _, err := backup.FindFence(t.Context(), target, cluster, 1, own)
+		assert.Nil(t, found, "%s: found", name)
+		assert.ErrorIs(t, err, backup.ErrFence, name)
 	}
 	must(t, backup.ReplaceFence(t.Context(), target, 3, good))
 	must(t, backup.PutFence(t.Context(), target, 2, forged))
@@ -94,9 +95,8 @@ func TestBoundedTargetAbandonsAHangingCall(t *testing.T) {
 	fifo := filepath.Join(dir, "piece")
 	must(t, unix.Mkfifo(fifo, 0o600))
 	_, err := backup.Location{Address: dir}.OpenBounded("nod_a", 20*time.Millisecond).Get(t.Context(), "piece")
-	if !errors.Is(err, context.DeadlineExceeded) || backup.IsDataLoss(err) {
-		t.Error(err)
-	}
+	assert.ErrorIs(t, err, context.DeadlineExceeded)
+	assert.False(t, backup.IsDataLoss(err), "IsDataLoss: %v", err)
 	release, err := os.OpenFile(fifo, os.O_RDWR, 0)
 	must(t, err)
 	must(t, release.Close())

@@ -3,6 +3,8 @@ package backup_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/backup"
 )
 
@@ -19,7 +21,7 @@ func FuzzParseTierClaim(f *testing.F) {
 // A claim of format 1 must stay readable.
 func TestTierClaimOfFormat1(t *testing.T) {
 	got, err := backup.ParseTierClaim([]byte(`{"format":1,"cluster":"clu_a","id":"x","epoch":2,"owner":"o"}` + "\n"))
-	if want := (backup.TierClaim{Format: 1, Cluster: "clu_a", ID: "x", Epoch: 2, Owner: "o"}); got != want || err != nil {
-		t.Errorf("%+v, %v", got, err)
-	}
+	want := backup.TierClaim{Format: 1, Cluster: "clu_a", ID: "x", Epoch: 2, Owner: "o"}
+	assert.Equal(t, want, got, "ParseTierClaim")
+	assert.NoError(t, err)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/store/backup"
 	"gatehouse/store/backup/s3test"
@@ -128,9 +129,9 @@ func TestRemoveDeletesVersions(t *testing.T) {
 			if b.write("piece"); c.hold {
 				b.hold("piece")
 			}
-			if err := b.as(c.user).Remove(t.Context(), "piece"); !errors.Is(err, fs.ErrPermission) || errors.Is(err, backup.ErrLocked) != c.locked {
-				t.Error(err)
-			}
+			err := b.as(c.user).Remove(t.Context(), "piece")
+			assert.ErrorIs(t, err, fs.ErrPermission)
+			assert.Equal(t, c.locked, errors.Is(err, backup.ErrLocked), "whether the error is backup.ErrLocked: %v", err)
 			b.expect("", 1, 0)
 		})
 	}
@@ -266,9 +267,8 @@ func TestPurgeVersions(t *testing.T) {
 		b.expect("", 1, 0)
 		b = create(t, s3test.BucketOptions{Versioned: true})
 		b.write("archive.json", "alive/a", "alive/a")
-		if _, _, _, err := backup.PurgeVersions(t.Context(), b.as(s3test.HideOnly), future, true); !errors.Is(err, fs.ErrPermission) {
-			t.Error(err)
-		}
+		_, _, _, err = backup.PurgeVersions(t.Context(), b.as(s3test.HideOnly), future, true)
+		assert.ErrorIs(t, err, fs.ErrPermission)
 	})
 	t.Run("several pages", func(t *testing.T) {
 		const pieces = 40

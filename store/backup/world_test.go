@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/backup"
@@ -72,9 +73,7 @@ func (w *world) do(typ command.Type, payload proto.Message, action string) {
 	e := state.Entry{Index: uint64(n), Term: 1, Data: b}
 	answers, err := w.state.Apply([]state.Entry{e})
 	must(w, err)
-	if answers[0].Refusal != "" {
-		w.Fatal(answers[0].Refusal)
-	}
+	require.Empty(w, answers[0].Refusal, "answers[0].Refusal")
 	w.log = append(w.log, e)
 	_, w.hashes[e.Index] = w.state.Applied()
 }

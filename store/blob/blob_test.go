@@ -17,6 +17,9 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/blob"
 )
 
@@ -138,9 +141,7 @@ func TestSources(t *testing.T) {
 		"all at the time": bytes.NewReader(plain),
 	} {
 		ref, err := s.Put(context.Background(), key, h, r, 1<<30)
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
+		require.NoError(t, err, name)
 		if got, err := read(s, key, h, ref.Name); err != nil || !bytes.Equal(got, plain) {
 			t.Errorf("%s: %d bytes, %v", name, len(got), err)
 		}
@@ -264,12 +265,10 @@ func TestExactlyTheLimit(t *testing.T) {
 	h.Object, h.Class = strings.Repeat("o", 255), strings.Repeat("c", 255)
 	for _, n := range []int{1, chunk, chunk + 1} {
 		ref, err := s.Put(context.Background(), key, h, bytes.NewReader(make([]byte, n)), int64(n))
-		if err != nil {
-			t.Fatalf("%d: %v", n, err)
-		}
-		if got, err := read(s, key, h, ref.Name); err != nil || len(got) != n {
-			t.Errorf("%d: %d, %v", n, len(got), err)
-		}
+		require.NoError(t, err, "%d", n)
+		got, err := read(s, key, h, ref.Name)
+		require.NoError(t, err, "%d", n)
+		assert.Len(t, got, n, "read")
 	}
 }
 
@@ -284,9 +283,8 @@ func TestCancelledMidway(t *testing.T) {
 		}
 		return len(p), nil
 	})
-	if _, err := s.Put(ctx, key, h, r, 1<<40); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
-	}
+	_, err := s.Put(ctx, key, h, r, 1<<40)
+	assert.ErrorIs(t, err, context.Canceled)
 	if left := files(t, dir); len(left) != 0 {
 		t.Errorf("it left %v", left)
 	}
@@ -346,9 +344,8 @@ func TestFull(t *testing.T) {
 func TestNoRandomness(t *testing.T) {
 	s, dir := empty(t, blob.Config{Rand: strings.NewReader("short")})
 	key, h := alice()
-	if _, err := s.Put(context.Background(), key, h, strings.NewReader("x"), 9); !errors.Is(err, io.ErrUnexpectedEOF) {
-		t.Errorf("%v", err)
-	}
+	_, err := s.Put(context.Background(), key, h, strings.NewReader("x"), 9)
+	assert.ErrorIs(t, err, io.ErrUnexpectedEOF)
 	if left := files(t, dir); len(left) != 0 {
 		t.Errorf("it left %v", left)
 	}
@@ -363,9 +360,11 @@ func TestSamePlaintextTwice(t *testing.T) {
 	s, dir := empty(t, blob.Config{Rand: bytes.NewReader(make([]byte, 64))})
 	a, b := put(t, s, []byte("same")), put(t, s, []byte("same"))
 	key, h := alice()
-	if got, err := read(s, key, h, a.Name); a != b || err != nil || string(got) != "same" || len(files(t, dir)) != 1 {
-		t.Errorf("%v %v: %q, %v, %v", a, b, got, err, files(t, dir))
-	}
+	got, err := read(s, key, h, a.Name)
+	assert.Equal(t, b, a, "%v %v: put", a, b)
+	require.NoError(t, err, "%v %v", a, b)
+	assert.Equal(t, "same", string(got), "%v %v: read", a, b)
+	assert.Len(t, files(t, dir), 1, "%v %v: files", a, b)
 }
 
 func TestUnusableDirectory(t *testing.T) {

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/minio/sio"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/blob"
 )
@@ -114,7 +116,7 @@ func TestDamagedPackage(t *testing.T) {
 				t.Errorf("package %d, byte %d: %d bytes, want %d; %v", p, at, len(got), p*chunk, err)
 			}
 			if _, seek := r.Seek(2*chunk, io.SeekStart); seek != nil {
-				t.Fatal(seek)
+				t.Fatalf("seeking: %v", seek)
 			}
 			if n, again := r.Read(make([]byte, 10)); n != 0 || again != err {
 				t.Errorf("package %d, byte %d: after the damage %d bytes, %v", p, at, n, again)
@@ -265,9 +267,9 @@ func TestMoved(t *testing.T) {
 		other := h
 		change(&other)
 		got, err := read(s, key, other, name)
-		if len(got) != 0 || !errors.Is(err, blob.ErrHeader) || !strings.Contains(err.Error(), what) {
-			t.Errorf("%s: %q, %v", what, got, err)
-		}
+		assert.Empty(t, got, "%s: read", what)
+		assert.ErrorIs(t, err, blob.ErrHeader, what)
+		assert.ErrorContains(t, err, what)
 		if err != nil && (strings.Contains(err.Error(), h.Tenant) || strings.Contains(err.Error(), h.Subject)) {
 			t.Errorf("%s: the message names whose it is: %v", what, err)
 		}
@@ -358,9 +360,7 @@ func FuzzStored(f *testing.F) {
 		name := plant(t, dir, b)
 		r, err := s.Open(context.Background(), key, h, name)
 		if err != nil {
-			if !typed(err) {
-				t.Fatalf("%v", err)
-			}
+			require.True(t, typed(err), "typed: %v", err)
 			return
 		}
 		defer r.Close()

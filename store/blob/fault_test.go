@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // faulty is a file system with injected errors.
@@ -68,9 +70,7 @@ func TestFaults(t *testing.T) {
 		for way, in := range map[string]func(*Store) error{
 			"Put": func(s *Store) error {
 				ref, err := s.Put(context.Background(), plainKey{}, h, strings.NewReader("x"), 1)
-				if ref != (Ref{}) {
-					t.Errorf("%s: %+v", c.name, ref)
-				}
+				assert.Equal(t, Ref{}, ref, "%s: ref", c.name)
 				return err
 			},
 			"Import": func(s *Store) error {
@@ -103,9 +103,9 @@ func TestFaults(t *testing.T) {
 				}
 				return syncDir(dir)
 			}
-			if err := in(s); !errors.Is(err, c.want) || errors.Is(err, c.not) {
-				t.Errorf("%s: %v", c.name, err)
-			}
+			err = in(s)
+			assert.ErrorIs(t, err, c.want, c.name)
+			assert.NotErrorIs(t, err, c.not, c.name)
 			filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 				if err != nil || !d.IsDir() {
 					t.Errorf("%s: it left %s, %v", c.name, path, err)
@@ -137,9 +137,7 @@ func TestFaultsOfMoves(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.syncDir = func(string) error { return syscall.EIO }
-		if err := move(s, ref.Name); !errors.Is(err, ErrSync) {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.ErrorIs(t, move(s, ref.Name), ErrSync, name)
 	}
 }
 
@@ -164,7 +162,5 @@ func TestImportOfWhatIsThereIsDurable(t *testing.T) {
 		t.Errorf("synced: %v", synced)
 	}
 	s.syncDir = func(string) error { return syscall.EIO }
-	if err := s.Import(context.Background(), ref.Name, nil, ref.Stored); !errors.Is(err, ErrSync) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, s.Import(context.Background(), ref.Name, nil, ref.Stored), ErrSync)
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -14,6 +13,9 @@ import (
 	"sync"
 	"testing"
 	"testing/iotest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/blob"
 )
@@ -65,9 +67,8 @@ func TestImport(t *testing.T) {
 	if err := s.Import(context.Background(), nameOf(later), bytes.NewReader(later), int64(len(later))); err != nil {
 		t.Errorf("format 2: %v", err)
 	}
-	if _, _, err := s.OpenRaw(strings.Repeat("0", 64)); !errors.Is(err, blob.ErrNotFound) {
-		t.Errorf("%v", err)
-	}
+	_, _, err := s.OpenRaw(strings.Repeat("0", 64))
+	assert.ErrorIs(t, err, blob.ErrNotFound)
 }
 
 func TestImportRefused(t *testing.T) {
@@ -134,9 +135,7 @@ func TestImportOntoAFullDisk(t *testing.T) {
 	if err := s.Import(context.Background(), name, bytes.NewReader(b), int64(len(b))); err != nil {
 		t.Errorf("enough: %v", err)
 	}
-	if left := files(t, dir); len(left) != 1 {
-		t.Errorf("%v", left)
-	}
+	assert.Len(t, files(t, dir), 1, "left")
 	// It fills while bytes come.
 	looks := 0
 	s, dir = empty(t, blob.Config{ReserveBytes: 100, Free: func(string) (uint64, uint64, error) {
@@ -195,13 +194,13 @@ func TestImportAtOnce(t *testing.T) {
 				from = bytes.NewReader(flipped(b, i))
 			}
 			err := s.Import(context.Background(), name, from, int64(len(b)))
-			if err != nil && (i%4 != 0 || !errors.Is(err, blob.ErrMismatch)) {
-				t.Error(fmt.Errorf("%d: %w", i, err))
+			if err != nil {
+				assert.Zero(t, i%4, "result % 4")
+				assert.ErrorIs(t, err, blob.ErrMismatch)
 			}
 		})
 	}
 	wg.Wait()
-	if err := s.Check(context.Background(), name); err != nil || len(files(t, dir)) != 1 {
-		t.Errorf("%v, %v", err, files(t, dir))
-	}
+	require.NoError(t, s.Check(context.Background(), name))
+	assert.Len(t, files(t, dir), 1, "files")
 }

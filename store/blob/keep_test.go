@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/blob"
 )
 
@@ -17,9 +20,10 @@ func TestNames(t *testing.T) {
 	s, dir := empty(t, blob.Config{})
 	key, h := alice()
 	ref := put(t, s, []byte("x"))
-	if size, ok, err := s.Exists(ref.Name); err != nil || !ok || size != ref.Stored {
-		t.Errorf("%d %v %v", size, ok, err)
-	}
+	size, ok, err := s.Exists(ref.Name)
+	require.NoError(t, err)
+	require.True(t, ok, "Exists")
+	assert.Equal(t, ref.Stored, size, "size")
 	if _, err := s.Open(context.Background(), key, blob.Header{}, ref.Name); !errors.Is(err, blob.ErrHeader) {
 		t.Errorf("no header: %v", err)
 	}
@@ -33,9 +37,7 @@ func TestNames(t *testing.T) {
 			t.Errorf("Open(%q): %v", name, err)
 		}
 		for what, err := range map[string]error{"Remove": s.Remove(name), "Check": s.Check(context.Background(), name), "Quarantine": s.Quarantine(name)} {
-			if !errors.Is(err, blob.ErrNotFound) {
-				t.Errorf("%s(%q): %v", what, name, err)
-			}
+			assert.ErrorIs(t, err, blob.ErrNotFound, "%s(%q)", what, name)
 		}
 	}
 	if err := s.Remove(ref.Name); err != nil {
@@ -79,9 +81,7 @@ func TestWalk(t *testing.T) {
 		t.Errorf("%v after %d", err, seen)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	if err := s.Walk(ctx, func(string, int64) error { cancel(); return nil }); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, s.Walk(ctx, func(string, int64) error { cancel(); return nil }), context.Canceled)
 }
 
 func TestCheckAndQuarantine(t *testing.T) {
@@ -101,12 +101,8 @@ func TestCheckAndQuarantine(t *testing.T) {
 		if err := os.WriteFile(path, b, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Check(ctx, ref.Name); !errors.Is(err, blob.ErrCorrupt) {
-			t.Errorf("%s: %v", name, err)
-		}
-		if err := s.Quarantine(ref.Name); err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
+		assert.ErrorIs(t, s.Check(ctx, ref.Name), blob.ErrCorrupt, name)
+		require.NoError(t, s.Quarantine(ref.Name), name)
 		if _, ok, _ := s.Exists(ref.Name); ok {
 			t.Errorf("%s: still in the store", name)
 		}
@@ -117,9 +113,7 @@ func TestCheckAndQuarantine(t *testing.T) {
 	}
 	cancelled, cancel := context.WithCancel(ctx)
 	cancel()
-	if err := s.Check(cancelled, put(t, s, []byte("x")).Name); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, s.Check(cancelled, put(t, s, []byte("x")).Name), context.Canceled)
 }
 
 func TestClean(t *testing.T) {
@@ -134,9 +128,9 @@ func TestClean(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n, err := s.Clean(); n != 2 || err != nil {
-		t.Errorf("%d, %v", n, err)
-	}
+	n, err := s.Clean()
+	assert.Equal(t, 2, n, "Clean")
+	assert.NoError(t, err)
 	if left := files(t, dir); !slices.Equal(left, []string{file(dir, ref.Name)}) {
 		t.Errorf("left: %v", left)
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
@@ -31,15 +33,13 @@ func TestSizeCap(t *testing.T) {
 		t.Error(err)
 	}
 	c.Idempotency.Answer = append(c.Idempotency.Answer, 0)
-	if _, err := command.Encode(c); !errors.Is(err, command.ErrTooLarge) {
-		t.Errorf("%v", err)
-	}
+	_, gotErr := command.Encode(c)
+	assert.ErrorIs(t, gotErr, command.ErrTooLarge)
 	if b, err = proto.Marshal(c); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := command.Decode(b); !errors.Is(err, command.ErrCorrupt) {
-		t.Errorf("%v", err)
-	}
+	_, _, err = command.Decode(b)
+	assert.ErrorIs(t, err, command.ErrCorrupt)
 }
 
 func TestEventsCap(t *testing.T) {
@@ -56,15 +56,13 @@ func TestEventsCap(t *testing.T) {
 		t.Error(err)
 	}
 	c.Events = append(c.Events, &command.Event{Id: "evt", Action: "node.start"})
-	if _, err := command.Encode(c); !errors.Is(err, command.ErrTooLarge) {
-		t.Errorf("%v", err)
-	}
+	_, gotErr := command.Encode(c)
+	assert.ErrorIs(t, gotErr, command.ErrTooLarge)
 	if b, err = proto.Marshal(c); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := command.Decode(b); !errors.Is(err, command.ErrCorrupt) {
-		t.Errorf("%v", err)
-	}
+	_, _, err = command.Decode(b)
+	assert.ErrorIs(t, err, command.ErrCorrupt)
 }
 
 func TestWhatIsNotUnderstood(t *testing.T) {
@@ -86,9 +84,9 @@ func TestWhatIsNotUnderstood(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, _, err := command.Decode(b); !errors.Is(err, c.want) || got != nil {
-			t.Errorf("%s: %v", name, err)
-		}
+		got, _, err := command.Decode(b)
+		assert.ErrorIs(t, err, c.want, name)
+		assert.Nil(t, got, "%s: Decode", name)
 	}
 	b, err := command.Encode(full(command.Type_COMPLETE))
 	if err != nil {
@@ -111,9 +109,9 @@ func TestEncodingIsDeterministic(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 20 {
-			if again, err := command.Encode(full(typ)); err != nil || !bytes.Equal(again, first) {
-				t.Fatalf("%v: %v", typ, err)
-			}
+			again, err := command.Encode(full(typ))
+			require.NoError(t, err, "%v", typ)
+			require.Equal(t, first, again, "%v: again", typ)
 		}
 	}
 }
@@ -195,9 +193,11 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		c, payload, err := command.Decode(b)
 		if err != nil {
-			if !errors.Is(err, command.ErrCorrupt) && !errors.Is(err, command.ErrUnknown) || c != nil || payload != nil {
-				t.Fatalf("%v, %v, %v", c, payload, err)
+			if !errors.Is(err, command.ErrCorrupt) {
+				require.ErrorIs(t, err, command.ErrUnknown)
 			}
+			require.Nil(t, c, "Decode")
+			require.Nil(t, payload, "payload")
 			return
 		}
 		// Decoded input can be encoded, and is then stable.

@@ -45,7 +45,7 @@ func TestGoldenBytes(t *testing.T) {
 		}
 		c, payload, err := command.Decode(want)
 		if err != nil {
-			t.Errorf("%v: %v", typ, err)
+			t.Errorf("%v failed: %v", typ, err)
 			continue
 		}
 		text, err := os.ReadFile(name + ".txt")

@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/disk"
 )
 
@@ -73,9 +76,9 @@ func TestMkdirAll(t *testing.T) {
 		}
 	}
 	for _, d := range []string{dir, filepath.Dir(dir)} {
-		if info, err := os.Stat(d); err != nil || info.Mode().Perm() != 0o700 {
-			t.Errorf("%s: %v %v", d, info, err)
-		}
+		info, err := os.Stat(d)
+		require.NoError(t, err, d)
+		assert.EqualValues(t, 0o700, info.Mode().Perm(), "%s: Perm", d)
 	}
 	file := filepath.Join(dir, "file")
 	if err := disk.WriteFile(file, nil, 0o600); err != nil {
@@ -88,9 +91,9 @@ func TestMkdirAll(t *testing.T) {
 
 func TestSyncDirNamesWhatIsMissing(t *testing.T) {
 	none := filepath.Join(t.TempDir(), "none")
-	if err := disk.SyncDir(none); !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), none) {
-		t.Errorf("%v", err)
-	}
+	err := disk.SyncDir(none)
+	assert.ErrorIs(t, err, os.ErrNotExist)
+	assert.ErrorContains(t, err, none)
 }
 
 func TestFree(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // The last commit of each command version.
@@ -34,9 +36,8 @@ func ExtractSource(t testing.TB, commit, dir string, paths ...string) {
 	}
 	untar := exec.Command("tar", "-x", "-C", dir)
 	untar.Stdin = bytes.NewReader(source)
-	if out, err := untar.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := untar.CombinedOutput()
+	require.NoError(t, err, "%s", out)
 }
 
 // Build compiles the sources in dir with their own models. The other assets are the current ones from the

@@ -2,11 +2,13 @@ package id_test
 
 import (
 	"crypto/rand"
-	"errors"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/id"
 )
@@ -19,21 +21,19 @@ func TestSortsByTime(t *testing.T) {
 	if !slices.IsSorted(ids) {
 		t.Error("ids do not sort by time")
 	}
-	if at, err := id.Time(ids[1500]); err != nil || !at.Equal(time.Unix(1_700_000_001, 498_000_000)) {
-		t.Errorf("%v, %v", at, err)
-	}
-	if _, err := id.Time("ses_x"); !errors.Is(err, id.ErrMalformed) {
-		t.Error(err)
-	}
+	at, err := id.Time(ids[1500])
+	require.NoError(t, err)
+	assert.WithinDuration(t, time.Unix(1_700_000_001, 498_000_000), at, 0, "Time")
+	_, err = id.Time("ses_x")
+	assert.ErrorIs(t, err, id.ErrMalformed)
 }
 
 // An id derived from another object's id maps both ways.
 func TestOf(t *testing.T) {
 	session := id.New(id.Session, time.Now(), rand.Reader)
 	other := id.WithKind(id.Case, session)
-	if err := id.Check(id.Case, other); err != nil || id.WithKind(id.Session, other) != session {
-		t.Errorf("%s, %v", other, err)
-	}
+	require.NoError(t, id.Check(id.Case, other), "%s", other)
+	assert.Equal(t, session, id.WithKind(id.Session, other), "WithKind")
 }
 
 func TestCheck(t *testing.T) {
@@ -43,8 +43,9 @@ func TestCheck(t *testing.T) {
 	}
 	for _, bad := range []string{"", "ses_", good + "0", good[:len(good)-1], strings.ToUpper(good), "sub" + good[3:],
 		good[:10] + "/" + good[11:], good[:len(good)-1] + "z", good[:len(good)-1] + "v"} {
-		if err := id.Check(id.Session, bad); bad != good && !errors.Is(err, id.ErrMalformed) {
-			t.Errorf("%q: %v", bad, err)
+		err := id.Check(id.Session, bad)
+		if bad != good {
+			assert.ErrorIs(t, err, id.ErrMalformed, "%q", bad)
 		}
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"os"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys"
 )
 
@@ -55,9 +58,8 @@ func TestPreparingChangesNothing(t *testing.T) {
 		if !bytes.Equal(h.Page(), page) || h.serial(t) != serial || fmt.Sprint(h.SigningKeys()) != shown || h.files(t) != "keyring" {
 			t.Errorf("%s: something changed", when)
 		}
-		if _, _, err := tenant.NewSubject("sub_1"); err != nil {
-			t.Errorf("%s: %v", when, err)
-		}
+		_, _, err := tenant.NewSubject("sub_1")
+		assert.NoError(t, err, when)
 	}
 	check("a tenant", func() error { _, _, err := h.PrepareTenant("ten_b"); return err })
 	check("a rotation", func() error { _, _, _, err := h.PrepareSigningKeyRotation(newYear); return err })
@@ -97,12 +99,11 @@ func TestAdoptedSigningKeys(t *testing.T) {
 	must(t, err)
 	working := func(when string) {
 		t.Helper()
-		if got, err := person.Open(place, field); err != nil || !bytes.Equal(got, value) {
-			t.Errorf("%s: %q, %v", when, got, err)
-		}
-		if _, _, err := tenant.NewSubject("sub_2"); err != nil {
-			t.Errorf("%s: %v", when, err)
-		}
+		got, err := person.Open(place, field)
+		require.NoError(t, err, when)
+		assert.Equal(t, value, got, "%s: Open", when)
+		_, _, err = tenant.NewSubject("sub_2")
+		assert.NoError(t, err, when)
 	}
 	seed := make([]byte, 3*32) // the third key of the fixed randomness
 	_, err = io.ReadFull(fixed(), seed)
@@ -115,9 +116,11 @@ func TestAdoptedSigningKeys(t *testing.T) {
 	must(t, a.Adopt(c.File, c.Sum))
 	working("rotated")
 	b.bothSign(t, origin)
-	if all := b.SigningKeys(); len(all) != 2 || all[0] != old || all[1] != fresh || b.verifier(t) != a.verifier(t) {
-		t.Errorf("%+v", all)
-	}
+	all := b.SigningKeys()
+	require.Len(t, all, 2, "SigningKeys")
+	assert.Equal(t, old, all[0], "SigningKeys[0]")
+	assert.Equal(t, fresh, all[1], "SigningKeys[1]")
+	assert.Equal(t, a.verifier(t), b.verifier(t), "verifier")
 	if _, err := signers[0].Sign([]byte("m")); err != nil {
 		t.Errorf("a signer from before: %v", err)
 	}
@@ -137,9 +140,9 @@ func TestAdoptedSigningKeys(t *testing.T) {
 	want(t, "a signer of the retired key", err, keys.ErrRetired)
 	check := func(when string) {
 		t.Helper()
-		if note := b.sign(t, origin); holds(t, note, first) || !holds(t, note, a.verifier(t)) {
-			t.Errorf("%s:\n%s", when, note)
-		}
+		note := b.sign(t, origin)
+		assert.False(t, holds(t, note, first), "%s: holds: %s", when, note)
+		assert.True(t, holds(t, note, a.verifier(t)), "%s: holds: %s", when, note)
 	}
 	check("retired")
 	working("retired")
@@ -191,9 +194,9 @@ func TestAdoptedRingKey(t *testing.T) {
 	if bytes.Equal(first[3:15], second[3:15]) {
 		t.Fatal("both name one ring key")
 	}
-	if got, err := person.Open(place, field); err != nil || !bytes.Equal(got, value) {
-		t.Errorf("%q, %v", got, err)
-	}
+	got, err := person.Open(place, field)
+	require.NoError(t, err)
+	assert.Equal(t, value, got, "Open")
 	b.reads(t, "ten_a", first, wrapped, field)
 	_, wrapped, field = b.person(t, "ten_b", second)
 	a.reads(t, "ten_b", second, wrapped, field)

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys"
 )
 
@@ -53,9 +56,9 @@ func (h *home) files(t testing.TB) string {
 	must(t, err)
 	var names []string
 	for _, e := range entries {
-		if info, err := e.Info(); err != nil || info.Mode() != 0o600 {
-			t.Errorf("%s: %v, %v", e.Name(), info.Mode(), err)
-		}
+		info, err := e.Info()
+		require.NoError(t, err, e.Name())
+		assert.EqualValues(t, 0o600, info.Mode(), "%s: Mode", e.Name())
 		if e.Name() != "seal.json" {
 			names = append(names, e.Name())
 		}
@@ -100,9 +103,9 @@ func (h *home) reads(t testing.TB, tenant string, wrappedTenant, wrapped, field 
 	must(t, err)
 	sub, err := ten.Subject("sub_1", wrapped)
 	must(t, err)
-	if got, err := sub.Open(place, field); err != nil || !bytes.Equal(got, value) {
-		t.Errorf("%q, %v", got, err)
-	}
+	got, err := sub.Open(place, field)
+	require.NoError(t, err)
+	assert.Equal(t, value, got, "Open")
 }
 
 // person seals a field of sub_1.

@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys"
 )
 
@@ -22,9 +25,9 @@ func TestClusterField(t *testing.T) {
 	}
 	opens := func(when string, h *home) {
 		t.Helper()
-		if got, err := h.OpenField(ca, sealed); err != nil || !bytes.Equal(got, value) {
-			t.Errorf("%s: %q, %v", when, got, err)
-		}
+		got, err := h.OpenField(ca, sealed)
+		require.NoError(t, err, when)
+		assert.Equal(t, value, got, "%s: OpenField", when)
 	}
 	opens("here", a)
 	opens("there", b)
@@ -45,9 +48,8 @@ func TestClusterField(t *testing.T) {
 	want(t, "sealed", err, keys.ErrSealed)
 	none, err := b.SealField(ca, value)
 	want(t, "sealed", err, keys.ErrSealed)
-	if got != nil || none != nil {
-		t.Errorf("%q, %x", got, none)
-	}
+	assert.Nil(t, got, "OpenField")
+	assert.Nil(t, none, "none")
 	must(t, b.UnsealFile())
 	opens("restarted", b)
 }
@@ -110,7 +112,7 @@ func TestGoldenClusterField(t *testing.T) {
 	}
 	sealed, err := os.ReadFile(path)
 	must(t, err)
-	if got, err := h.OpenField(ca, sealed); err != nil || !bytes.Equal(got, value) {
-		t.Errorf("%q, %v", got, err)
-	}
+	got, err := h.OpenField(ca, sealed)
+	require.NoError(t, err)
+	assert.Equal(t, value, got, "OpenField")
 }

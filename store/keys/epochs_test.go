@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys"
 )
 
@@ -81,9 +84,9 @@ func TestRewrap(t *testing.T) {
 		}
 		u, err := a.Subject(lives, fresh[0].Key)
 		must(t, err)
-		if got, err := u.Open(place, field); err != nil || !bytes.Equal(got, value) {
-			t.Errorf("%s: %q, %v", when, got, err)
-		}
+		got, err := u.Open(place, field)
+		require.NoError(t, err, when)
+		assert.Equal(t, value, got, "%s: Open", when)
 		if _, err := a.Subject("sub_elsewhere", all["sub_elsewhere"]); err != nil {
 			t.Error(err)
 		}
@@ -92,9 +95,7 @@ func TestRewrap(t *testing.T) {
 		a, err = h.Tenant("ten_a", wrappedTenant)
 		must(t, err)
 	}
-	if n := keys.EpochOf([]byte("none")); n != 0 {
-		t.Error(n)
-	}
+	assert.Zero(t, keys.EpochOf([]byte("none")), "EpochOf")
 }
 
 // A value sealed with SealTransient becomes unreadable at an erasure in any shard, and not before.
@@ -104,9 +105,9 @@ func TestPassing(t *testing.T) {
 	b, _ := h.tenant(t, "ten_b")
 	sealed, err := a.SealTransient(place, value)
 	must(t, err)
-	if got, err := a.OpenTransient(place, sealed); err != nil || !bytes.Equal(got, value) {
-		t.Fatalf("%q, %v", got, err)
-	}
+	got, err := a.OpenTransient(place, sealed)
+	require.NoError(t, err)
+	require.Equal(t, value, got, "OpenTransient")
 	_, err = b.OpenTransient(place, sealed)
 	want(t, "another tenant", err, keys.ErrWrongKey)
 	_, err = a.OpenTransient(keys.FieldLocation{Table: "other", Field: "f", Row: "r"}, sealed)

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"os"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // typed fails on an error that is not one of the package's own.
@@ -160,8 +162,7 @@ func FuzzText(f *testing.F) {
 			return
 		}
 		again, err := parseShare(sharePrefix, s.encode(sharePrefix))
-		if err != nil || *again != *s {
-			t.Fatalf("%q: %v", text, err)
-		}
+		require.NoError(t, err, "%q", text)
+		require.Equal(t, *s, *again, "%q: again", text)
 	})
 }

@@ -11,6 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys"
 )
 
@@ -79,12 +82,15 @@ func TestGoldenOverlap(t *testing.T) {
 	must(t, h.UnsealFile())
 	text, err := os.ReadFile(filepath.Join(goldenDir, "overlap.txt"))
 	must(t, err)
-	if vkeys, err := h.Verifiers(origin); err != nil || strings.Join(vkeys, "\n")+"\n" != string(text) || vkeys[1] != g.Verifier {
-		t.Errorf("%v, %v", vkeys, err)
-	}
-	if k := h.SigningKeys(); len(k) != 2 || k[0].State != "overlapping" || k[1].State != "active" || !k[1].Created.Equal(at) {
-		t.Errorf("%+v", k)
-	}
+	vkeys, err := h.Verifiers(origin)
+	require.NoError(t, err)
+	assert.Equal(t, string(text), strings.Join(vkeys, "\n")+"\n", "vkeys + \\n")
+	assert.Equal(t, g.Verifier, vkeys[1], "vkeys[1]")
+	k := h.SigningKeys()
+	require.Len(t, k, 2, "SigningKeys")
+	assert.Equal(t, "overlapping", k[0].State, "SigningKeys[0].State")
+	assert.Equal(t, "active", k[1].State, "SigningKeys[1].State")
+	assert.WithinDuration(t, at, k[1].Created, 0, "SigningKeys[1].Created")
 	h.bothSign(t, origin)
 	g.Verifier, _, _ = strings.Cut(string(text), "\n")
 	g.check(t, h.Store)

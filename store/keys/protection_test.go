@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys"
 )
 
@@ -114,9 +116,8 @@ func TestRewrapWithAndWithoutTheSecret(t *testing.T) {
 	b := newProtectedBank(t)
 	rewrap := func(earlier, later []byte) ([]byte, []byte) {
 		fresh, lost, err := b.tenant.Rewrap([]keys.WrappedKey{{Subject: "sub_earlier", Key: earlier}, {Subject: "sub_later", Key: later}})
-		if err != nil || len(lost) > 0 {
-			t.Fatal(err, lost)
-		}
+		require.NoError(t, err)
+		require.Empty(t, lost, "lost")
 		return fresh[0].Key, fresh[1].Key
 	}
 	b.tenant.Lock()

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys"
 )
 
@@ -45,15 +48,15 @@ func TestAnotherRingKey(t *testing.T) {
 		must(t, h.UnsealFile())
 		a, err = h.Tenant("ten_a", wrapped)
 		must(t, err)
-		if got, err := a.Open(place, sealed); err != nil || !bytes.Equal(got, value) {
-			t.Errorf("%d: %q, %v", version, got, err)
-		}
-		if got, err := h.OpenField(place, field); err != nil || !bytes.Equal(got, value) {
-			t.Errorf("%d: %q, %v", version, got, err)
-		}
-		if again, err := h.Verifier("log"); err != nil || again != vkey {
-			t.Errorf("%s, %v", again, err)
-		}
+		got, err := a.Open(place, sealed)
+		require.NoError(t, err, "%d", version)
+		assert.Equal(t, value, got, "%d: Open", version)
+		got, err = h.OpenField(place, field)
+		require.NoError(t, err, "%d", version)
+		assert.Equal(t, value, got, "%d: OpenField", version)
+		again, err := h.Verifier("log")
+		require.NoError(t, err, "%s", again)
+		assert.Equal(t, vkey, again, "again")
 		if !holds(t, h.sign(t, "log"), vkey) {
 			t.Error("the log's key signs no more")
 		}
@@ -100,15 +103,15 @@ func TestAnotherTenantKey(t *testing.T) {
 		must(t, h.UnsealFile())
 		a, err = h.Tenant("ten_a", wrapped)
 		must(t, err)
-		if begins, err := a.OldKeyPrefixes(); err != nil || len(begins) != 0 {
-			t.Errorf("%x, %v", begins, err)
-		}
+		begins, err = a.OldKeyPrefixes()
+		require.NoError(t, err)
+		assert.Empty(t, begins, "begins")
 		if _, err := a.Subject("sub_1", person); err != nil {
 			t.Error(err)
 		}
-		if got, err := a.Open(place, sealed); err != nil || !bytes.Equal(got, value) {
-			t.Errorf("%q, %v", got, err)
-		}
+		got, err = a.Open(place, sealed)
+		require.NoError(t, err)
+		assert.Equal(t, value, got, "Open")
 		if again, err := a.BlindIndex("subject_ref", value); err != nil || !bytes.Equal(again, index) {
 			t.Errorf("nobody is found any more: %v", err)
 		}

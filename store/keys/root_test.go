@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys"
 )
 
@@ -68,9 +71,9 @@ func TestAnotherRootKey(t *testing.T) {
 		must(t, open())
 		again, err := h.Tenant("ten_a", wrapped)
 		must(t, err)
-		if got, err := again.Open(place, sealed); err != nil || !bytes.Equal(got, value) {
-			t.Errorf("%s: %q, %v", what, got, err)
-		}
+		got, err := again.Open(place, sealed)
+		require.NoError(t, err, what)
+		assert.Equal(t, value, got, "%s: Open", what)
 		h.restart(t)
 	}
 	h.restart(t)
@@ -131,10 +134,10 @@ func TestCrashWithAnotherRootKey(t *testing.T) {
 				_, err := h.Tenant("ten_a", wrapped)
 				must(t, err)
 			}
-			if text := string(readFile(t, h.file("seal.json"))); !strings.Contains(text, `"format": 1,`) ||
-				strings.Contains(text, `"before":`) || !strings.Contains(text, `"root_version": 2,`) {
-				t.Errorf("%s", text)
-			}
+			text := string(readFile(t, h.file("seal.json")))
+			assert.Contains(t, text, `"format": 1,`)
+			assert.NotContains(t, text, `"before":`)
+			assert.Contains(t, text, `"root_version": 2,`)
 		})
 	}
 }

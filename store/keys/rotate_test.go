@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/store/keys"
@@ -44,9 +46,10 @@ func (h *home) bothSign(t testing.TB, origin string) {
 	vkeys, err := h.Verifiers(origin)
 	must(t, err)
 	b := h.sign(t, origin)
-	if len(vkeys) != 2 || vkeys[0] == vkeys[1] || !holds(t, b, vkeys[0]) || !holds(t, b, vkeys[1]) {
-		t.Errorf("%v\n%s", vkeys, b)
-	}
+	require.Len(t, vkeys, 2, "vkeys")
+	assert.NotEqual(t, vkeys[1], vkeys[0], "vkeys[0]")
+	assert.True(t, holds(t, b, vkeys[0]), "holds: %v, %s", vkeys, b)
+	assert.True(t, holds(t, b, vkeys[1]), "holds: %v, %s", vkeys, b)
 }
 
 func (h *home) rotate(t testing.TB) (old, fresh keys.SigningKey) {
@@ -67,9 +70,8 @@ func TestSigner(t *testing.T) {
 	h := create(t)
 	vkey := h.verifier(t)
 	b := h.sign(t, origin)
-	if !holds(t, b, vkey) || holds(t, bytes.Replace(b, []byte("7"), []byte("8"), 1), vkey) {
-		t.Errorf("%s", b)
-	}
+	assert.True(t, holds(t, b, vkey), "holds: %s", b)
+	assert.False(t, holds(t, bytes.Replace(b, []byte("7"), []byte("8"), 1), vkey), "holds: %s", b)
 	h.restart(t)
 	must(t, h.UnsealFile())
 	if again := h.verifier(t); again != vkey || !holds(t, h.sign(t, origin), vkey) {
@@ -90,20 +92,25 @@ func TestRotationOverlaps(t *testing.T) {
 	must(t, err)
 	old, fresh := h.rotate(t)
 	second := h.verifier(t)
-	if old.ID != 1 || old.State != "overlapping" || fresh.ID != 2 || fresh.State != "active" || !fresh.Created.Equal(newYear) ||
-		fresh.Public == old.Public || second == first {
-		t.Fatalf("%+v, %+v", old, fresh)
-	}
+	require.EqualValues(t, 1, old.ID, "old.ID")
+	require.Equal(t, "overlapping", old.State, "old.State")
+	require.EqualValues(t, 2, fresh.ID, "fresh.ID")
+	require.Equal(t, "active", fresh.State, "fresh.State")
+	require.WithinDuration(t, newYear, fresh.Created, 0, "fresh.Created")
+	require.NotEqual(t, old.Public, fresh.Public, "fresh.Public")
+	require.NotEqual(t, first, second, "second")
 	check := func(when string) {
 		t.Helper()
 		h.bothSign(t, origin)
-		if vkeys, err := h.Verifiers(origin); err != nil || vkeys[0] != second || vkeys[1] != first {
-			t.Errorf("%s: %v, %v", when, vkeys, err)
-		}
-		if all := h.SigningKeys(); len(all) != 2 || all[0] != old || all[1] != fresh {
-			t.Errorf("%s: %+v", when, all)
-		}
-		_, _, err := h.RotateSigningKey(newYear)
+		vkeys, err := h.Verifiers(origin)
+		require.NoError(t, err, when)
+		assert.Equal(t, second, vkeys[0], "%s: vkeys[0]", when)
+		assert.Equal(t, first, vkeys[1], "%s: vkeys[1]", when)
+		all := h.SigningKeys()
+		require.Len(t, all, 2, "%s: SigningKeys", when)
+		assert.Equal(t, old, all[0], "%s: SigningKeys[0]", when)
+		assert.Equal(t, fresh, all[1], "%s: SigningKeys[1]", when)
+		_, _, err = h.RotateSigningKey(newYear)
 		want(t, when+": a third key", err, keys.ErrOverlap)
 		want(t, when+": the active key", h.RetireSigningKey(2), keys.ErrActive)
 		want(t, when+": no key", h.RetireSigningKey(3), keys.ErrNoSigningKey)
@@ -111,9 +118,8 @@ func TestRotationOverlaps(t *testing.T) {
 	check("rotated")
 	// A signer given out before still signs, with its own key.
 	b, err := note.Sign(&note.Note{Text: "x\n"}, before...)
-	if err != nil || !holds(t, b, first) {
-		t.Errorf("%s, %v", b, err)
-	}
+	require.NoError(t, err, "%s", b)
+	assert.True(t, holds(t, b, first), "holds: %s", b)
 	h.restart(t)
 	if all := h.SigningKeys(); all != nil {
 		t.Errorf("sealed: %+v", all)
@@ -155,13 +161,13 @@ func TestRetiredKeySignsNoMore(t *testing.T) {
 	check := func(when string) {
 		t.Helper()
 		b := h.sign(t, origin)
-		if holds(t, b, first) || !holds(t, b, second) {
-			t.Errorf("%s:\n%s", when, b)
-		}
+		assert.False(t, holds(t, b, first), "%s: holds: %s", when, b)
+		assert.True(t, holds(t, b, second), "%s: holds: %s", when, b)
 		all := h.SigningKeys()
-		if len(all) != 2 || all[0].State != "retired" || all[0].Public != old.Public || all[1].State != "active" {
-			t.Errorf("%s: %+v", when, all)
-		}
+		require.Len(t, all, 2, "%s: SigningKeys", when)
+		assert.Equal(t, "retired", all[0].State, "%s: SigningKeys[0].State", when)
+		assert.Equal(t, old.Public, all[0].Public, "%s: SigningKeys[0].Public", when)
+		assert.Equal(t, "active", all[1].State, "%s: SigningKeys[1].State", when)
 		if err := h.RetireSigningKey(old.ID); err != nil {
 			t.Errorf("%s: once more: %v", when, err)
 		}
@@ -216,9 +222,9 @@ func TestRotationThatCannotBeWritten(t *testing.T) {
 		must(t, os.WriteFile(h.file(".keyring.tmp/in"), nil, 0o600))
 	}
 	block()
-	if old, fresh, err := h.RotateSigningKey(newYear); err == nil || old != fresh {
-		t.Errorf("%+v, %+v, %v", old, fresh, err)
-	}
+	old, fresh, err := h.RotateSigningKey(newYear)
+	require.Error(t, err)
+	assert.Equal(t, fresh, old, "old")
 	if b := h.sign(t, origin); !holds(t, b, first) || len(h.SigningKeys()) != 1 || !bytes.Equal(h.Page(), page) {
 		t.Errorf("a rotation that failed left something: %s", b)
 	}

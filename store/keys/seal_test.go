@@ -11,6 +11,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys"
 )
 
@@ -139,9 +142,9 @@ func TestCrashInTheMiddleOfAWrite(t *testing.T) {
 		t.Errorf("files: %v", entries)
 	}
 	for _, e := range entries {
-		if info, err := e.Info(); err != nil || info.Mode() != 0o600 {
-			t.Errorf("%s: %v, %v", e.Name(), info.Mode(), err)
-		}
+		info, err := e.Info()
+		require.NoError(t, err, e.Name())
+		assert.EqualValues(t, 0o600, info.Mode(), "%s: Mode", e.Name())
 	}
 }
 
@@ -150,9 +153,9 @@ func TestTenantThatCannotBeWritten(t *testing.T) {
 	h := create(t)
 	must(t, os.Mkdir(h.file(".keyring.tmp"), 0o700))
 	must(t, os.WriteFile(h.file(".keyring.tmp/in"), nil, 0o600))
-	if w, err := h.NewTenant("ten_a"); err == nil || w != nil {
-		t.Errorf("%x, %v", w, err)
-	}
+	w, err := h.NewTenant("ten_a")
+	require.Error(t, err)
+	assert.Nil(t, w, "NewTenant")
 	must(t, os.RemoveAll(h.file(".keyring.tmp")))
 	h.tenant(t, "ten_a")
 }

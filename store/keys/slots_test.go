@@ -11,6 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys"
 )
 
@@ -44,9 +47,8 @@ func TestEverySlotOpens(t *testing.T) {
 		},
 	} {
 		h.restart(t)
-		if err := open(); err != nil || h.Sealed() {
-			t.Fatalf("%s: %v", name, err)
-		}
+		require.NoError(t, open(), name)
+		require.False(t, h.Sealed(), "%s: Sealed", name)
 		again, err := h.Tenant("ten_a", wrapped)
 		must(t, err)
 		if after, err := again.BlindIndex("subject_ref", []byte("x")); err != nil || !bytes.Equal(before, after) {
@@ -189,9 +191,9 @@ func TestFailuresWaitLongerEachTime(t *testing.T) {
 		}
 		must(t, os.WriteFile(h.keyFile, right, 0o600))
 		must(t, h.UnsealFile())
-		if st := h.Status(); st.Failures != 0 || !st.NextTry.IsZero() {
-			t.Errorf("%+v", st)
-		}
+		st := h.Status()
+		assert.Zero(t, st.Failures, "Failures")
+		assert.True(t, st.NextTry.IsZero(), "NextTry.IsZero: %+v", st)
 	})
 }
 
@@ -221,9 +223,10 @@ func TestKeyFileRefused(t *testing.T) {
 			c.spoil(t, h)
 			err := h.UnsealFile()
 			want(t, name, err, c.err)
-			if st := h.Status(); !st.Sealed || st.Failures != c.counted || !strings.Contains(err.Error(), h.keyFile) {
-				t.Errorf("%+v, %v", st, err)
-			}
+			st := h.Status()
+			assert.True(t, st.Sealed, "Sealed")
+			assert.Equal(t, c.counted, st.Failures, "Failures")
+			assert.ErrorContains(t, err, h.keyFile)
 		})
 	}
 }

@@ -172,7 +172,7 @@ func TestStagedAreFew(t *testing.T) {
 		if i == 1 || i == 5 {
 			want(t, "over the limit", err, keys.ErrNotStaged)
 		} else if err != nil {
-			t.Errorf("%d: %v", i, err)
+			t.Errorf("attempt %d: %v", i, err)
 		}
 	}
 	must(t, b.Unstage(all[2].Sum))

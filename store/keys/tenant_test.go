@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys"
 )
 
@@ -47,9 +50,9 @@ func TestValuesComeBack(t *testing.T) {
 		from []byte
 		want []byte
 	}{{"a field", subject.Open, field, value}, {"a tenant's secret", tenant.Open, secret, value}, {"nothing", subject.Open, empty, nil}} {
-		if got, err := c.open(place, c.from); err != nil || !bytes.Equal(got, c.want) {
-			t.Errorf("%s: %q, %v", c.name, got, err)
-		}
+		got, err := c.open(place, c.from)
+		require.NoError(t, err, c.name)
+		assert.Equal(t, c.want, got, "%s: open", c.name)
 	}
 	if again, err := tenant.BlindIndex("subject_ref", value); err != nil || !bytes.Equal(index, again) || len(index) != 32 {
 		t.Errorf("index %x then %x, %v", index, again, err)

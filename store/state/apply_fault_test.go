@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/command"
@@ -106,9 +107,7 @@ func TestDamageIsNoFault(t *testing.T) {
 			w := foundedAt(t, command.Version)
 			w.collected("ses_1")
 			w.tamper(func(tx *bolt.Tx) { must(t, tx.Bucket([]byte("sessions")).Put(k("ten_a", "ses_1"), []byte{0xff})) })
-			if err := w.s.Replay([]state.Entry{w.entry(next(w))}); !errors.Is(err, state.ErrUnusable) {
-				t.Errorf("%v", err)
-			}
+			assert.ErrorIs(t, w.s.Replay([]state.Entry{w.entry(next(w))}), state.ErrUnusable)
 			if err := w.s.View(func(*state.View) error { return nil }); !errors.Is(err, state.ErrUnusable) {
 				t.Errorf("it can still be read: %v", err)
 			}

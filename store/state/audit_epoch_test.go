@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -100,9 +103,10 @@ func newEpoch(t *testing.T, w *world, version uint32) {
 			t.Errorf("%s has changed: %+v, was %+v", old, got.head, was.head)
 		}
 	}
-	if h := w.head("ten_a"); h.Origin != "clu_a/ten_a/e2" || h.Size < 4 || h.Anchored != 3 {
-		t.Errorf("%+v", h)
-	}
+	h := w.head("ten_a")
+	assert.Equal(t, "clu_a/ten_a/e2", h.Origin, "Origin")
+	assert.GreaterOrEqual(t, h.Size, int64(4), "Size")
+	assert.EqualValues(t, 3, h.Anchored, "Anchored")
 	w.view(func(v *state.View) {
 		every, err := v.AllLogs()
 		want := "[system ten_a ten_b system/e1 ten_a/e1 ten_b/e1]"
@@ -111,13 +115,13 @@ func newEpoch(t *testing.T, w *world, version uint32) {
 			t.Errorf("logs %v, now %v, epoch %d, version %d: %v", every, now, v.Epoch(), v.Version(), err)
 		}
 		for _, log := range []string{"ten_a", "ten_a/e2"} {
-			if all, err := v.Cosignatures(log, 1); err != nil || len(all) != 1 {
-				t.Errorf("%s: %v, %v", log, all, err)
-			}
+			all, err := v.Cosignatures(log, 1)
+			require.NoError(t, err, log)
+			assert.Len(t, all, 1, "%s: Cosignatures", log)
 		}
-		if all, err := v.Cosignatures("ten_a/e1", 1); err != nil || len(all) != 0 {
-			t.Errorf("%v, %v", all, err)
-		}
+		all, err := v.Cosignatures("ten_a/e1", 1)
+		require.NoError(t, err)
+		assert.Empty(t, all, "Cosignatures")
 		_, opening := v.Openings("ten_a", "sub_ses_1", "ten_a/e1", before["ten_a"].head.Size-1)
 		_, none := v.Openings("ten_a", "sub_ses_1", "ten_a", before["ten_a"].head.Size-1)
 		if opening != nil || !errors.Is(none, state.ErrNotFound) {
@@ -158,9 +162,8 @@ func TestEpochsThatAreRefused(t *testing.T) {
 		"no root":               w.startEpoch(2, &command.Signed{Log: "ten_a", Size: 1, Root: "x"}),
 		"a log twice":           w.startEpoch(2, &command.Signed{Log: "ten_a", Size: 1, Root: root}, &command.Signed{Log: "ten_a", Size: 1, Root: root}),
 	} {
-		if a := w.do(c); a.Refusal != string(state.Malformed) {
-			t.Errorf("%s: %v", what, a)
-		}
+		a := w.do(c)
+		assert.Equal(t, string(state.Malformed), a.Refusal, "%s: Refusal", what)
 	}
 	if a := w.do(w.command(command.Type_START_EPOCH, "", &command.StartEpoch{Epoch: 2, Reason: "free text"})); a.Refusal != string(state.LeafRefused) {
 		t.Errorf("a reason that is no code: %v", a)
@@ -184,9 +187,8 @@ func TestSealingAClosedLog(t *testing.T) {
 		w.ok(w.seal("ten_a/e1", n))
 	}
 	h := w.head("ten_a/e1")
-	if h.Sealed != int64(n) || n == 0 {
-		t.Fatalf("%+v", h)
-	}
+	require.Equal(t, int64(n), h.Sealed, "Sealed")
+	require.NotZero(t, n, "min")
 	must(t, w.s.Log("ten_a/e1").CheckSegments())
 	seq := int64(0)
 	must(t, w.s.Log("ten_a/e1").Scan(t.Context(), 0, h.Size, func(_ int64, leaf []byte) error {

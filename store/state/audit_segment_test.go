@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"github.com/transparency-dev/merkle/proof"
 	"github.com/transparency-dev/merkle/rfc6962"
 
@@ -136,9 +138,8 @@ func readAsBefore(t *testing.T, w *world, all [][]byte) {
 		log   string
 		until int
 	}{{"ten_a", 0}, {"ten_a", state.MaxLeavesPerSeal + 1}, {"ten_a", segment.Leaves}, {"ten_b", 10}, {"ten_x", 10}, {"", 10}, {"system", 1}} {
-		if a := w.do(w.seal(bad.log, bad.until)); a.Refusal != string(state.Malformed) {
-			t.Errorf("%+v: %v", bad, a)
-		}
+		a := w.do(w.seal(bad.log, bad.until))
+		assert.Equal(t, string(state.Malformed), a.Refusal, "%+v: Refusal", bad)
 	}
 	of := w.seal("ten_a", 10)
 	of.Tenant, of.Events = "ten_a", nil
@@ -153,9 +154,7 @@ func readAsBefore(t *testing.T, w *world, all [][]byte) {
 			log := w.s.Log("ten_a")
 			h, err := log.Head()
 			must(t, err)
-			if h.Sealed != int64(until) {
-				t.Fatalf("%+v", h)
-			}
+			require.Equal(t, int64(until), h.Sealed, "Sealed")
 			for size := h.Size; int64(len(all)) < size; { // the refusal of the tenant's own
 				leaf, err := log.Leaf(int64(len(all)))
 				must(t, err)
@@ -266,9 +265,8 @@ func killedAtEachStep(t *testing.T, w *world, all [][]byte) {
 		must(t, err)
 		defer s.Close()
 		index, _ := s.Applied()
-		if _, err := s.Apply(w.log[index:]); err != nil {
-			t.Fatalf("%s: %v", what, err)
-		}
+		_, err = s.Apply(w.log[index:])
+		require.NoError(t, err, what)
 		if got, want := markOf(t, s), markOf(t, w.s); got != want {
 			t.Errorf("%s: the state differs", what)
 		}
@@ -337,16 +335,16 @@ func TestCosignatures(t *testing.T) {
 	w.view(func(v *state.View) {
 		got, err := v.Cosignatures("ten_a", 1)
 		witness := func(i int) string { return got[i].Witness + got[i].Line }
-		if err != nil || len(got) != 2 || !slices.Contains([]string{witness(0), witness(1)}, "witness+1— witness+1 AAAA") {
-			t.Errorf("%v, %v", got, err)
-		}
+		require.NoError(t, err)
+		require.Len(t, got, 2, "Cosignatures")
+		assert.Contains(t, []string{witness(0), witness(1)}, "witness+1— witness+1 AAAA")
 		for _, none := range []struct {
 			log  string
 			size int64
 		}{{"ten_a", 3}, {"ten_b", 1}, {"system", 1}} {
-			if got, err := v.Cosignatures(none.log, none.size); err != nil || len(got) > 0 {
-				t.Errorf("%+v: %v, %v", none, got, err)
-			}
+			got, err := v.Cosignatures(none.log, none.size)
+			require.NoError(t, err, "%+v", none)
+			assert.Empty(t, got, "%+v: Cosignatures", none)
 		}
 	})
 	findings, err := w.s.Check(context.Background(), nil, nil)

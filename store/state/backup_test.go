@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
@@ -28,15 +30,14 @@ func TestBackup(t *testing.T) {
 	} {
 		b := whole()
 		change(b)
-		if a := w.do(set(b)); a.Refusal != string(state.Malformed) {
-			t.Errorf("%s: %v", name, a)
-		}
+		a := w.do(set(b))
+		assert.Equal(t, string(state.Malformed), a.Refusal, "%s: Refusal", name)
 	}
 	w.ok(set(whole()))
 	w.view(func(v *state.View) {
-		if b, err := v.Backups(); err != nil || !proto.Equal(b[0], whole()) {
-			t.Errorf("%v, %v", b, err)
-		}
+		b, err := v.Backups()
+		require.NoError(t, err)
+		assert.True(t, proto.Equal(b[0], whole()), "proto.Equal: %v", b)
 	})
 	old := foundedAt(t, 3)
 	if a := old.do(old.command(command.Type_SET_BACKUP, "", &command.SetBackup{Backup: whole()})); a.Refusal != string(state.VersionUnsupported) {

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/command"
@@ -156,10 +158,10 @@ var two = &command.Triage{Priority: 1, WithinNs: int64(5 * time.Minute), Second:
 func TestQueueOfCases(t *testing.T) {
 	w := foundedAt(t, 4)
 	w.inReview("ses_1", nil)
-	if leaf := w.lastLeaves(1)[0]; !strings.Contains(leaf, `"review.open"`) || !strings.Contains(leaf, `"cas_1"`) ||
-		!strings.Contains(leaf, `"session":"ses_1"`) {
-		t.Errorf("%s", leaf)
-	}
+	leaf := w.lastLeaves(1)[0]
+	assert.Contains(t, leaf, `"review.open"`)
+	assert.Contains(t, leaf, `"cas_1"`)
+	assert.Contains(t, leaf, `"session":"ses_1"`)
 	w.inReview("ses_2", triage(3, 4*time.Hour))
 	w.inReview("ses_3", triage(2, time.Hour))
 	w.inReview("ses_4", triage(2, 30*time.Minute))
@@ -171,13 +173,12 @@ func TestQueueOfCases(t *testing.T) {
 	if got := w.queue(state.QueueCompliance); got != "ses_5" {
 		t.Errorf("that of compliance is %s", got)
 	}
-	if c := w.caseOf("ses_1"); c.Triage.Priority != 4 || c.DueNs-c.OpenedNs != int64(24*time.Hour) || c.Reasons[0] != "score" {
-		t.Errorf("%v", c)
-	}
+	c := w.caseOf("ses_1")
+	assert.EqualValues(t, 4, c.Triage.Priority, "Triage.Priority")
+	assert.Equal(t, int64(24*time.Hour), c.DueNs-c.OpenedNs, "DueNs - OpenedNs")
+	assert.Equal(t, "score", c.Reasons[0], "Reasons[0]")
 	w.ok(w.claim("ses_3", "cli_1"))
-	if n := w.counts(state.QueueReview, "cli_1"); n != (state.QueueCounts{Open: 4, Claimed: 1, Mine: 1}) {
-		t.Errorf("%+v", n)
-	}
+	assert.Equal(t, state.QueueCounts{Open: 4, Claimed: 1, Mine: 1}, w.counts(state.QueueReview, "cli_1"), "counts")
 	w.collected("ses_7")
 	w.ok(w.submit("ses_7"))
 	for _, bad := range []*command.Triage{{Priority: 5}, {WithinNs: -1}, {Desk: "other"}} {
@@ -236,17 +237,15 @@ func TestLease(t *testing.T) {
 	behind := w.vote("ses_1", "cli_1", state.Approved) // of a node whose clock is behind
 	behind.ProposedAtNs -= int64(3 * time.Minute)
 	w.refusedWith(behind, state.NotClaimed)
-	if n := w.counts(state.QueueReview, "cli_1"); n.Claimed != 0 || n.Mine != 0 {
-		t.Errorf("%+v", n)
-	}
+	n := w.counts(state.QueueReview, "cli_1")
+	assert.Zero(t, n.Claimed, "Claimed")
+	assert.Zero(t, n.Mine, "Mine")
 	w.clean()
 	w.ok(w.claim("ses_1", "cli_2"))
 	w.refusedWith(w.vote("ses_1", "cli_1", state.Approved), state.CaseClaimed)
 	w.ok(w.release("ses_1", "cli_2"))
 	w.refusedWith(w.vote("ses_1", "cli_2", state.Approved), state.NotClaimed)
-	if s := w.session("ses_1"); s.State != state.InReview {
-		t.Errorf("%v", s)
-	}
+	assert.Equal(t, state.InReview, w.session("ses_1").State, "State")
 	w.clean()
 }
 
@@ -265,16 +264,14 @@ func TestNextCase(t *testing.T) {
 		}
 	}
 	for _, leaf := range w.lastLeaves(1) {
-		if !strings.Contains(leaf, `"cas_1"`) || !strings.Contains(leaf, `"sub_ses_1"`) || !strings.Contains(leaf, `"cli_3"`) {
-			t.Errorf("%s", leaf)
-		}
+		assert.Contains(t, leaf, `"cas_1"`)
+		assert.Contains(t, leaf, `"sub_ses_1"`)
+		assert.Contains(t, leaf, `"cli_3"`)
 	}
 	w.refusedWith(w.claim("", "cli_4"), state.NoCaseFree)
 	w.refusedWith(w.claim("ses_3", "cli_1", state.QueueReview), state.OtherQueue)
 	w.now += int64(6 * time.Minute)
-	if a := w.ok(w.claim("", "cli_4")); a.Id != "cas_3" { // its lease has expired
-		t.Errorf("%v", a)
-	}
+	assert.Equal(t, "cas_3", w.ok(w.claim("", "cli_4")).Id, "Id") // its lease has expired
 	w.clean()
 	for i := range state.MaxClaims {
 		w.inReview(fmt.Sprint("ses_m", i), nil)
@@ -315,20 +312,19 @@ func TestSecondPerson(t *testing.T) {
 	w.clean()
 	w.ok(w.claim("", "cli_2"))
 	w.ok(w.vote("ses_1", "cli_2", state.Rejected))
-	if s := w.session("ses_1"); s.State != state.Rejected || s.Outcome != state.Rejected {
-		t.Errorf("%v", s)
-	}
+	s := w.session("ses_1")
+	assert.Equal(t, state.Rejected, s.State, "State")
+	assert.Equal(t, state.Rejected, s.Outcome, "Outcome")
 	if got := w.opening(a.Seq); got != "opening of cli_1" {
 		t.Errorf("the first vote is opened by %q", got)
 	}
 	both := w.lastLeaves(2)
-	if !strings.Contains(both[0], `"outcome":"rejected"`) || !strings.Contains(both[1], `"review.confirm"`) || !strings.Contains(both[1], `"by":"cli_1"`) {
-		t.Errorf("%s", both)
-	}
+	assert.Contains(t, both[0], `"outcome":"rejected"`)
+	assert.Contains(t, both[1], `"review.confirm"`)
+	assert.Contains(t, both[1], `"by":"cli_1"`)
 	for _, s := range w.caseOf("ses_1").Steps {
-		if s.Secret || len(s.Openings) > 0 {
-			t.Errorf("%v", s)
-		}
+		assert.False(t, s.Secret, "Secret")
+		assert.Empty(t, s.Openings, "Openings")
 	}
 	w.refusedWith(w.vote("ses_1", "cli_2", state.Approved), state.CaseClosed)
 	w.clean()
@@ -342,21 +338,22 @@ func TestTwoPeopleDisagree(t *testing.T) {
 	w.ok(w.vote("ses_1", "cli_1", state.Approved))
 	w.ok(w.claim("ses_1", "cli_2", state.QueueReview))
 	w.ok(w.vote("ses_1", "cli_2", state.Rejected))
-	if leaf := w.lastLeaves(1)[0]; !strings.Contains(leaf, `"review.object"`) || !strings.Contains(leaf, `"vote":"approved"`) {
-		t.Errorf("%s", leaf)
-	}
+	leaf := w.lastLeaves(1)[0]
+	assert.Contains(t, leaf, `"review.object"`)
+	assert.Contains(t, leaf, `"vote":"approved"`)
 	w.refusedWith(w.claim("ses_1", "cli_3", state.QueueReview), state.OtherQueue)
 	w.refusedWith(w.claim("ses_1", "cli_2"), state.SamePerson)
 	w.refusedWith(w.claim("ses_1", "cli_1"), state.SamePerson)
-	if s := w.session("ses_1"); s.State != state.InReview || w.queue(state.QueueCompliance) != "ses_1" || w.queue(state.QueueReview) != "" {
-		t.Errorf("%v", s)
-	}
+	s := w.session("ses_1")
+	assert.Equal(t, state.InReview, s.State, "State")
+	assert.Equal(t, "ses_1", w.queue(state.QueueCompliance), "queue")
+	assert.Empty(t, w.queue(state.QueueReview), "queue")
 	w.clean()
 	w.ok(w.claim("ses_1", "cli_3"))
 	w.ok(w.vote("ses_1", "cli_3", state.Approved))
-	if s, votes := w.session("ses_1"), state.Votes(w.caseOf("ses_1")); s.State != state.Approved || len(votes) != 3 {
-		t.Errorf("%v, %v", s, votes)
-	}
+	s, votes := w.session("ses_1"), state.Votes(w.caseOf("ses_1"))
+	assert.Equal(t, state.Approved, s.State, "State")
+	assert.Len(t, votes, 3, "votes")
 	w.expect("approved", "ses_1", "")
 }
 
@@ -370,19 +367,21 @@ func TestEscalateAndReopen(t *testing.T) {
 	w.ok(w.escalate("ses_1", "cli_1"))
 	w.refusedWith(w.vote("ses_1", "cli_1", state.Approved), state.NotClaimed)
 	w.refusedWith(w.claim("ses_1", "cli_1", state.QueueReview), state.OtherQueue)
-	if c := w.caseOf("ses_1"); c.DueNs != due || c.Steps[0].Action != state.StepEscalate || c.Steps[0].By.Id != "cli_1" {
-		t.Errorf("%v", c)
-	}
+	c := w.caseOf("ses_1")
+	assert.Equal(t, due, c.DueNs, "DueNs")
+	assert.Equal(t, state.StepEscalate, c.Steps[0].Action, "Steps[0].Action")
+	assert.Equal(t, "cli_1", c.Steps[0].By.Id, "Steps[0].By.Id")
 	w.ok(w.claim("ses_1", "cli_2"))
 	w.refusedWith(w.escalate("ses_1", "cli_2"), state.CaseClosed)
 	w.ok(w.vote("ses_1", "cli_2", state.Approved))
 	w.expect("approved", "ses_1", "")
 	w.ok(w.reopenCase("ses_1", "cli_2"))
 	w.expect("reopened", "", "ses_1")
-	if s, c := w.session("ses_1"), w.caseOf("ses_1"); s.State != state.InReview || c.Desk != state.QueueCompliance ||
-		len(state.Votes(c)) != 0 || len(c.Steps) != 3 {
-		t.Errorf("%v, %v", s, c)
-	}
+	s, c := w.session("ses_1"), w.caseOf("ses_1")
+	assert.Equal(t, state.InReview, s.State, "State")
+	assert.Equal(t, state.QueueCompliance, c.Desk, "Desk")
+	assert.Empty(t, state.Votes(c), "Votes")
+	assert.Len(t, c.Steps, 3, "Steps")
 	w.ok(w.claim("ses_1", "cli_2")) // whose earlier vote no longer applies
 	w.ok(w.vote("ses_1", "cli_2", state.Rejected))
 	w.expect("rejected", "", "ses_1")
@@ -407,10 +406,10 @@ func TestOtherPictures(t *testing.T) {
 	w.ok(w.retakeCase("ses_1", "cli_1", "selfie"))
 	w.clean()
 	w.refusedWith(w.claim("ses_1", "cli_2"), state.CaseClosed)
-	if s := w.session("ses_1"); s.State != state.Collecting || s.Failure != "selfie.blurred:selfie" ||
-		s.ExpiresNs != w.caseOf("ses_1").Steps[0].AtNs+int64(24*time.Hour) {
-		t.Errorf("%v", s)
-	}
+	s := w.session("ses_1")
+	assert.Equal(t, state.Collecting, s.State, "State")
+	assert.Equal(t, "selfie.blurred:selfie", s.Failure, "Failure")
+	assert.Equal(t, w.caseOf("ses_1").Steps[0].AtNs+int64(24*time.Hour), s.ExpiresNs, "ExpiresNs")
 	w.refusedWith(w.submit("ses_1"), state.EvidenceMissing)
 	for n := range 3 { // the usual number of attempts
 		w.ok(w.evidence("ses_1", "selfie", 10+n))
@@ -423,19 +422,22 @@ func TestOtherPictures(t *testing.T) {
 	w.ok(w.withTriage(w.complete("ses_1", attempt, state.InReview), triage(3, time.Hour)))
 	w.clean()
 	c := w.caseOf("ses_1")
-	if c.State != state.CaseOpen || c.Triage.Priority != 1 || !c.Triage.Second || len(c.Earlier) != 1 || c.Earlier[0].Blob != was.Evidence[1].Blob {
-		t.Errorf("%v", c)
-	}
+	assert.Equal(t, state.CaseOpen, c.State, "State")
+	assert.EqualValues(t, 1, c.Triage.Priority, "Triage.Priority")
+	assert.True(t, c.Triage.Second, "Triage.Second")
+	require.Len(t, c.Earlier, 1, "Earlier")
+	assert.Equal(t, was.Evidence[1].Blob, c.Earlier[0].Blob, "Earlier[0].Blob")
 	w.view(func(v *state.View) {
-		if all, err := v.PreviousResults("ten_a", "ses_1"); err != nil || len(all) != 1 || !v.HasBlob(was.Evidence[1].Blob) {
-			t.Errorf("%v, %v", all, err)
-		}
+		all, err := v.PreviousResults("ten_a", "ses_1")
+		require.NoError(t, err)
+		require.Len(t, all, 1, "PreviousResults")
+		assert.True(t, v.HasBlob(was.Evidence[1].Blob), "HasBlob")
 	})
 	w.expect("decided anew", "", "ses_1")
 	a := w.ok(w.erase("sub_ses_1"))
-	if len(a.Blobs) != 3 || w.queue(state.QueueReview) != "" || w.counts(state.QueueReview, "") != (state.QueueCounts{}) {
-		t.Errorf("%v", a)
-	}
+	assert.Len(t, a.Blobs, 3, "Blobs")
+	assert.Empty(t, w.queue(state.QueueReview), "queue")
+	assert.Equal(t, state.QueueCounts{}, w.counts(state.QueueReview, ""), "counts")
 	w.refusedWith(w.claim("ses_1", "cli_2"), state.SubjectErased)
 	w.clean()
 }
@@ -551,9 +553,8 @@ func TestCheckKnowsCases(t *testing.T) {
 			must(t, w.s.Close())
 			alter(t, w.path, func(tx *bolt.Tx) { c.do(t, tx) })
 			findings := checked(t, w, nil)
-			if !slices.ContainsFunc(findings, func(f state.Finding) bool { return strings.Contains(f.What, c.what) }) {
-				t.Errorf("%v", findings)
-			}
+			assert.True(t, slices.ContainsFunc(findings, func(f state.Finding) bool { return strings.Contains(f.What, c.what) }),
+				"want a match in findings: %v", findings)
 		})
 	}
 }

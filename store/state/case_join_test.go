@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -130,13 +132,13 @@ func TestFollowerPassesOnUrgentHit(t *testing.T) {
 		hits[0].Reason, hits[0].Triage = "screening.pep", &command.Triage{Priority: 3, WithinNs: int64(4 * time.Hour), Desk: state.QueueCompliance}
 		w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", Raised: hits}))
 	}
-	if c := w.caseOf("ses_1"); c.Triage.Priority != 3 || !slices.Equal(c.Reasons, []string{"screening.pep"}) {
-		t.Errorf("%v", c)
-	}
+	c := w.caseOf("ses_1")
+	assert.EqualValues(t, 3, c.Triage.Priority, "Triage.Priority")
+	assert.Equal(t, []string{"screening.pep"}, c.Reasons, "Reasons")
 	w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", Raised: raised("ses_2", "b")}))
-	if c := w.caseOf("ses_1"); c.Triage.Priority != 1 || !slices.Contains(c.Reasons, "screening.hit") {
-		t.Errorf("%v", c)
-	}
+	c = w.caseOf("ses_1")
+	assert.EqualValues(t, 1, c.Triage.Priority, "Triage.Priority")
+	assert.Contains(t, c.Reasons, "screening.hit")
 	w.wantSessions("ses_1", state.InReview, state.InReview)
 }
 

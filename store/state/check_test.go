@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 	"google.golang.org/protobuf/proto"
 
@@ -357,17 +359,16 @@ func checked(t *testing.T, w *world, blob func(string) error) []state.Finding {
 func TestCheckOfAGoodState(t *testing.T) {
 	w := lived(t)
 	asked := map[string]bool{}
-	if found := checked(t, w, func(name string) error { asked[name] = true; return nil }); len(found) > 0 {
-		t.Errorf("%v", found)
-	}
+	assert.Empty(t, checked(t, w, func(name string) error { asked[name] = true; return nil }), "found")
 	if len(asked) != 8 { // of ses_2, 4, 6 and 7; ses_1 was erased, ses_3 has expired
 		t.Errorf("asked for %d objects", len(asked))
 	}
 	rot := errors.New("rotten")
 	found := checked(t, w, func(string) error { return rot })
-	if len(found) != 8 || found[0].Kind != "evidence" || !strings.Contains(found[0].String(), "rotten") || !strings.Contains(found[0].Where, "ten_a/ses_") {
-		t.Errorf("%v", found)
-	}
+	require.Len(t, found, 8, "found")
+	assert.Equal(t, "evidence", found[0].Kind, "found[0].Kind")
+	assert.Contains(t, found[0].String(), "rotten")
+	assert.Contains(t, found[0].Where, "ten_a/ses_")
 	if found := checked(t, empty(t).closed(), nil); len(found) > 0 {
 		t.Errorf("an empty state: %v", found)
 	}
@@ -395,9 +396,8 @@ func TestCheckOfAnOpenState(t *testing.T) {
 		t.Errorf("%v, %v, %d of %d", found, err, last, total)
 	}
 	w.ok(w.create("ses_1", "sub_1", "")) // it goes on
-	if _, err := w.s.Check(ctx, func(string) error { cancel(); return nil }, nil); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
-	}
+	_, err = w.s.Check(ctx, func(string) error { cancel(); return nil }, nil)
+	assert.ErrorIs(t, err, context.Canceled)
 	w.ok(w.create("ses_2", "sub_2", ""))
 }
 

@@ -3,6 +3,8 @@ package state_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -28,9 +30,8 @@ func wantKeys(t *testing.T, s *state.State, ns int64, want map[string]bool) {
 		return nil
 	}))
 	findings, err := s.Check(t.Context(), nil, nil)
-	if must(t, err); len(findings) > 0 {
-		t.Errorf("%v", findings)
-	}
+	must(t, err)
+	assert.Empty(t, findings, "findings")
 }
 
 func TestKeyRotation(t *testing.T) {

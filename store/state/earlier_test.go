@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
@@ -44,9 +46,8 @@ func buildRelease(t *testing.T, commit string, version uint32) *oldRelease {
 	replay := filepath.Join(dir, "replay")
 	build := exec.Command("go", "build", "-trimpath", "-o", replay, "./store/replay")
 	build.Dir = dir
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	return &oldRelease{version, replay, map[command.Type]bool{}}
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
@@ -47,9 +48,9 @@ func TestOnlyTheApprovedAreCustomers(t *testing.T) {
 	for session, outcome := range map[string]string{"ses_1": state.Approved, "ses_2": state.Rejected, "ses_3": state.InReview} {
 		w.decidedAs(session, outcome)
 	}
-	if got := w.lists(); got["subjects"] != "ses_1 " || len(got["applicants"]) != len("ses_2 ses_3 ") {
-		t.Errorf("%v", got)
-	}
+	got := w.lists()
+	assert.Equal(t, "ses_1 ", got["subjects"], "lists[subjects]")
+	assert.Len(t, got["applicants"], len("ses_2 ses_3 "), "lists[applicants]")
 	w.clean()
 	w.ok(w.tick(w.now + int64(month-time.Minute)))
 	w.clean()
@@ -60,13 +61,11 @@ func TestOnlyTheApprovedAreCustomers(t *testing.T) {
 	w.ok(w.tick(w.now + int64(2*time.Minute)))
 	w.expect("a month later", "ses_1", "")
 	for _, seq := range []uint64{before, before + 1} {
-		if leaf := string(w.leaf("ten_a", seq)); !strings.Contains(leaf, `"retention.delete"`) || !strings.Contains(leaf, `"applicant"`) {
-			t.Errorf("%s", leaf)
-		}
+		leaf := string(w.leaf("ten_a", seq))
+		assert.Contains(t, leaf, `"retention.delete"`)
+		assert.Contains(t, leaf, `"applicant"`)
 	}
-	if s := w.session("ses_2"); s.State != state.Rejected { // all else stays
-		t.Errorf("%v", s)
-	}
+	assert.Equal(t, state.Rejected, w.session("ses_2").State, "State") // all else stays
 }
 
 func TestAnApplicantsTimeIsTheProposers(t *testing.T) {
@@ -77,9 +76,8 @@ func TestAnApplicantsTimeIsTheProposers(t *testing.T) {
 	p := &command.Complete{}
 	must(t, proto.Unmarshal(c.Payload, p))
 	p.KeepNs = -1
-	if a := w.do(w.with(c, p, "ses_1", "sub_ses_1")); a.Refusal != string(state.Malformed) {
-		t.Errorf("%v", a)
-	}
+	a := w.do(w.with(c, p, "ses_1", "sub_ses_1"))
+	assert.Equal(t, string(state.Malformed), a.Refusal, "Refusal")
 	p.KeepNs = int64(time.Hour)
 	w.ok(w.with(w.command(command.Type_COMPLETE, "ten_a", nil), p, "ses_1", "sub_ses_1"))
 	w.ok(w.tick(w.now + int64(time.Hour) - int64(time.Second)))
@@ -102,9 +100,9 @@ func TestSettle(t *testing.T) {
 	refusedWith(t, w, late, state.SearchAgain, "ten_a")
 	w.ok(w.settle("ses_2", state.Rejected))
 	w.expect("rejected", "ses_3 ses_1", "ses_2")
-	if a, b := w.session("ses_1"), w.session("ses_2"); a.State != state.Approved || b.State != state.Rejected {
-		t.Errorf("%v, %v", a, b)
-	}
+	a, b := w.session("ses_1"), w.session("ses_2")
+	assert.Equal(t, state.Approved, a.State, "State")
+	assert.Equal(t, state.Rejected, b.State, "State")
 	for _, c := range []*command.Command{w.settle("ses_1", state.Rejected), w.settle("ses_2", state.Approved)} {
 		refusedWith(t, w, c, state.CaseClosed, "ten_a")
 	}
@@ -248,9 +246,7 @@ func TestLinkedSubjectsAreErasedTogether(t *testing.T) {
 	refusedWith(t, w, complete("ses_7", state.Approved, "sub_gone"), state.SearchAgain, "ten_a")
 	before := w.size("ten_a")
 	w.ok(w.erase("sub_ses_2"))
-	if leaf := string(w.leaf("ten_a", before)); !strings.Contains(leaf, `"linked":"2"`) {
-		t.Errorf("%s", leaf)
-	}
+	assert.Contains(t, string(w.leaf("ten_a", before)), `"linked":"2"`)
 	for i, want := range []string{state.Erased, state.Erased, state.Erased, state.Approved} {
 		if s := w.session(fmt.Sprintf("ses_%d", i+1)); s.State != want {
 			t.Errorf("%s is %s, want %s", s.Id, s.State, want)
@@ -259,8 +255,6 @@ func TestLinkedSubjectsAreErasedTogether(t *testing.T) {
 	w.expect("erased", "ses_4", "")
 	refusedWith(t, w, complete("ses_8", state.Approved, "sub_ses_3"), state.SearchAgain, "ten_a")
 	w.view(func(v *state.View) {
-		if got := v.LinkedSubjects("ten_a", "sub_ses_1"); !slices.Equal(got, []string{"sub_ses_2", "sub_ses_3"}) {
-			t.Errorf("%v", got)
-		}
+		assert.Equal(t, []string{"sub_ses_2", "sub_ses_3"}, v.LinkedSubjects("ten_a", "sub_ses_1"), "LinkedSubjects")
 	})
 }

@@ -1,12 +1,13 @@
 package state_test
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
@@ -55,28 +56,31 @@ func TestTheBlocklist(t *testing.T) {
 		t.Errorf("answers %v, %v", first, second)
 	}
 	w.view(func(v *state.View) {
-		if b, err := v.BlocklistEntry("ten_a", "blk_1"); err != nil || !proto.Equal(b, p.Blocked) {
-			t.Errorf("%v, %v", b, err)
-		}
-		if u, err := v.Subject("ten_a", "sub_blk_1"); err != nil || u.Blocked != "blk_1" {
-			t.Errorf("%v, %v", u, err)
-		}
-		if e, err := v.Enrolment("ten_a", first.Index); err != nil ||
-			!proto.Equal(e, &command.Enrolment{List: state.FaceListBlocklist, Id: "blk_1", Subject: "sub_blk_1", Model: "arc"}) {
-			t.Errorf("%v, %v", e, err)
-		}
-		if page, err := v.Blocklist("ten_a", "", 1); err != nil || len(page) != 1 || page[0].Id != "blk_1" {
-			t.Errorf("%v, %v", page, err)
-		}
-		if page, err := v.Blocklist("ten_a", "blk_1", 10); err != nil || len(page) != 1 || page[0].Id != "blk_2" {
-			t.Errorf("%v, %v", page, err)
-		}
+		b, err := v.BlocklistEntry("ten_a", "blk_1")
+		require.NoError(t, err)
+		assert.True(t, proto.Equal(b, p.Blocked), "got %v, want %v", b, p.Blocked)
+		u, err := v.Subject("ten_a", "sub_blk_1")
+		require.NoError(t, err)
+		assert.Equal(t, "blk_1", u.Blocked, "Blocked")
+		e, err := v.Enrolment("ten_a", first.Index)
+		require.NoError(t, err)
+		assert.True(t, proto.Equal(e, &command.Enrolment{List: state.FaceListBlocklist, Id: "blk_1", Subject: "sub_blk_1", Model: "arc"}),
+			"proto.Equal: %v", e)
+		page, err := v.Blocklist("ten_a", "", 1)
+		require.NoError(t, err)
+		require.Len(t, page, 1, "page")
+		assert.Equal(t, "blk_1", page[0].Id, "page[0].Id")
+		page, err = v.Blocklist("ten_a", "blk_1", 10)
+		require.NoError(t, err)
+		require.Len(t, page, 1, "page")
+		assert.Equal(t, "blk_2", page[0].Id, "page[0].Id")
 	})
 	// Erasing the subject does not remove the blocked face.
 	w.ok(w.erase("sub_ses_1"))
-	if all := w.listed(10); len(all) != 2 || all[0].Id != "blk_1" || all[1].Id != "blk_2" {
-		t.Errorf("%v", all)
-	}
+	all := w.listed(10)
+	require.Len(t, all, 2, "listed")
+	assert.Equal(t, "blk_1", all[0].Id, "listed[0].Id")
+	assert.Equal(t, "blk_2", all[1].Id, "listed[1].Id")
 	before := rows(t, w)["openings"]
 	c := w.unblock("blk_1")
 	c.Events[0].Openings = []byte("sealed opening of the end")
@@ -94,15 +98,13 @@ func TestTheBlocklist(t *testing.T) {
 	}
 	w.view(func(v *state.View) {
 		u, err := v.Subject("ten_a", "sub_blk_1")
-		if err != nil || u.ErasedNs == 0 || len(u.Key) != 0 {
-			t.Errorf("%v, %v", u, err)
-		}
-		if _, err := v.BlocklistEntry("ten_a", "blk_1"); !errors.Is(err, state.ErrNotFound) {
-			t.Errorf("%v", err)
-		}
-		if _, err := v.Enrolment("ten_a", first.Index); !errors.Is(err, state.ErrNotFound) {
-			t.Errorf("%v", err)
-		}
+		require.NoError(t, err)
+		assert.NotZero(t, u.ErasedNs, "ErasedNs")
+		assert.Empty(t, u.Key, "Key")
+		_, err = v.BlocklistEntry("ten_a", "blk_1")
+		assert.ErrorIs(t, err, state.ErrNotFound)
+		_, err = v.Enrolment("ten_a", first.Index)
+		assert.ErrorIs(t, err, state.ErrNotFound)
 	})
 	if got, want := w.gone(10), (state.Removal{Index: uint64(len(w.log)), Enrolled: first.Index, List: state.FaceListBlocklist,
 		ID: "blk_1", Model: "arc"}); len(got) != 2 || got[1] != want {

@@ -1,11 +1,12 @@
 package state_test
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
@@ -76,17 +77,16 @@ func TestTheSecondOfTwoMustSearchAgain(t *testing.T) {
 	first := w.ok(w.completeAt("ses_1", 1, state.Approved, searched))
 	late := w.completeAt("ses_2", 1, state.Approved, searched)
 	refusedWith(t, w, late, state.SearchAgain, "ten_a")
-	if s := w.session("ses_2"); s.State != state.Submitted || s.Attempt != 1 {
-		t.Fatalf("%v", s)
-	}
+	s := w.session("ses_2")
+	require.Equal(t, state.Submitted, s.State, "State")
+	require.EqualValues(t, 1, s.Attempt, "Attempt")
 	// A face that is not enrolled cannot be missed by another search.
 	none := w.completeAt("ses_3", 1, state.Rejected, 0)
 	w.ok(w.with(none, &command.Complete{Session: "ses_3", Attempt: 1, Outcome: state.Rejected, Result: &command.Result{Session: "ses_3"}},
 		"ses_3", "sub_ses_3"))
 	w.view(func(v *state.View) {
-		if _, err := v.Template("ten_a", "ses_3"); !errors.Is(err, state.ErrNotFound) {
-			t.Errorf("%v", err)
-		}
+		_, err := v.Template("ten_a", "ses_3")
+		assert.ErrorIs(t, err, state.ErrNotFound)
 	})
 	// The worker searches the rest and proposes the same attempt again.
 	if n, _ := w.newest(); n != first.Index {
@@ -116,16 +116,16 @@ func TestAnotherTenantsEnrolmentDoesNotCount(t *testing.T) {
 		}
 		// Tenant ids that are prefixes of each other, or unknown.
 		for _, name := range []string{"ten_", "ten_aa", "ten", "zzz", ""} {
-			if a, b := v.NewestEnrolment(name), v.NewestRemoval(name); a != 0 || b != 0 {
-				t.Errorf("%q: %d, %d", name, a, b)
-			}
+			a, b := v.NewestEnrolment(name), v.NewestRemoval(name)
+			assert.Zero(t, a, "%q: NewestEnrolment", name)
+			assert.Zero(t, b, "%q: NewestRemoval", name)
 		}
-		if _, err := v.Enrolment("ten_b", own); !errors.Is(err, state.ErrNotFound) {
-			t.Errorf("%v", err)
-		}
-		if all, err := v.Enrolments("ten_b", 0, 10); err != nil || len(all) != 1 || all[0].Id != "blk_1" {
-			t.Errorf("%v, %v", all, err)
-		}
+		_, err := v.Enrolment("ten_b", own)
+		assert.ErrorIs(t, err, state.ErrNotFound)
+		all, err := v.Enrolments("ten_b", 0, 10)
+		require.NoError(t, err)
+		require.Len(t, all, 1, "Enrolments")
+		assert.Equal(t, "blk_1", all[0].Id, "Enrolments[0].Id")
 	})
 	w.clean()
 }
@@ -141,16 +141,17 @@ func TestWhatAnEntryEnrolled(t *testing.T) {
 	index := w.ok(w.with(c, p, "ses_1", "sub_ses_1")).Index
 	want := &command.Enrolment{List: state.FaceListSubjects, Id: "ses_1", Subject: "sub_ses_1", Model: "arc"}
 	w.view(func(v *state.View) {
-		if e, err := v.Enrolment("ten_a", index); err != nil || !proto.Equal(e, want) {
-			t.Errorf("%v, %v", e, err)
-		}
+		e, err := v.Enrolment("ten_a", index)
+		require.NoError(t, err)
+		assert.True(t, proto.Equal(e, want), "got %v, want %v", e, want)
 		r, err := v.Template("ten_a", "ses_1")
-		if err != nil || !proto.Equal(r, &command.Template{Session: "ses_1", Model: "arc", Sealed: []byte("sealed"), Enrolled: index}) {
-			t.Errorf("%v, %v", r, err)
-		}
-		if all, err := v.Enrolments("ten_a", 0, 10); err != nil || len(all) != 1 || all[0].Index != index || !proto.Equal(all[0].Enrolment, want) {
-			t.Errorf("%v, %v", all, err)
-		}
+		require.NoError(t, err)
+		assert.True(t, proto.Equal(r, &command.Template{Session: "ses_1", Model: "arc", Sealed: []byte("sealed"), Enrolled: index}), "proto.Equal: %v", r)
+		all, err := v.Enrolments("ten_a", 0, 10)
+		require.NoError(t, err)
+		require.Len(t, all, 1, "Enrolments")
+		assert.Equal(t, index, all[0].Index, "Enrolments[0].Index")
+		assert.True(t, proto.Equal(all[0].Enrolment, want), "got %v, want %v", all[0].Enrolment, want)
 		for _, after := range []uint64{index, 1<<64 - 1} {
 			if all, err := v.Enrolments("ten_a", after, 10); err != nil || len(all) != 0 {
 				t.Errorf("after %d: %v, %v", after, all, err)
@@ -180,12 +181,12 @@ func TestAnErasureIsNeverCut(t *testing.T) {
 		}
 	}
 	w.view(func(v *state.View) {
-		if got, err := v.Removals("ten_a", 0, 1); err != nil || len(got) != 1 {
-			t.Errorf("%v, %v", got, err)
-		}
-		if got, err := v.Removals("ten_a", 0, 2); err != nil || len(got) != 6 {
-			t.Errorf("%v, %v", got, err)
-		}
+		got, err := v.Removals("ten_a", 0, 1)
+		require.NoError(t, err)
+		assert.Len(t, got, 1, "Removals")
+		got, err = v.Removals("ten_a", 0, 2)
+		require.NoError(t, err)
+		assert.Len(t, got, 6, "Removals")
 	})
 	if e, r := w.newest(); e != other || r != all {
 		t.Errorf("newest %d, %d; want %d, %d", e, r, other, all)

@@ -1,13 +1,14 @@
 package state_test
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/state"
@@ -67,17 +68,15 @@ func TestDamagedFiles(t *testing.T) {
 		}
 		count[kind][err != nil]++
 		if err != nil {
-			if !errors.Is(err, state.ErrUnusable) || s != nil {
-				t.Fatalf("%s: %v", kind, err)
-			}
+			require.ErrorIs(t, err, state.ErrUnusable, kind)
+			require.Nil(t, s, "%s: Open", kind)
 			continue
 		}
 		if kind == "truncated" {
 			t.Errorf("a file of %d of %d bytes was opened", len(b), len(good))
 		}
-		if _, err := s.Check(t.Context(), nil, nil); err != nil {
-			t.Errorf("%s: %v", kind, err)
-		}
+		_, err = s.Check(t.Context(), nil, nil)
+		assert.NoError(t, err, kind)
 		_ = s.Close()
 		must(t, os.Remove(path))
 	}

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/command"
@@ -82,9 +84,9 @@ func TestKilledAndOpenedSoon(t *testing.T) {
 	if read == 0 {
 		t.Error("the whole file was read at the start")
 	}
-	if found, err := s.Check(t.Context(), nil, nil); err != nil || len(found) > 0 {
-		t.Errorf("%v, %v", found, err)
-	}
+	found, err := s.Check(t.Context(), nil, nil)
+	require.NoError(t, err)
+	assert.Empty(t, found, "found")
 	must(t, s.Close())
 }
 
@@ -112,9 +114,7 @@ func TestDamageIsFoundWhileItServes(t *testing.T) {
 		must(t, os.WriteFile(path, b, 0o600))
 		s, err := state.OpenSoonOver(path, 0)
 		if err != nil { // a page that every start needs
-			if !errors.Is(err, state.ErrUnusable) {
-				t.Fatal(err)
-			}
+			require.ErrorIs(t, err, state.ErrUnusable)
 			continue
 		}
 		if i%2 == 0 { // a read comes first
@@ -128,9 +128,8 @@ func TestDamageIsFoundWhileItServes(t *testing.T) {
 		}
 		read := 0
 		if err := s.Inspect(always(&read)); err != nil {
-			if !errors.Is(err, state.ErrDamaged) || !errors.Is(err, state.ErrUnusable) {
-				t.Errorf("%v", err)
-			}
+			assert.ErrorIs(t, err, state.ErrDamaged)
+			assert.ErrorIs(t, err, state.ErrUnusable)
 			if err := s.View(func(*state.View) error { return nil }); !errors.Is(err, state.ErrDamaged) {
 				t.Errorf("it is read after damage was found: %v", err)
 			}
@@ -272,9 +271,7 @@ func TestAnInspectionLetsGo(t *testing.T) {
 	} {
 		s, err := state.OpenSoonOver(w.path, 0)
 		must(t, err)
-		if err := do(s); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.NoError(t, do(s), name)
 		s, err = state.OpenSoonOver(w.path, 0)
 		must(t, err)
 		ended, done := make(chan error, 1), make(chan error, 1)

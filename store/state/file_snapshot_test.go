@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/state"
@@ -209,9 +211,8 @@ func TestExamineRefusesDamage(t *testing.T) {
 	} {
 		path, _ := copied(t, w.s)
 		alter(t, path, func(tx *bolt.Tx) { must(t, do(tx)) })
-		if _, _, err := w.s.ValidateSnapshot(path); !errors.Is(err, state.ErrUnusable) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, _, err := w.s.ValidateSnapshot(path)
+		assert.ErrorIs(t, err, state.ErrUnusable, name)
 	}
 	if _, _, err := w.s.ValidateSnapshot(filepath.Join(t.TempDir(), "none.db")); !errors.Is(err, state.ErrUnusable) {
 		t.Errorf("no file: %v", err)
@@ -261,9 +262,8 @@ func TestALargeCopyIsInspectedOnceItIsThere(t *testing.T) {
 		index, hash, err := s.ValidateSnapshot(sent)
 		switch {
 		case err != nil: // a page that every start needs
-			if at == until || !errors.Is(err, state.ErrUnusable) {
-				t.Error(err)
-			}
+			assert.NotEqual(t, until, at, "at")
+			assert.ErrorIs(t, err, state.ErrUnusable)
 			found++
 		case index != c.Index || hash != c.Hash:
 			t.Errorf("%x at %d", hash, index)
@@ -296,9 +296,9 @@ func TestTheRestOfACopy(t *testing.T) {
 		w := state.Passing(&b, int64(begun))
 		for i := 0; i < len(all); i += 5 {
 			part := all[i:min(i+5, len(all))]
-			if n, err := io.WriteString(w, part); n != len(part) || err != nil {
-				t.Fatal(n, err)
-			}
+			n, err := io.WriteString(w, part)
+			require.Equal(t, len(part), n, "WriteString")
+			require.NoError(t, err)
 		}
 		if b.String() != all {
 			t.Errorf("after %d bytes: %q", begun, b.String())
@@ -343,16 +343,12 @@ func TestAReplaceThatFails(t *testing.T) {
 		w.ok(w.create("ses_1", "sub_1", "")) // not committed
 		path := filepath.Join(filepath.Dir(w.path), "received.db")
 		must(t, make(path))
-		if err := w.s.Replace(path); !errors.Is(err, state.ErrUnusable) {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.ErrorIs(t, w.s.Replace(path), state.ErrUnusable, name)
 		_, applied := w.s.Apply([]state.Entry{w.entry(w.create("ses_2", "sub_2", ""))})
 		_, copied := w.s.Snapshot()
 		for call, err := range map[string]error{"apply": applied, "copy": copied, "commit": w.s.Commit(),
 			"replace": w.s.Replace(path), "view": w.s.View(func(*state.View) error { return nil })} {
-			if !errors.Is(err, state.ErrUnusable) {
-				t.Errorf("%s: %s: %v", name, call, err)
-			}
+			assert.ErrorIs(t, err, state.ErrUnusable, "%s: %s", name, call)
 		}
 		if size, free := w.s.Size(); size != 0 || free != 0 {
 			t.Errorf("%s: size %d, %d", name, size, free)

@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/state"
 )
 
@@ -60,9 +63,10 @@ func TestWipe(t *testing.T) {
 	must(t, errors.Join(err, old.Close()))
 	path := t.TempDir() + "/copy"
 	must(t, os.WriteFile(path, sent.Bytes(), 0o600))
-	if index, hash, err := w.s.ValidateSnapshot(path); err != nil || index != old.Index || hash != old.Hash {
-		t.Errorf("%d, %v", index, err)
-	}
+	index, hash, err := w.s.ValidateSnapshot(path)
+	require.NoError(t, err)
+	assert.Equal(t, old.Index, index, "index")
+	assert.Equal(t, old.Hash, hash, "hash")
 
 	always := func() error { return nil }
 	must(t, w.s.WipeFreePages(always))
@@ -78,7 +82,5 @@ func TestWipe(t *testing.T) {
 	w.reopen()
 	w.clean()
 	must(t, w.s.Close())
-	if err := w.s.WipeFreePages(always); !errors.Is(err, state.ErrClosed) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, w.s.WipeFreePages(always), state.ErrClosed)
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
@@ -154,9 +156,7 @@ func TestRenewal(t *testing.T) {
 	if all, since := w.owed(); all != fmt.Sprintf("ten_a %d:1 ", keys.Shard(gone)) || since != at {
 		t.Errorf("%s since %d", all, since)
 	}
-	if r := w.endedWith(gone); r != nil {
-		t.Errorf("%v", r)
-	}
+	assert.Nil(t, w.endedWith(gone), "endedWith")
 
 	renewal := w.ok(w.renew(2, gone)).Index
 	w.refusedWith(w.renew(3, gone), state.OtherRenewal)
@@ -165,28 +165,28 @@ func TestRenewal(t *testing.T) {
 	if got := w.outdated(); got != lives {
 		t.Errorf("%q wait for a new key", got)
 	}
-	if r := w.endedWith(gone); r.GetId() != renewal || r.EndedNs != 0 {
-		t.Errorf("%v", r)
-	}
+	r := w.endedWith(gone)
+	assert.Equal(t, renewal, r.GetId(), "GetId")
+	assert.Zero(t, r.EndedNs, "EndedNs")
 	w.refusedWith(w.rewrap(renewal+1, 2, lives), state.OtherRenewal)
 	w.ok(w.rewrap(renewal, 3, lives)) // an epoch that does not exist
 	w.ok(w.rewrap(renewal, 2, lives, gone, "sub_nobody"))
 	w.ok(w.rewrap(renewal, 1, lives)) // from a deposed leader, too late
-	if len(w.subject(gone).Key) != 0 || keys.EpochOf(w.subject(lives).Key) != 2 || w.outdated() != "" {
-		t.Errorf("%v, %v", w.subject(gone), w.subject(lives))
-	}
+	assert.Empty(t, w.subject(gone).Key, "subject.Key")
+	assert.EqualValues(t, 2, keys.EpochOf(w.subject(lives).Key), "EpochOf")
+	assert.Empty(t, w.outdated(), "outdated")
 	// A subject erased meanwhile has a key that survives, so this rotation does not cover it.
 	w.ok(w.erase(lives))
 	w.refusedWith(w.endRenewal(renewal+1), state.OtherRenewal)
 	w.ok(w.endRenewal(renewal))
 	w.refusedWith(w.endRenewal(renewal), state.OtherRenewal)
-	r := w.endedWith(gone)
-	if r.GetId() != renewal || r.EndedNs == 0 || len(r.Shards) != 0 || w.endedWith(lives) != nil {
-		t.Errorf("%v, %v", r, w.endedWith(lives))
-	}
-	if all, _ := w.owed(); all != fmt.Sprintf("ten_a %d:2 ", keys.Shard(gone)) {
-		t.Errorf("%s", all)
-	}
+	r = w.endedWith(gone)
+	assert.Equal(t, renewal, r.GetId(), "GetId")
+	assert.NotZero(t, r.EndedNs, "EndedNs")
+	assert.Empty(t, r.Shards, "Shards")
+	assert.Nil(t, w.endedWith(lives), "endedWith")
+	got, _ := w.owed()
+	assert.Equal(t, fmt.Sprintf("ten_a %d:2 ", keys.Shard(gone)), got, "owed")
 
 	unwiped := func(node string) (until uint64) {
 		w.view(func(v *state.View) {
@@ -208,9 +208,10 @@ func TestRenewal(t *testing.T) {
 	w.reopen()
 	w.ok(w.wiped("nod_b", r.Until))
 	w.ok(w.tick(w.now + int64(time.Minute)))
-	if !w.final(gone) || w.final(lives) || unwiped("nod_b") != 0 || w.endedWith(gone).FinalNs != w.now {
-		t.Errorf("%v", w.lastLeaves(5))
-	}
+	assert.True(t, w.final(gone), "final")
+	assert.False(t, w.final(lives), "final")
+	assert.Zero(t, unwiped("nod_b"), "unwiped")
+	assert.Equal(t, w.now, w.endedWith(gone).FinalNs, "endedWith.FinalNs")
 	w.clean()
 
 	// The next rotation does not wait for a removed member.
@@ -220,12 +221,9 @@ func TestRenewal(t *testing.T) {
 	w.ok(w.wiped("nod_a", w.endedWith(lives).Until))
 	w.ok(w.removeMember("nod_b"))
 	w.ok(w.tick(w.now + int64(time.Minute)))
-	if !w.final(lives) {
-		t.Errorf("%v", w.lastLeaves(5))
-	}
-	if all, _ := w.owed(); all != "" {
-		t.Errorf("%s", all)
-	}
+	assert.True(t, w.final(lives), "final")
+	got, _ = w.owed()
+	assert.Empty(t, got, "owed")
 	w.clean()
 }
 
@@ -255,9 +253,8 @@ func TestRenewalOfNobody(t *testing.T) {
 	w.ok(w.rewrap(renewal, 2, "sub_1"))
 	w.ok(w.endRenewal(renewal))
 	w.view(func(v *state.View) {
-		if r, err := v.RotationAwaitingWipe("nod_a"); !errors.Is(err, state.ErrNotFound) {
-			t.Errorf("%v, %v", r, err)
-		}
+		r, err := v.RotationAwaitingWipe("nod_a")
+		assert.ErrorIs(t, err, state.ErrNotFound, "%v", r)
 	})
 	w.clean()
 }
@@ -285,9 +282,7 @@ func TestErasedByAnEarlierRelease(t *testing.T) {
 	w.ok(w.endRenewal(renewal))
 	w.ok(w.wiped("nod_a", w.endedWith("sub_1").Until))
 	w.ok(w.tick(w.now + 1))
-	if !w.final("sub_1") {
-		t.Errorf("%v", w.lastLeaves(5))
-	}
+	assert.True(t, w.final("sub_1"), "final")
 	w.clean()
 }
 
@@ -306,9 +301,8 @@ func TestRenewalIsRefused(t *testing.T) {
 		"too many":      renewal(many),
 		"nothing":       w.command(command.Type_RENEW_SHARDS, "", nil),
 	} {
-		if a := w.do(c); a.Refusal != string(state.Malformed) {
-			t.Errorf("%s: %q", what, a.Refusal)
-		}
+		a := w.do(c)
+		assert.Equal(t, string(state.Malformed), a.Refusal, "%s: Refusal", what)
 	}
 	w.clean()
 }

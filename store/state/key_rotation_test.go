@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
@@ -17,9 +19,7 @@ func TestReseal(t *testing.T) {
 	read := func() (k, row []byte) {
 		w.view(func(v *state.View) {
 			ks, rows := v.SealedRows("tenants", "ten_a")
-			if len(ks) != 1 {
-				t.Fatalf("%q", ks)
-			}
+			require.Len(t, ks, 1, "SealedRows")
 			k, row = ks[0], rows[0]
 		})
 		return k, row
@@ -37,12 +37,12 @@ func TestReseal(t *testing.T) {
 	w.ok(reseal("tenants", k, row, "second"))
 	w.ok(reseal("tenants", k, row, "late")) // from a slower proposer
 	w.view(func(v *state.View) {
-		if one, err := v.Tenant("ten_a"); err != nil || string(one.Key) != "second" {
-			t.Errorf("%v, %v", one, err)
-		}
-		if other, err := v.Tenant("ten_b"); err != nil || string(other.Key) != "wrapped" {
-			t.Errorf("%v, %v", other, err)
-		}
+		one, err := v.Tenant("ten_a")
+		require.NoError(t, err)
+		assert.Equal(t, "second", string(one.Key), "one.Key")
+		other, err := v.Tenant("ten_b")
+		require.NoError(t, err)
+		assert.Equal(t, "wrapped", string(other.Key), "other.Key")
 		spot := &state.ScanCursor{}
 		found := ""
 		for !spot.Done && found == "" {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
@@ -170,19 +172,20 @@ func TestWhatTheClusterKnowsOfItself(t *testing.T) {
 	w.clean()
 	w.view(func(v *state.View) {
 		m, err := v.Member("nod_b")
-		if err != nil || string(m.Key) != string(hash("key of nod_b")) || m.JoinedNs < start || m.RemovedNs <= m.JoinedNs || m.RemovedNs > w.now {
-			t.Errorf("%v, %v", m, err)
-		}
-		if m, err := v.Member("nod_x"); !errors.Is(err, state.ErrNotFound) {
-			t.Errorf("%v, %v", m, err)
-		}
+		require.NoError(t, err)
+		assert.Equal(t, string(hash("key of nod_b")), string(m.Key), "Key")
+		assert.GreaterOrEqual(t, m.JoinedNs, start, "JoinedNs")
+		assert.Greater(t, m.RemovedNs, m.JoinedNs, "RemovedNs")
+		assert.LessOrEqual(t, m.RemovedNs, w.now, "RemovedNs")
+		m, err = v.Member("nod_x")
+		assert.ErrorIs(t, err, state.ErrNotFound, "%v", m)
 	})
 	key := hash("another key")
 	w.ok(w.change(&command.ChangeMember{Node: "nod_c", Key: key}))
 	w.view(func(v *state.View) {
-		if m, err := v.Member("nod_c"); err != nil || string(m.Key) != string(key) {
-			t.Errorf("%v, %v", m, err)
-		}
+		m, err := v.Member("nod_c")
+		require.NoError(t, err)
+		assert.Equal(t, string(key), string(m.Key), "Key")
 	})
 }
 
@@ -199,9 +202,10 @@ func TestAJoinSaysOnlyWhatItMay(t *testing.T) {
 		c := w.join(invitation, m)
 		w.ok(c)
 		w.view(func(v *state.View) {
-			if m, err := v.Member(m.Id); err != nil || m.JoinedNs != c.ProposedAtNs || m.Replaces != "" {
-				t.Errorf("%v, %v", m, err)
-			}
+			m, err := v.Member(m.Id)
+			require.NoError(t, err)
+			assert.Equal(t, c.ProposedAtNs, m.JoinedNs, "JoinedNs")
+			assert.Empty(t, m.Replaces, "Replaces")
 		})
 	}
 }
@@ -242,9 +246,10 @@ func TestAnInvitationIsUsedOnceAndEnds(t *testing.T) {
 	c := w.invite("inv_7", time.Hour, "")
 	c.ProposedAtNs = last.ProposedAtNs + int64(time.Minute)
 	w.ok(c)
-	if got := w.known("inv_5", "inv_6", "inv_7"); strings.Contains(got, "inv_6") || !strings.Contains(got, "inv_5") || !strings.Contains(got, "inv_7") {
-		t.Error(got)
-	}
+	got := w.known("inv_5", "inv_6", "inv_7")
+	assert.NotContains(t, got, "inv_6")
+	assert.Contains(t, got, "inv_5")
+	assert.Contains(t, got, "inv_7")
 	refused(w.join("inv_6", member("nod_e")), state.NoInvitation)
 	w.clean()
 }
@@ -304,9 +309,7 @@ func TestARemovedMemberIsGoneForGood(t *testing.T) {
 	c := member("nod_c")
 	c.Address = "nod_b:8443"
 	w.ok(w.join("inv_1", c))
-	if got := w.known(); got != "nod_a nod_a:8443 1.0 2\nnod_b nod_b:8443 1.0 2 removed\nnod_c nod_b:8443 1.0 2\n" {
-		t.Error(got)
-	}
+	assert.Equal(t, "nod_a nod_a:8443 1.0 2\nnod_b nod_b:8443 1.0 2 removed\nnod_c nod_b:8443 1.0 2\n", w.known(), "known")
 	w.clean()
 }
 

@@ -4,6 +4,9 @@ import (
 	"context"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -55,9 +58,9 @@ func (w *world) wantStage(active, stage, action string) {
 	if m.Active.Name != active || m.Stage != stage || string(got) != action {
 		w.t.Errorf("after %s: %v; want %s in stage %q after %s", got, m, active, stage, action)
 	}
-	if findings, err := w.s.Check(context.Background(), nil, nil); err != nil || len(findings) > 0 {
-		w.t.Errorf("%v, %v", findings, err)
-	}
+	findings, err := w.s.Check(context.Background(), nil, nil)
+	require.NoError(w.t, err)
+	assert.Empty(w.t, findings, "findings")
 }
 
 func TestModelStages(t *testing.T) {
@@ -214,7 +217,6 @@ func TestDeletedTenantTakesNoModelStep(t *testing.T) {
 	w.ok(w.suspend("ten_a", false))
 	w.ok(w.requestDeletion())
 	w.ok(w.approveRequest())
-	if a := w.do(w.plainStep("cli_second", state.StepPromote)); a.Refusal != string(state.NoTenant) {
-		t.Errorf("%v", a)
-	}
+	a := w.do(w.plainStep("cli_second", state.StepPromote))
+	assert.Equal(t, string(state.NoTenant), a.Refusal, "Refusal")
 }

@@ -3,6 +3,7 @@ package state_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
@@ -126,8 +127,11 @@ func TestRecomputeAndRetire(t *testing.T) {
 	w.ok(w.command(command.Type_COMPLETE, "ten_a", late))
 	w.view(func(v *state.View) {
 		for id, kept := range map[string]bool{"ses_1": true, "ses_2": false, "ses_3": false, "ses_4": true} {
-			if row, err := v.Template("ten_a", id); (err == nil) != kept || kept && (row.Model != "sface" || row.Second != nil) {
-				t.Errorf("%s: %v, %v", id, row, err)
+			row, err := v.Template("ten_a", id)
+			assert.Equal(t, kept, err == nil, "%s: whether Template succeeds: %v", id, err)
+			if kept {
+				assert.Equal(t, "sface", row.Model, "%s: row.Model", id)
+				assert.Nil(t, row.Second, "%s: row.Second", id)
 			}
 		}
 	})

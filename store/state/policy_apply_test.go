@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -71,22 +73,21 @@ func TestPolicies(t *testing.T) {
 		"empty":          {state.Malformed, &command.ChangePolicy{Policy: &command.Policy{Tenant: "ten_a"}}},
 		"another's":      {state.Malformed, &command.ChangePolicy{Policy: &command.Policy{Tenant: "ten_b", Sealed: []byte("x"), Sum: hash("x")}}},
 	} {
-		if a := w.do(w.changePolicy(state.Rules, c.p)); a.Refusal != string(c.code) {
-			t.Errorf("%s: %v", name, a)
-		}
+		a := w.do(w.changePolicy(state.Rules, c.p))
+		assert.Equal(t, string(c.code), a.Refusal, "%s: Refusal", name)
 	}
 	stale := w.write(state.Rules, "three", false)
 	w.ok(w.write(state.Rules, "four", false))
 	if a := w.do(stale); a.Refusal != string(state.PolicyChanged) {
 		t.Errorf("it was changed meanwhile: %v", a)
 	}
-	if a := w.do(w.changePolicy("other", &command.ChangePolicy{})); a.Refusal != string(state.Malformed) {
-		t.Errorf("%v", a)
-	}
+	a := w.do(w.changePolicy("other", &command.ChangePolicy{}))
+	assert.Equal(t, string(state.Malformed), a.Refusal, "Refusal")
 	w.view(func(v *state.View) {
-		if p, err := v.Policy("ten_a", state.Rules, 3); err != nil || string(p.Sealed) != "four" || p.By.Id != "cli_admin" {
-			t.Errorf("%v, %v", p, err)
-		}
+		p, err := v.Policy("ten_a", state.Rules, 3)
+		require.NoError(t, err)
+		assert.Equal(t, "four", string(p.Sealed), "Sealed")
+		assert.Equal(t, "cli_admin", p.By.Id, "By.Id")
 	})
 	w.clean()
 }
@@ -113,13 +114,14 @@ func TestTwoPeopleChangePolicies(t *testing.T) {
 			t.Errorf("%s: who was made for it agrees: %v", kind, a)
 		}
 		a = w.ok(by("cli_2", w.settlePolicy(kind, true)))
-		if s := w.activeVersion(kind); s.Number != s.Newest || s.Waiting != nil || s.By.Id != "cli_admin" || s.Approved.Id != "cli_2" {
-			t.Errorf("%s: %v", kind, s)
-		}
-		if got := []string{w.actionOf(a), string(w.decoded(a.Log, a.Seq+1).Action)}; !slices.Equal(got,
-			map[string][]string{state.Rules: {"rules.approve", "rules.activate"}, state.Settings: {"config.approve", "config.activate"}}[kind]) {
-			t.Errorf("%s: %q", kind, got)
-		}
+		s := w.activeVersion(kind)
+		assert.Equal(t, s.Newest, s.Number, "%s: Number", kind)
+		assert.Nil(t, s.Waiting, "%s: Waiting", kind)
+		assert.Equal(t, "cli_admin", s.By.Id, "%s: By.Id", kind)
+		assert.Equal(t, "cli_2", s.Approved.Id, "%s: Approved.Id", kind)
+		got := []string{w.actionOf(a), string(w.decoded(a.Log, a.Seq+1).Action)}
+		assert.Equal(t, map[string][]string{state.Rules: {"rules.approve", "rules.activate"}, state.Settings: {"config.approve", "config.activate"}}[kind],
+			got, "%s: result", kind)
 	}
 	w.ok(w.write(state.Rules, "alone again", false))
 	if s := w.activeVersion(state.Rules); s.Waiting != nil {
@@ -130,9 +132,8 @@ func TestTwoPeopleChangePolicies(t *testing.T) {
 	if a := w.ok(w.settlePolicy(state.Rules, false)); w.actionOf(a) != "rules.reject" || w.activeVersion(state.Rules).Waiting != nil {
 		t.Errorf("its own proposer takes it back: %v", a)
 	}
-	if a := w.do(by("cli_2", w.settlePolicy(state.Rules, true))); a.Refusal != string(state.NoChange) {
-		t.Errorf("%v", a)
-	}
+	a := w.do(by("cli_2", w.settlePolicy(state.Rules, true)))
+	assert.Equal(t, string(state.NoChange), a.Refusal, "Refusal")
 	w.clean()
 }
 
@@ -156,9 +157,8 @@ func TestQuota(t *testing.T) {
 	}
 	w.ok(w.submit("ses_0"))
 	w.ok(w.submit("ses_1"))
-	if a := w.do(w.submit("ses_2")); a.Refusal != string(state.OverQuota) {
-		t.Errorf("%v", a)
-	}
+	a := w.do(w.submit("ses_2"))
+	assert.Equal(t, string(state.OverQuota), a.Refusal, "Refusal")
 	w.now += int64(61 * time.Second)
 	if a := w.do(w.submit("ses_2")); a.Refusal != string(state.OverQuota) {
 		t.Errorf("a minute begins, and all but a second of the one before counts: %v", a)
@@ -167,9 +167,10 @@ func TestQuota(t *testing.T) {
 	w.ok(w.submit("ses_2"))
 	w.ok(w.quota(&command.Quota{}))
 	w.ok(w.submit("ses_3"))
-	if u := w.usage(); u.Submitted != 2 || u.Earlier != 2 || state.SubmissionsPerMinute(u, w.now+int64(time.Hour)) != 0 {
-		t.Errorf("%v", u)
-	}
+	u := w.usage()
+	assert.EqualValues(t, 2, u.Submitted, "Submitted")
+	assert.EqualValues(t, 2, u.Earlier, "Earlier")
+	assert.Zero(t, state.SubmissionsPerMinute(u, w.now+int64(time.Hour)), "SubmissionsPerMinute")
 	if a := w.do(w.command(command.Type_SET_QUOTA, "ten_a", &command.SetQuota{Quota: &command.Quota{Tenant: "ten_b"}})); a.Refusal != string(state.Malformed) {
 		t.Errorf("another's: %v", a)
 	}
@@ -191,9 +192,9 @@ func TestReserved(t *testing.T) {
 	w.ok(reserve("ten_b", 30))
 	w.ok(reserve("ten_a", 40)) // its own earlier part does not count
 	w.view(func(v *state.View) {
-		if sum, err := v.ReservedPercent(); err != nil || sum != 70 {
-			t.Errorf("%d, %v", sum, err)
-		}
+		sum, err := v.ReservedPercent()
+		require.NoError(t, err)
+		assert.EqualValues(t, 70, sum, "sum")
 	})
 	w.ok(reserve("ten_a", 0))
 	w.ok(reserve("ten_b", 80))
@@ -206,9 +207,7 @@ func TestUsage(t *testing.T) {
 	for n := range 3 {
 		w.collected(fmt.Sprint("ses_", n))
 	}
-	if u := w.usage(); u.Bytes != 0 {
-		t.Errorf("%v", u)
-	}
+	assert.Zero(t, w.usage().Bytes, "Bytes")
 	for _, node := range []string{"nod_a", "nod_b"} {
 		knows := uint32(4)
 		w.ok(w.change(&command.ChangeMember{Node: node, Commands: &knows}))
@@ -222,15 +221,11 @@ func TestUsage(t *testing.T) {
 	})
 	w.ok(w.tick(w.now + 1))
 	const each = 5000
-	if u := w.usage(); u.Bytes != 6*each {
-		t.Errorf("%v", u)
-	}
+	assert.EqualValues(t, 6*each, w.usage().Bytes, "Bytes")
 	w.ok(w.evidence("ses_1", "document_back", 1))
 	w.ok(w.erase("sub_ses_2"))
-	if u := w.usage(); u.Bytes != 5*each {
-		t.Errorf("%v", u)
-	}
-	if findings, err := w.s.Check(context.Background(), nil, nil); err != nil || len(findings) > 0 {
-		t.Errorf("%v, %v", findings, err)
-	}
+	assert.EqualValues(t, 5*each, w.usage().Bytes, "Bytes")
+	findings, err := w.s.Check(context.Background(), nil, nil)
+	require.NoError(t, err)
+	assert.Empty(t, findings, "findings")
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -136,9 +138,8 @@ func defects() []defect {
 			w := twoCustomers(t, version)
 			w.ok(w.hits("ses_1", ""))
 			w.ok(w.hits("ses_2", ""))
-			if a := w.do(w.hits("", "ses_1 ses_2")); (a.Refusal != "") != (version >= 5) {
-				t.Errorf("%v", a)
-			}
+			a := w.do(w.hits("", "ses_1 ses_2"))
+			assert.Equal(t, version >= 5, a.Refusal != "", "Refusal != : %v", a)
 			return w, nil
 		}, bothCustomers},
 		{"C: retention in a load tenant", func(t *testing.T, version uint32) (*world, *command.Command) {
@@ -372,9 +373,8 @@ func TestHoldOnAnErasedPersonIsRepaired(t *testing.T) {
 
 func TestNoHoldDuringAnErasureInParts(t *testing.T) {
 	w := erasingInParts(t, 5)
-	if a := w.do(w.hold("sub_ses_3", 0)); a.Refusal != string(state.SubjectErased) {
-		t.Errorf("%v", a)
-	}
+	a := w.do(w.hold("sub_ses_3", 0))
+	assert.Equal(t, string(state.SubjectErased), a.Refusal, "Refusal")
 }
 
 func TestNoLinkDuringAnErasureInParts(t *testing.T) {
@@ -388,7 +388,6 @@ func TestNoLinkDuringAnErasureInParts(t *testing.T) {
 	c := w.complete("ses_2", 1, state.Approved)
 	p := decoded[command.Complete](t, c)
 	p.SameAs = "sub_ses_1"
-	if a := w.do(w.with(c, p, "ses_2", "sub_ses_2")); a.Refusal != string(state.SubjectErased) {
-		t.Errorf("%v", a)
-	}
+	a := w.do(w.with(c, p, "ses_2", "sub_ses_2"))
+	assert.Equal(t, string(state.SubjectErased), a.Refusal, "Refusal")
 }

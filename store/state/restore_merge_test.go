@@ -2,13 +2,12 @@ package state_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/command"
@@ -127,9 +126,8 @@ func TestInheritedCredentials(t *testing.T) {
 	s := replayed(t, w.log[:back])
 	inherit(t, s, w.s)
 	findings, err := s.Check(t.Context(), nil, nil)
-	if must(t, err); len(findings) > 0 {
-		t.Errorf("%v", findings)
-	}
+	must(t, err)
+	assert.Empty(t, findings, "findings")
 	must(t, s.View(func(v *state.View) error {
 		for id, want := range map[string]bool{"cli_1": false, "cli_2": true, "cli_3": false, "cli_4": true, "cli_admin": false} {
 			c, err := v.ClientByKey([32]byte(hash("key of ten_a" + id)))
@@ -142,20 +140,23 @@ func TestInheritedCredentials(t *testing.T) {
 		}
 		one, err1 := v.User("ten_a", "usr_1")
 		two, err2 := v.User("ten_a", "usr_2")
-		if err1 != nil || err2 != nil || !slices.Equal(one.Roles, []string{"reviewer"}) || string(one.Secrets) != "new" || two.DisabledNs == 0 {
-			t.Errorf("%v, %v", one, two)
-		}
+		require.NoError(t, err1)
+		require.NoError(t, err2)
+		assert.Equal(t, []string{"reviewer"}, one.Roles, "one.Roles")
+		assert.Equal(t, "new", string(one.Secrets), "one.Secrets")
+		assert.NotZero(t, two.DisabledNs, "two.DisabledNs")
 		if _, err := v.User("ten_a", "usr_3"); err == nil {
 			t.Error("a user of later is there")
 		}
 		if all, err := v.Logins("ten_a", "usr_1"); err != nil || len(all) != 0 {
 			t.Errorf("somebody is signed in: %v, %v", all, err)
 		}
-		if all, err := v.Webhooks("ten_a"); err != nil || len(all) != 1 || all[0].Id != "whk_1" {
-			t.Errorf("%v, %v", all, err)
-		}
+		all, err := v.Webhooks("ten_a")
+		require.NoError(t, err)
+		require.Len(t, all, 1, "Webhooks")
+		assert.Equal(t, "whk_1", all[0].Id, "Webhooks[0].Id")
 		if u, err := v.Subject("ten_a", "sub_ses_2"); err != nil || !bytes.Equal(u.Key, []byte("wrapped anew")) {
-			t.Errorf("%v, %v", u, err)
+			t.Errorf("subject %v, %v; want the newest key", u, err)
 		} else if u.Relationship != state.RelationshipEnded {
 			t.Errorf("the relationship is %q", u.Relationship)
 		}
@@ -194,19 +195,20 @@ func TestInheritedSettings(t *testing.T) {
 	s := replayed(t, w.log[:back])
 	inherit(t, s, w.s)
 	findings, err := s.Check(t.Context(), nil, nil)
-	if must(t, err); len(findings) > 0 {
-		t.Errorf("%v", findings)
-	}
+	must(t, err)
+	assert.Empty(t, findings, "findings")
 	must(t, s.View(func(v *state.View) error {
-		if all, err := v.Lists("ten_a"); err != nil || all[0].Active.Id != "lst_3" || all[0].Repeat.Against != "" {
-			t.Errorf("%v, %v", all, err)
-		}
-		if p, err := v.Policy("ten_a", state.Rules, 1); err != nil || string(p.Sealed) != "new seal" {
-			t.Errorf("%v, %v", p, err)
-		}
-		if r, err := v.Retention("ten_a"); err != nil || r.Next != nil || r.Periods.Pictures != 24 {
-			t.Errorf("%v, %v", r, err)
-		}
+		all, err := v.Lists("ten_a")
+		require.NoError(t, err)
+		assert.Equal(t, "lst_3", all[0].Active.Id, "Lists[0].Active.Id")
+		assert.Empty(t, all[0].Repeat.Against, "Lists[0].Repeat.Against")
+		p, err := v.Policy("ten_a", state.Rules, 1)
+		require.NoError(t, err)
+		assert.Equal(t, "new seal", string(p.Sealed), "Sealed")
+		r, err := v.Retention("ten_a")
+		require.NoError(t, err)
+		assert.Nil(t, r.Next, "Next")
+		assert.EqualValues(t, 24, r.Periods.Pictures, "Periods.Pictures")
 		return nil
 	}))
 }
@@ -218,7 +220,7 @@ func TestInheritAfterARestore(t *testing.T) {
 	w.ok(w.create("ses_1", "sub_1", ""))
 	restored := replayed(t, w.log[:monday])
 	inherit(t, restored, w.s)
-	if _, err := replayed(t, w.log).MergeNewest(restored); !errors.Is(err, state.ErrUnusable) || !strings.Contains(err.Error(), "earlier restore") {
-		t.Error(err)
-	}
+	_, err := replayed(t, w.log).MergeNewest(restored)
+	assert.ErrorIs(t, err, state.ErrUnusable)
+	assert.ErrorContains(t, err, "earlier restore")
 }

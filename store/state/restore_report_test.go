@@ -152,9 +152,7 @@ func TestInheritKeepsATenantAdmin(t *testing.T) {
 		t.Errorf("although the earlier administrator is left: %q", got)
 	}
 	w.ok(w.command(command.Type_REVOKE_CLIENT, "ten_b", &command.RevokeClient{Client: "cli_stolen"}))
-	if got := summary(inherit(t, replayed(t, w.log[:back]), w.s)); !slices.Contains(got, "client_kept cli_new") {
-		t.Errorf("%q", got)
-	}
+	assert.Contains(t, summary(inherit(t, replayed(t, w.log[:back]), w.s)), "client_kept cli_new")
 }
 
 // An operator who is told only that a hold stays would wipe the last copy of what it covered.
@@ -210,9 +208,8 @@ func TestInheritKeepsHoldsOfBothTimes(t *testing.T) {
 			t.Errorf("version %d reports\n%q, want\n%q", version, got, want)
 		}
 		findings, err := s.Check(t.Context(), nil, nil)
-		if must(t, err); len(findings) > 0 {
-			t.Error(findings)
-		}
+		must(t, err)
+		assert.Empty(t, findings, "findings")
 		must(t, s.View(func(v *state.View) error {
 			all, err := v.Holds("ten_a", "", 10)
 			ends := map[string]int64{}
@@ -276,9 +273,10 @@ func TestInheritKeepsLaterDisks(t *testing.T) {
 	w.ok(w.command(command.Type_JOIN, "", &command.Join{Member: &command.Member{Id: "nod_b", Address: "b:1", Key: hash("b"), Commands: 4}}))
 	s := replayed(t, w.log[:back])
 	inherit(t, s, w.s)
-	if disks, err := s.DataDirRecords(); err != nil || len(disks) != 1 || disks[0].Node != "nod_b" {
-		t.Errorf("%+v, %v", disks, err)
-	}
+	disks, err := s.DataDirRecords()
+	require.NoError(t, err)
+	require.Len(t, disks, 1, "disks")
+	assert.Equal(t, "nod_b", disks[0].Node, "disks[0].Node")
 }
 
 func TestInheritListsWhomRetentionDeletedAfterAHold(t *testing.T) {
@@ -294,10 +292,10 @@ func TestInheritListsWhomRetentionDeletedAfterAHold(t *testing.T) {
 		}
 	}
 	report := inherit(t, replayed(t, w.log[:back]), w.s)
-	if got := summary(report); len(got) < 2 || !slices.Equal(got[:2], []string{"held_subject_erased sub_1", "subject_deleted_by_retention sub_1"}) ||
-		!strings.Contains(report[0].Text, "retention") {
-		t.Error(report)
-	}
+	got := summary(report)
+	require.GreaterOrEqual(t, len(got), 2, "length of summary")
+	assert.Equal(t, []string{"held_subject_erased sub_1", "subject_deleted_by_retention sub_1"}, got[:2], "summary")
+	assert.Contains(t, report[0].Text, "retention")
 }
 
 func TestInheritCountsErasuresThatItDoesNotList(t *testing.T) {

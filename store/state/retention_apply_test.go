@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/store/testtier"
@@ -223,13 +226,14 @@ func TestHoldsKeepWhatThereIs(t *testing.T) {
 		}
 	}
 	w.view(func(v *state.View) {
-		if h, err := v.Hold("ten_a", "ses_2"); err != nil || h.Object != "sub_1" || h.By.GetId() != "cli_admin" {
-			t.Errorf("%v, %v", h, err)
-		}
+		h, err := v.Hold("ten_a", "ses_2")
+		require.NoError(t, err)
+		assert.Equal(t, "sub_1", h.Object, "Object")
+		assert.Equal(t, "cli_admin", h.By.GetId(), "GetId")
 		if all, err := v.Holds("ten_a", "", 1); err != nil || len(all) != 1 {
-			t.Errorf("%v, %v", all, err)
+			t.Errorf("first page %v, %v; want one hold", all, err)
 		} else if more, err := v.Holds("ten_a", all[0].Object, 5); err != nil || len(more) != 1 || more[0].Object == all[0].Object {
-			t.Errorf("%v, %v", more, err)
+			t.Errorf("second page %v, %v; want the other hold", more, err)
 		}
 	})
 	w.ok(w.lift("sub_1"))
@@ -303,19 +307,13 @@ func TestAWrongClockDeletesNothing(t *testing.T) {
 	for range 20 {
 		w.ok(w.tick(w.now + int64(time.Hour)))
 	}
-	if s := w.session("ses_1"); len(s.Evidence) != 2 {
-		t.Fatalf("%v", s)
-	}
+	require.Len(t, w.session("ses_1").Evidence, 2, "Evidence")
 	w.now = right
 	w.days(5)
-	if s := w.session("ses_1"); len(s.Evidence) != 2 {
-		t.Errorf("%v", s)
-	}
+	assert.Len(t, w.session("ses_1").Evidence, 2, "Evidence")
 	w.now += 3000 * day
 	w.days(3)
-	if s := w.session("ses_1"); s.State != state.Erased {
-		t.Errorf("%v", s)
-	}
+	assert.Equal(t, state.Erased, w.session("ses_1").State, "State")
 	w.clean()
 }
 
@@ -401,9 +399,9 @@ func TestRetentionAndLists(t *testing.T) {
 	w.ok(w.activated("own", "lst_1"))
 	w.kept(periods(1, 1, 60))
 	w.days(5*366 + 40)
-	if person, list := w.subject("sub_ses_1"), w.subject("sub_lst_1"); person.ErasedNs == 0 || list.ErasedNs != 0 {
-		t.Errorf("%v, %v", person, list)
-	}
+	person, list := w.subject("sub_ses_1"), w.subject("sub_lst_1")
+	assert.NotZero(t, person.ErasedNs, "person.ErasedNs")
+	assert.Zero(t, list.ErasedNs, "list.ErasedNs")
 	w.view(func(v *state.View) {
 		if j, err := v.Judgement("ten_a", "sub_ses_1", "own", "7"); err == nil {
 			t.Errorf("%v is left", j)
@@ -427,8 +425,7 @@ func TestLinkKeepsHoldAndRelationship(t *testing.T) {
 	w.ok(w.with(c, p, "ses_2", "sub_ses_2"))
 	w.days(3)
 	refusedWith(t, w, w.erase("sub_ses_1"), state.OnHold, "ten_a")
-	if u := w.subject("sub_ses_1"); u.Relationship != state.RelationshipActive {
-		t.Errorf("%v", u)
-	}
+	u := w.subject("sub_ses_1")
+	assert.Equal(t, state.RelationshipActive, u.Relationship, "Relationship")
 	w.clean()
 }

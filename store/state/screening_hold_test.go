@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -63,8 +65,6 @@ func TestWithdrawalDropsItsReason(t *testing.T) {
 		}
 		w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", Withdrawn: media(id)}))
 	}
-	if got := w.caseOf("ses_1").Reasons; !slices.Equal(got, []string{"screening.hit"}) {
-		t.Errorf("%v", got)
-	}
+	assert.Equal(t, []string{"screening.hit"}, w.caseOf("ses_1").Reasons, "caseOf.Reasons")
 	w.wantSessions("ses_1", state.InReview, state.InReview)
 }

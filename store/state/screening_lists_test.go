@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -41,42 +43,44 @@ func (w *world) list(name string) (l *command.List) {
 func (w *world) sound() {
 	w.t.Helper()
 	found, err := w.s.Check(context.Background(), nil, nil)
-	if err != nil || len(found) > 0 {
-		w.t.Errorf("%v, %v", found, err)
-	}
+	require.NoError(w.t, err)
+	assert.Empty(w.t, found, "found")
 }
 
 // A version applies once it is activated, and the previous one can be restored.
 func TestListComesIntoForce(t *testing.T) {
 	w := foundedAt(t, 4)
 	a := w.ok(w.imported("ofac-sdn", "lst_1", "", 100, "monday"))
-	if l := w.list("ofac-sdn"); l.Active != nil || l.Waiting.Id != "lst_1" || a.Id != "lst_1" || !slices.Equal(a.Named, []string{"blob_of_lst_1"}) {
-		t.Errorf("%v, %v", l, a)
-	}
+	l := w.list("ofac-sdn")
+	assert.Nil(t, l.Active, "Active")
+	assert.Equal(t, "lst_1", l.Waiting.Id, "Waiting.Id")
+	assert.Equal(t, "lst_1", a.Id, "Id")
+	assert.Equal(t, []string{"blob_of_lst_1"}, a.Named, "Named")
 	w.ok(w.activated("ofac-sdn", "lst_1"))
 	w.ok(w.activated("ofac-sdn", "lst_1")) // again: nothing happens
 	w.refusedWith(w.activated("ofac-sdn", "lst_2"), state.ListChanged)
 
 	// A version that was never activated is replaced.
 	w.ok(w.imported("ofac-sdn", "lst_2", "lst_1", 95, "tuesday"))
-	if a = w.ok(w.imported("ofac-sdn", "lst_3", "lst_1", 96, "tuesday, later")); !slices.Equal(a.Blobs, []string{"blob_of_lst_2"}) {
-		t.Errorf("%v", a)
-	}
+	a = w.ok(w.imported("ofac-sdn", "lst_3", "lst_1", 96, "tuesday, later"))
+	assert.Equal(t, []string{"blob_of_lst_2"}, a.Blobs, "Blobs")
 	w.refusedWith(w.imported("ofac-sdn", "lst_4", "lst_3", 96, "compared with another one"), state.ListChanged)
 	w.ok(w.activated("ofac-sdn", "lst_3"))
 	w.sound()
 	w.ok(w.undone("ofac-sdn", "lst_3"))
-	if l := w.list("ofac-sdn"); l.Active.Id != "lst_1" || l.Before.Id != "lst_3" {
-		t.Errorf("%v", l)
-	}
+	l = w.list("ofac-sdn")
+	assert.Equal(t, "lst_1", l.Active.Id, "Active.Id")
+	assert.Equal(t, "lst_3", l.Before.Id, "Before.Id")
 	w.refusedWith(w.undone("ofac-sdn", "lst_3"), state.ListChanged)
 	w.sound()
 
 	// Importing the same entries again confirms the active version as current.
 	a = w.ok(w.imported("ofac-sdn", "lst_5", "lst_1", 100, "monday"))
-	if l := w.list("ofac-sdn"); a.Id != "lst_1" || l.Waiting != nil || l.Active.CheckedNs != w.now || !slices.Equal(a.Blobs, []string{"blob_of_lst_5"}) {
-		t.Errorf("%v, %v", l, a)
-	}
+	l = w.list("ofac-sdn")
+	assert.Equal(t, "lst_1", a.Id, "Id")
+	assert.Nil(t, l.Waiting, "Waiting")
+	assert.Equal(t, w.now, l.Active.CheckedNs, "Active.CheckedNs")
+	assert.Equal(t, []string{"blob_of_lst_5"}, a.Blobs, "Blobs")
 	w.sound()
 }
 
@@ -122,9 +126,7 @@ func TestRemoveList(t *testing.T) {
 	w.refusedWith(remove(), state.ListInForce)
 	w.refusedWith(w.undone("own", "lst_1"), state.SecondPerson) // no version would be active
 	w.ok(by("cli_other", w.undone("own", "lst_1")))
-	if a := w.ok(remove()); !slices.Equal(a.Blobs, []string{"blob_of_lst_1"}) {
-		t.Errorf("%v", a)
-	}
+	assert.Equal(t, []string{"blob_of_lst_1"}, w.ok(remove()).Blobs, "Blobs")
 	w.sound()
 	w.view(func(v *state.View) {
 		if u, err := v.Subject("ten_a", "sub_lst_1"); !errors.Is(err, state.ErrNotFound) {
@@ -152,9 +154,10 @@ func TestJudgement(t *testing.T) {
 		w.view(func(v *state.View) { j, err = v.Judgement("ten_a", "sub_1", "un", "UTi.001") })
 		return j, err
 	}
-	if j, err := judged(); err != nil || j.By.GetId() != "cli_admin" || j.Same {
-		t.Errorf("%v, %v", j, err)
-	}
+	j, err := judged()
+	require.NoError(t, err)
+	assert.Equal(t, "cli_admin", j.By.GetId(), "GetId")
+	assert.False(t, j.Same, "Same")
 	w.sound()
 	w.ok(w.erase("sub_1"))
 	if _, err := judged(); !errors.Is(err, state.ErrNotFound) {
@@ -175,9 +178,8 @@ func TestBadLists(t *testing.T) {
 		w.log = w.log[:len(w.log)-1]
 		p := payload.(*command.ImportList)
 		change(p)
-		if a := w.do(w.command(command.Type_IMPORT_LIST, "ten_a", p)); a.Refusal != string(state.Malformed) {
-			t.Errorf("%s: %q", name, a.Refusal)
-		}
+		a := w.do(w.command(command.Type_IMPORT_LIST, "ten_a", p))
+		assert.Equal(t, string(state.Malformed), a.Refusal, "%s: Refusal", name)
 	}
 	for i := range state.MaxLists {
 		w.ok(w.imported(fmt.Sprintf("list-%d", i), fmt.Sprintf("lst_%d", i), "", 10, "a"))
@@ -201,9 +203,10 @@ func TestSettingsLeaveListsOut(t *testing.T) {
 	}
 	is := func(when string, applies bool, version, against string) {
 		t.Helper()
-		if l := w.list("debtors"); state.ListApplies(l) != applies || l.Repeat.Version != version || l.Repeat.Against != against {
-			t.Errorf("%s: %v", when, l)
-		}
+		l := w.list("debtors")
+		assert.Equal(t, applies, state.ListApplies(l), "%s: ListApplies: %v", when, l)
+		assert.Equal(t, version, l.Repeat.Version, "%s: Repeat.Version", when)
+		assert.Equal(t, against, l.Repeat.Against, "%s: Repeat.Against", when)
 	}
 	compared := func() {
 		w.ok(w.command(command.Type_REPEAT_SCREENING,

@@ -1,9 +1,11 @@
 package state_test
 
 import (
-	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -32,31 +34,32 @@ func TestScreenedAgain(t *testing.T) {
 	w.ok(w.with(done, p, p.Session, "sub_ses_1"))
 	w.ok(w.imported("un", "lst_1", "", 100, "monday"))
 	w.ok(w.activated("un", "lst_1"))
-	if r := w.repeat(); r.Version != "lst_1" || r.Against != "" || r.FinishedNs != 0 {
-		t.Fatalf("%v", r)
-	}
+	r := w.repeat()
+	require.Equal(t, "lst_1", r.Version, "Version")
+	require.Empty(t, r.Against, "Against")
+	require.Zero(t, r.FinishedNs, "FinishedNs")
 	w.refusedWith(w.repeated(&command.RepeatScreening{Version: "lst_0", After: "ses_1"}), state.ListChanged)
 	w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", After: "ses_1", Compared: 1, Raised: raised("ses_1", "a")}))
 	w.refusedWith(w.repeated(&command.RepeatScreening{Version: "lst_1", After: "ses_0"}), state.ListChanged) // another node was faster
-	if s, c := w.session("ses_1"), w.caseOf("ses_1"); s.State != state.InReview || c.Desk != state.QueueCompliance ||
-		!slices.Contains(c.Reasons, "screening.hit") {
-		t.Errorf("%v, %v", s, c)
-	}
+	s, c := w.session("ses_1"), w.caseOf("ses_1")
+	assert.Equal(t, state.InReview, s.State, "State")
+	assert.Equal(t, state.QueueCompliance, c.Desk, "Desk")
+	assert.Contains(t, c.Reasons, "screening.hit")
 	w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", After: "ses_1", Finished: true, Raised: raised("ses_1", "a")})) // known
-	if r := w.repeat(); r.Raised != 1 || r.Compared != 1 || r.FinishedNs == 0 {
-		t.Errorf("%v", r)
-	}
+	r = w.repeat()
+	assert.EqualValues(t, 1, r.Raised, "Raised")
+	assert.EqualValues(t, 1, r.Compared, "Compared")
+	assert.NotZero(t, r.FinishedNs, "FinishedNs")
 	w.sound()
 
 	w.ok(w.imported("un", "lst_2", "lst_1", 99, "tuesday"))
 	w.ok(w.activated("un", "lst_2"))
-	if r := w.repeat(); r.Against != "lst_1" {
-		t.Errorf("%v", r)
-	}
+	assert.Equal(t, "lst_1", w.repeat().Against, "Against")
 	w.ok(w.repeated(&command.RepeatScreening{Version: "lst_2", Withdrawn: raised("ses_1", "a")}))
-	if s, r := w.session("ses_1"), w.repeat(); s.State != state.Approved || r.Withdrawn != 1 || w.queue(state.QueueCompliance) != "" {
-		t.Errorf("%v, %v", s, r)
-	}
+	s, r = w.session("ses_1"), w.repeat()
+	assert.Equal(t, state.Approved, s.State, "State")
+	assert.EqualValues(t, 1, r.Withdrawn, "Withdrawn")
+	assert.Empty(t, w.queue(state.QueueCompliance), "queue")
 	w.sound()
 
 	// An erased subject leaves nothing behind.
@@ -64,14 +67,12 @@ func TestScreenedAgain(t *testing.T) {
 	w.ok(w.erase("sub_ses_1"))
 	w.sound()
 	w.view(func(v *state.View) {
-		if all, err := v.AllRaisedHits("ten_a", nil, 10); err != nil || len(all) > 0 {
-			t.Errorf("%v, %v", all, err)
-		}
+		all, err := v.AllRaisedHits("ten_a", nil, 10)
+		require.NoError(t, err)
+		assert.Empty(t, all, "AllRaisedHits")
 	})
 	w.ok(w.repeated(&command.RepeatScreening{Version: "lst_2", After: "ses_1", Finished: true, Raised: raised("ses_1", "b")}))
-	if r := w.repeat(); r.Raised != 1 {
-		t.Errorf("%v", r)
-	}
+	assert.EqualValues(t, 1, w.repeat().Raised, "Raised")
 	w.sound()
 }
 
@@ -82,13 +83,12 @@ func TestScreenedAgainInReview(t *testing.T) {
 	w.ok(w.imported("un", "lst_1", "", 100, "monday"))
 	w.ok(w.activated("un", "lst_1"))
 	w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", After: "ses_1", Raised: raised("ses_1", "a")}))
-	if c := w.caseOf("ses_1"); c.Desk != state.QueueCompliance || !slices.Contains(c.Reasons, "screening.hit") || len(c.Reasons) < 2 {
-		t.Errorf("%v", c)
-	}
+	c := w.caseOf("ses_1")
+	assert.Equal(t, state.QueueCompliance, c.Desk, "Desk")
+	assert.Contains(t, c.Reasons, "screening.hit")
+	assert.GreaterOrEqual(t, len(c.Reasons), 2, "length of Reasons")
 	w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", After: "ses_1", Withdrawn: raised("ses_1", "a")}))
-	if s := w.session("ses_1"); s.State != state.InReview {
-		t.Errorf("%v", s)
-	}
+	assert.Equal(t, state.InReview, w.session("ses_1").State, "State")
 	w.sound()
 }
 

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -120,9 +123,8 @@ func TestTriesOfASlot(t *testing.T) {
 				t.Errorf("%s: an event of what did not happen", slot)
 			}
 			s := w.session("ses_1")
-			if len(s.Evidence) != 1 || s.Evidence[0].Tries != uint32(n) {
-				t.Errorf("%s: %v", slot, s.Evidence)
-			}
+			require.Len(t, s.Evidence, 1, "%s: Evidence", slot)
+			assert.Equal(t, uint32(n), s.Evidence[0].Tries, "%s: Evidence[0].Tries", slot)
 			w.view(func(v *state.View) {
 				for k := 1; k <= n; k++ {
 					if name := fmt.Sprintf("%x", hash(fmt.Sprintf("ses_1 %s %d", slot, k))); v.HasBlob(name) != (k == n) {
@@ -158,14 +160,15 @@ func TestASessionExpires(t *testing.T) {
 	}
 	w.ok(w.tick(end))
 	s := w.session("ses_1")
-	if s.State != state.Expired || s.FinishedNs != end || len(s.Evidence) != 2 {
-		t.Errorf("%v", s)
-	}
+	assert.Equal(t, state.Expired, s.State, "State")
+	assert.Equal(t, end, s.FinishedNs, "FinishedNs")
+	assert.Len(t, s.Evidence, 2, "Evidence")
 	w.ok(w.tick(end + int64(time.Minute))) // ses_2, a little later
 	leaf, err := audit.DecodeLeaf(w.leaf("ten_a", w.size("ten_a")-2))
-	if err != nil || leaf.Action != audit.SessionExpire || leaf.Object.ID != "ses_1" || leaf.SubjectRef != "sub_ses_1" {
-		t.Errorf("%+v, %v", leaf, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, audit.SessionExpire, leaf.Action, "leaf.Action")
+	assert.Equal(t, "ses_1", leaf.Object.ID, "leaf.Object.ID")
+	assert.Equal(t, "sub_ses_1", leaf.SubjectRef, "leaf.SubjectRef")
 	w.clean()
 
 	purged := end + int64(state.EvidenceAfterExpiry)
@@ -180,9 +183,9 @@ func TestASessionExpires(t *testing.T) {
 		}
 	})
 	leaf, err = audit.DecodeLeaf(w.leaf("ten_a", w.size("ten_a")-1))
-	if err != nil || leaf.Action != audit.RetentionDelete || leaf.Data["evidence"] != "2" {
-		t.Errorf("%+v, %v", leaf, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, audit.RetentionDelete, leaf.Action, "leaf.Action")
+	assert.Equal(t, "2", leaf.Data["evidence"], "leaf.Data[evidence]")
 	n := w.size("ten_a")
 	w.ok(w.tick(purged + int64(time.Hour))) // ses_2 had none, so nothing is recorded
 	if got := w.size("ten_a"); got != n {
@@ -216,9 +219,9 @@ func TestThreeDeathsFail(t *testing.T) {
 		}
 	}
 	s := w.session("ses_1")
-	if s.State != state.Failed || s.Failure != "worker_lost" || s.FinishedNs == 0 {
-		t.Errorf("%v", s)
-	}
+	assert.Equal(t, state.Failed, s.State, "State")
+	assert.Equal(t, "worker_lost", s.Failure, "Failure")
+	assert.NotZero(t, s.FinishedNs, "FinishedNs")
 	w.clean()
 }
 
@@ -237,9 +240,9 @@ func TestReturnAsksForEvidenceAgain(t *testing.T) {
 	// The same unusable bytes count as another attempt.
 	w.ok(w.with(w.evidence("ses_1", "selfie", 1), &command.AddEvidence{Session: "ses_1", Evidence: &command.Evidence{
 		Id: "evd_again", Slot: "selfie", Blob: "again", Request: s.Evidence[1].Request}}, "ses_1", "sub_ses_1"))
-	if e := w.session("ses_1").Evidence[1]; e.Tries != 2 || e.Refused != "" {
-		t.Errorf("%v", e)
-	}
+	e := w.session("ses_1").Evidence[1]
+	assert.EqualValues(t, 2, e.Tries, "Tries")
+	assert.Empty(t, e.Refused, "Refused")
 	w.clean()
 }
 
@@ -249,14 +252,14 @@ func TestReturnedThriceFails(t *testing.T) {
 		w.ok(w.back("ses_1", n, "selfie"))
 		w.ok(w.evidence("ses_1", "selfie", int(n)+1))
 		w.ok(w.submit("ses_1"))
-		if s := w.session("ses_1"); s.Failure != "" || s.Attempt != n+1 {
-			t.Errorf("%v", s)
-		}
+		s := w.session("ses_1")
+		assert.Empty(t, s.Failure, "Failure")
+		assert.Equal(t, n+1, s.Attempt, "Attempt")
 	}
 	w.ok(w.back("ses_1", 3, "selfie"))
-	if s := w.session("ses_1"); s.State != state.Failed || s.Failure != "blurred" {
-		t.Errorf("%v", s)
-	}
+	s := w.session("ses_1")
+	assert.Equal(t, state.Failed, s.State, "State")
+	assert.Equal(t, "blurred", s.Failure, "Failure")
 	w.clean()
 }
 
@@ -268,9 +271,12 @@ func TestASessionStartsFresh(t *testing.T) {
 			State: state.Approved, Outcome: "approved", Attempt: 5,
 			Evidence: []*command.Evidence{{Id: "evd_x", Slot: "selfie", Blob: "x"}}}}, "ses_1", "sub_1")
 	w.ok(c)
-	if s := w.session("ses_1"); s.State != state.Created || s.Attempt != 0 || s.Outcome != "" || len(s.Evidence) != 0 || s.Revision != uint64(len(w.log)) {
-		t.Errorf("%v", s)
-	}
+	s := w.session("ses_1")
+	assert.Equal(t, state.Created, s.State, "State")
+	assert.Zero(t, s.Attempt, "Attempt")
+	assert.Empty(t, s.Outcome, "Outcome")
+	assert.Empty(t, s.Evidence, "Evidence")
+	assert.Equal(t, uint64(len(w.log)), s.Revision, "Revision")
 	w.clean()
 }
 
@@ -278,27 +284,22 @@ func TestAReferenceFindsItsSubject(t *testing.T) {
 	w := founded(t)
 	w.ok(w.create("ses_1", "sub_1", "customer 7"))
 	w.ok(w.create("ses_2", "sub_2", "customer 7"))
-	if s := w.session("ses_2"); s.Subject != "sub_1" {
-		t.Errorf("%v", s)
-	}
+	assert.Equal(t, "sub_1", w.session("ses_2").Subject, "Subject")
 	w.view(func(v *state.View) {
-		if u, err := v.SubjectByReference("ten_a", hash("customer 7")); err != nil || u.Id != "sub_1" {
-			t.Errorf("%v, %v", u, err)
-		}
+		u, err := v.SubjectByReference("ten_a", hash("customer 7"))
+		require.NoError(t, err)
+		assert.Equal(t, "sub_1", u.Id, "Id")
 		if _, err := v.SubjectByReference("ten_b", hash("customer 7")); err == nil {
 			t.Error("another tenant finds it")
 		}
 		if _, err := v.Subject("ten_a", "sub_2"); err == nil {
 			t.Error("a second subject was made")
 		}
-		if got := v.SubjectSessionIDs("ten_a", "sub_1", 10); len(got) != 2 {
-			t.Errorf("%v", got)
-		}
+		assert.Len(t, v.SubjectSessionIDs("ten_a", "sub_1", 10), 2, "SubjectSessionIDs")
 	})
 	leaf, err := audit.DecodeLeaf(w.leaf("ten_a", w.size("ten_a")-1))
-	if err != nil || leaf.SubjectRef != "sub_1" {
-		t.Errorf("%+v, %v", leaf, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, "sub_1", leaf.SubjectRef, "leaf.SubjectRef")
 	w.clean()
 }
 

@@ -3,6 +3,8 @@ package state_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/state"
 )
 
@@ -14,9 +16,10 @@ func TestMissingBack(t *testing.T) {
 		w.ok(w.submit("ses_1"))
 		w.ok(w.again(1, back))
 		w.ok(w.evidence("ses_1", "selfie", 2))
-		if s := w.session("ses_1"); s.State != state.Collecting || s.BackMissing != "document.back_missing" || s.Failure == "" {
-			t.Fatalf("%v", s)
-		}
+		s := w.session("ses_1")
+		require.Equal(t, state.Collecting, s.State, "State")
+		require.Equal(t, "document.back_missing", s.BackMissing, "BackMissing")
+		require.NotEmpty(t, s.Failure, "Failure")
 		w.refusedWith(w.submit("ses_1"), state.EvidenceMissing)
 		w.ok(w.evidence("ses_1", slot, 2))
 		if s := w.session("ses_1"); s.BackMissing != "" || s.Failure != "" {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
@@ -110,9 +111,8 @@ func TestSessionsAreFound(t *testing.T) {
 	}
 	w.ok(w.erase("sub_ses_7")) // its metadata is gone, the session stays
 	look("after an erasure", "7")
-	if s := w.session("ses_7"); len(s.Metadata)+len(s.Pairs) != 0 {
-		t.Errorf("%v", s)
-	}
+	s := w.session("ses_7")
+	assert.Zero(t, len(s.Metadata)+len(s.Pairs), "length of Metadata + length of Pairs")
 	if got := pages(state.SessionRange{}, with("third 1")); got != "1 4" {
 		t.Errorf("the erased is found: %s", got)
 	}

@@ -3,6 +3,9 @@ package state_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -17,10 +20,13 @@ func TestReassignMakesTheAttemptStale(t *testing.T) {
 		a := w.ok(w.reassign("ses_1", attempt, node))
 		attempt++
 		s := w.session("ses_1")
-		if s.State != state.Submitted || s.Attempt != attempt || s.Node != node || s.Deaths != 0 || s.Revision != a.Index ||
-			a.Id != "ses_1" || a.Log != "ten_a" {
-			t.Fatalf("%v, %v", s, a)
-		}
+		require.Equal(t, state.Submitted, s.State, "State")
+		require.Equal(t, attempt, s.Attempt, "Attempt")
+		require.Equal(t, node, s.Node, "Node")
+		require.Zero(t, s.Deaths, "Deaths")
+		require.Equal(t, a.Index, s.Revision, "Revision")
+		require.Equal(t, "ses_1", a.Id, "Id")
+		require.Equal(t, "ten_a", a.Log, "Log")
 	}
 	for _, c := range []*command.Command{w.complete("ses_1", attempt-1, state.Approved), w.retry("ses_1", attempt-1), w.back("ses_1", attempt-1, "selfie"),
 		w.fail("ses_1", attempt-1), w.reassign("ses_1", attempt-1, "nod_a")} {
@@ -29,14 +35,13 @@ func TestReassignMakesTheAttemptStale(t *testing.T) {
 		}
 	}
 	w.view(func(v *state.View) {
-		if jobs, err := v.Jobs(); err != nil || len(jobs) != 1 || jobs[0].Node != "nod_b" {
-			t.Errorf("%v, %v", jobs, err)
-		}
+		jobs, err := v.Jobs()
+		require.NoError(t, err)
+		require.Len(t, jobs, 1, "jobs")
+		assert.Equal(t, "nod_b", jobs[0].Node, "jobs[0].Node")
 	})
 	w.ok(w.retry("ses_1", attempt)) // crashes are still counted
-	if s := w.session("ses_1"); s.Deaths != 1 {
-		t.Errorf("%v", s)
-	}
+	assert.EqualValues(t, 1, w.session("ses_1").Deaths, "Deaths")
 	w.ok(w.complete("ses_1", attempt+1, state.Approved))
 	if a := w.do(w.reassign("ses_1", attempt+1, "nod_a")); a.Refusal != string(state.StaleAttempt) {
 		t.Errorf("a job that is done: %v", a)

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
@@ -53,17 +55,19 @@ func TestRetakes(t *testing.T) {
 	w.refusedWith(w.again(1, map[string]string{"selfie": "a", "liveness_frame_1": "b"}), state.EvidenceMissing)
 	w.ok(w.again(1, map[string]string{"selfie": "selfie.no_face", "document_front": "document.blurred"}))
 	s := w.session("ses_1")
-	if s.State != state.Collecting || s.Failure != "first" || s.ExpiresNs != w.now+int64(ttl) ||
-		s.Evidence[0].Refused != "document.blurred" || s.Evidence[1].Refused != "selfie.no_face" || s.Evidence[2].Refused != "" {
-		t.Fatalf("%v", s)
-	}
+	require.Equal(t, state.Collecting, s.State, "State")
+	require.Equal(t, "first", s.Failure, "Failure")
+	require.Equal(t, w.now+int64(ttl), s.ExpiresNs, "ExpiresNs")
+	require.Equal(t, "document.blurred", s.Evidence[0].Refused, "Evidence[0].Refused")
+	require.Equal(t, "selfie.no_face", s.Evidence[1].Refused, "Evidence[1].Refused")
+	require.Empty(t, s.Evidence[2].Refused, "Evidence[2].Refused")
 	w.refusedWith(w.submit("ses_1"), state.EvidenceMissing)
 	w.ok(w.evidence("ses_1", "selfie", 2))
 	w.refusedWith(w.submit("ses_1"), state.EvidenceMissing) // one of two
 	w.ok(w.evidence("ses_1", "document_front", 2))
-	if s := w.session("ses_1"); s.Failure != "" || s.Evidence[2].Tries != 1 {
-		t.Errorf("%v", s)
-	}
+	s = w.session("ses_1")
+	assert.Empty(t, s.Failure, "Failure")
+	assert.EqualValues(t, 1, s.Evidence[2].Tries, "Evidence[2].Tries")
 	w.ok(w.submit("ses_1"))
 	w.refusedWith(w.again(1, map[string]string{"selfie": "late"}), state.StaleAttempt)
 	w.ok(w.complete("ses_1", 2, state.Approved))
@@ -78,9 +82,9 @@ func TestRefusedOnArrival(t *testing.T) {
 	if a := w.ok(w.refused("selfie", 2, "selfie.no_face")); a.Id != first.Id {
 		t.Errorf("answer %v, want %s", a, first.Id)
 	}
-	if e := w.session("ses_1").Evidence[1]; e.Refused != "selfie.no_face" || e.Tries != 2 {
-		t.Errorf("%v", e)
-	}
+	e := w.session("ses_1").Evidence[1]
+	assert.Equal(t, "selfie.no_face", e.Refused, "Refused")
+	assert.EqualValues(t, 2, e.Tries, "Tries")
 	w.refusedWith(w.submit("ses_1"), state.EvidenceMissing)
 	w.ok(w.refused("selfie", 3, "selfie.no_face"))
 	if e := w.session("ses_1").Evidence[1]; e.Refused != "" || e.Tries != 3 {
@@ -97,9 +101,9 @@ func TestWithoutRetakes(t *testing.T) {
 	old.collected("ses_1")
 	for name, w := range map[string]*world{"of an earlier client": old, "of an earlier version": retaking(t, 3)} {
 		w.ok(w.refused("selfie", 2, "selfie.no_face"))
-		if e := w.session("ses_1").Evidence[1]; e.Refused != "" || e.OnArrival {
-			t.Errorf("%s: %v", name, e)
-		}
+		e := w.session("ses_1").Evidence[1]
+		assert.Empty(t, e.Refused, "%s: Refused", name)
+		assert.False(t, e.OnArrival, "%s: OnArrival", name)
 		w.ok(w.submit("ses_1"))
 	}
 }

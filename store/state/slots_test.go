@@ -3,6 +3,9 @@ package state_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/state"
 )
 
@@ -17,8 +20,9 @@ func TestChipSlot(t *testing.T) {
 	w.refusedWith(w.again(1, map[string]string{state.SlotChip: "retake"}), state.EvidenceMissing)
 	w.ok(w.again(1, map[string]string{state.SlotSelfie: "retake"}))
 	s := w.session("ses_1")
-	if e := state.EvidenceIn(s, state.SlotChip); e == nil || e.Refused != "" || len(state.Pictures(s.Evidence)) != 2 {
-		t.Errorf("%v", s)
-	}
+	e := state.EvidenceIn(s, state.SlotChip)
+	require.NotNil(t, e, "EvidenceIn")
+	assert.Empty(t, e.Refused, "Refused")
+	assert.Len(t, state.Pictures(s.Evidence), 2, "Pictures")
 	w.clean()
 }

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -35,9 +38,10 @@ func TestStandbyRecords(t *testing.T) {
 	w.ok(note("nod_s", 1))
 	w.ok(note("nod_s", 0)) // a late report takes nothing back
 	w.ok(remove("nod_s", false))
-	if all := standbys(); len(all) != 1 || all[0].WipedUntil != 1 || all[0].RemovedNs == 0 {
-		t.Fatal(all)
-	}
+	all := standbys()
+	require.Len(t, all, 1, "standbys")
+	require.EqualValues(t, 1, all[0].WipedUntil, "standbys[0].WipedUntil")
+	require.NotZero(t, all[0].RemovedNs, "standbys[0].RemovedNs")
 	for i := range state.MaxStandbys { // the last takes the place of the removed one
 		w.ok(note(fmt.Sprint("nod_", i), 0))
 	}
@@ -45,13 +49,12 @@ func TestStandbyRecords(t *testing.T) {
 		"one too many": note("nod_t", 0), "wiped in the future": note("nod_0", 1<<40), "unknown": remove("nod_s", false),
 		"an empty fence": w.command(command.Type_FENCE, "", &command.Fence{Epoch: 2}),
 	} {
-		if a := w.do(c); a.Refusal != string(state.Malformed) {
-			t.Errorf("%s: %v", name, a)
-		}
+		a := w.do(c)
+		assert.Equal(t, string(state.Malformed), a.Refusal, "%s: Refusal", name)
 	}
 	w.ok(remove("nod_0", true))
 	w.ok(remove("nod_0", true))
-	if all := standbys(); len(all) != state.MaxStandbys-1 || all[0].Id != "nod_1" {
-		t.Error(all)
-	}
+	all = standbys()
+	require.Len(t, all, state.MaxStandbys-1, "standbys")
+	assert.Equal(t, "nod_1", all[0].Id, "standbys[0].Id")
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 	"google.golang.org/protobuf/proto"
 
@@ -54,17 +56,15 @@ func TestABrokenPromiseStopsTheState(t *testing.T) {
 			good := w.entry(w.command(command.Type_RECORD, "ten_a", nil))
 			bad := state.Entry{Index: good.Index + 1, Term: 9, Data: c.data(w)}
 			next := state.Entry{Index: good.Index + 2, Term: 9, Data: good.Data}
-			if a, err := w.s.Apply([]state.Entry{good, bad, next}); !errors.Is(err, c.want) || a != nil {
-				t.Fatalf("%v, %v", a, err)
-			}
+			a, err := w.s.Apply([]state.Entry{good, bad, next})
+			require.ErrorIs(t, err, c.want)
+			require.Nil(t, a, "Apply")
 			// From here on, every call returns the error.
 			_, applyErr := w.s.Apply([]state.Entry{next})
 			_, checkErr := w.s.Check(context.Background(), nil, nil)
 			for call, err := range map[string]error{"apply": applyErr, "commit": w.s.Commit(), "check": checkErr,
 				"view": w.s.View(func(*state.View) error { t.Error("it was read"); return nil })} {
-				if !errors.Is(err, c.want) {
-					t.Errorf("%s: %v", call, err)
-				}
+				assert.ErrorIs(t, err, c.want, call)
 			}
 			_ = w.s.Close() // returns the error and releases the file
 			s, err := state.Open(w.path, false)
@@ -85,9 +85,8 @@ func TestABrokenPromiseStopsTheState(t *testing.T) {
 
 func TestBeforeItIsFounded(t *testing.T) {
 	w := empty(t)
-	if _, err := w.s.Apply([]state.Entry{w.entry(w.command(command.Type_RECORD, "", nil))}); !errors.Is(err, state.ErrUnusable) {
-		t.Errorf("%v", err)
-	}
+	_, err := w.s.Apply([]state.Entry{w.entry(w.command(command.Type_RECORD, "", nil))})
+	assert.ErrorIs(t, err, state.ErrUnusable)
 }
 
 func TestClosed(t *testing.T) {
@@ -96,9 +95,7 @@ func TestClosed(t *testing.T) {
 	must(t, w.s.Close())
 	_, err := w.s.Apply([]state.Entry{w.entry(w.command(command.Type_RECORD, "ten_a", nil))})
 	for call, err := range map[string]error{"apply": err, "commit": w.s.Commit(), "view": w.s.View(func(*state.View) error { return nil })} {
-		if !errors.Is(err, state.ErrClosed) {
-			t.Errorf("%s: %v", call, err)
-		}
+		assert.ErrorIs(t, err, state.ErrClosed, call)
 	}
 	if size, free := w.s.Size(); size != 0 || free != 0 {
 		t.Errorf("size %d, %d", size, free)
@@ -123,9 +120,7 @@ func TestViewSeesWhatIsNotCommitted(t *testing.T) {
 		t.Errorf("size %d, %d", size, free)
 	}
 	boom := errors.New("boom")
-	if err := w.s.View(func(*state.View) error { return boom }); !errors.Is(err, boom) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, w.s.View(func(*state.View) error { return boom }), boom)
 	w.ok(w.evidence("ses_1", "selfie", 1)) // an error of a reader stops nothing
 }
 
@@ -192,18 +187,16 @@ func TestPages(t *testing.T) {
 			}
 			after = page[len(page)-1].Id
 		}
-		if ids != "3:0123:3451:6" {
-			t.Error(ids)
-		}
+		assert.Equal(t, "3:0123:3451:6", ids, "ids")
 		if other, err := v.Sessions("ten_b", "", 10); err != nil || len(other) != 0 {
 			t.Errorf("another tenant's: %v, %v", other, err)
 		}
-		if all, err := v.Clients("ten_a", "", 10); err != nil || len(all) != 1 {
-			t.Errorf("%v, %v", all, err)
-		}
-		if all, err := v.Tenants(); err != nil || len(all) != 2 {
-			t.Errorf("%v, %v", all, err)
-		}
+		all, err := v.Clients("ten_a", "", 10)
+		require.NoError(t, err)
+		assert.Len(t, all, 1, "Clients")
+		tenants, err := v.Tenants()
+		require.NoError(t, err)
+		assert.Len(t, tenants, 2, "Tenants")
 	})
 }
 
@@ -242,9 +235,8 @@ func TestOpenRefuses(t *testing.T) {
 		do(w.path)
 		b, err := os.ReadFile(w.path)
 		must(t, err)
-		if s, err := state.Open(w.path, true); !errors.Is(err, state.ErrUnusable) {
-			t.Errorf("%s: %v, %v", name, s, err)
-		}
+		s, err := state.Open(w.path, true)
+		assert.ErrorIs(t, err, state.ErrUnusable, "%s: %v", name, s)
 		if after, err := os.ReadFile(w.path); err != nil || string(after) != string(b) {
 			t.Errorf("%s: the file was changed", name)
 		}

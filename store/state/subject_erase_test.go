@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -58,9 +61,9 @@ func TestEraseLeavesNothingOfThePerson(t *testing.T) {
 	}
 	w.view(func(v *state.View) {
 		u, err := v.Subject("ten_a", "sub_1")
-		if err != nil || u.ErasedNs == 0 || len(u.Key)+len(u.Reference)+len(u.Sealed) != 0 {
-			t.Errorf("%v, %v", u, err)
-		}
+		require.NoError(t, err)
+		assert.NotZero(t, u.ErasedNs, "ErasedNs")
+		assert.Zero(t, len(u.Key)+len(u.Reference)+len(u.Sealed), "length of Key + length of Reference + length of Sealed")
 		if _, err := v.SubjectByReference("ten_a", hash("customer 7")); !errors.Is(err, state.ErrNotFound) {
 			t.Errorf("the reference: %v", err)
 		}
@@ -78,9 +81,8 @@ func TestEraseLeavesNothingOfThePerson(t *testing.T) {
 	// The worker that was running it is too late.
 	for _, c := range []*command.Command{w.complete("ses_working", 1, state.Approved), w.complete("ses_working", 2, state.Approved),
 		w.fail("ses_working", 1), w.retry("ses_working", 1)} {
-		if a := w.do(c); a.Refusal != string(state.StaleAttempt) {
-			t.Errorf("%v: %v", c.Type, a)
-		}
+		a := w.do(c)
+		assert.Equal(t, string(state.StaleAttempt), a.Refusal, "%v: Refusal", c.Type)
 	}
 	// A late access to an erased person leaves its leaf, and no opening.
 	c = w.command(command.Type_RECORD, "ten_a", nil)
@@ -91,9 +93,7 @@ func TestEraseLeavesNothingOfThePerson(t *testing.T) {
 	}
 	// The reference is free for somebody new.
 	w.ok(w.create("ses_new", "sub_2", "customer 7"))
-	if s := w.session("ses_new"); s.Subject != "sub_2" {
-		t.Errorf("%v", s)
-	}
+	assert.Equal(t, "sub_2", w.session("ses_new").Subject, "Subject")
 	w.ok(w.tick(w.now + int64(3*ttl)))
 	w.clean()
 	verifyLogs(t, w.s)

@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -160,7 +161,5 @@ func TestErasureNamesTheLinkedSubjects(t *testing.T) {
 	}
 	at := w.size("ten_a")
 	w.ok(w.erase("sub_ses_1"))
-	if leaf := string(w.leaf("ten_a", at)); !strings.Contains(leaf, `"linked_subjects":"sub_ses_0 sub_ses_2"`) {
-		t.Errorf("%s", leaf)
-	}
+	assert.Contains(t, string(w.leaf("ten_a", at)), `"linked_subjects":"sub_ses_0 sub_ses_2"`)
 }

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
@@ -66,18 +68,16 @@ func (w *world) importTenant(x *exported) {
 	w.t.Helper()
 	g, err := x.stage(w.t, "clu_b")
 	must(w.t, err)
-	if refusal := w.importRows(g); refusal != "" {
-		w.t.Fatal(refusal)
-	}
+	require.Empty(w.t, w.importRows(g), "refusal")
 	w.ok(w.command(command.Type_FINISH_IMPORT, "", g.Finish(w.unfinished(), []byte("wrapped"))))
 	w.wantConsistent()
 }
 
 func (w *world) wantConsistent() {
 	w.t.Helper()
-	if findings, err := w.s.Check(context.Background(), nil, nil); err != nil || len(findings) > 0 {
-		w.t.Fatal(findings, err)
-	}
+	findings, err := w.s.Check(context.Background(), nil, nil)
+	require.NoError(w.t, err)
+	require.Empty(w.t, findings, "findings")
 }
 
 // change edits the first row of a table.
@@ -133,9 +133,7 @@ func TestUnfinishedImport(t *testing.T) {
 	must(t, err)
 	w.ok(w.beginImport("another file")) // it has no rows yet, so any file may take over
 	stale := w.unfinished()
-	if refusal := w.importRows(g); refusal != "" {
-		t.Fatal(refusal)
-	}
+	require.Empty(t, w.importRows(g), "refusal")
 	w.view(func(v *state.View) {
 		_, noClient := v.ClientByKey(sha256.Sum256([]byte("key of ten_acli_admin")))
 		_, noOwner := v.BlobOwner(slices.Collect(maps.Keys(v.Rows("blobs")))[0])
@@ -306,9 +304,9 @@ func TestRestoreToBeforeTheEndOfAnImport(t *testing.T) {
 			}
 			return errors.Join(err1, err2)
 		}))
-		if findings, err := then.Check(t.Context(), nil, nil); err != nil || len(findings) > 0 {
-			t.Error(findings, err)
-		}
+		findings, err := then.Check(t.Context(), nil, nil)
+		require.NoError(t, err)
+		assert.Empty(t, findings, "findings")
 	}
 }
 
@@ -347,9 +345,9 @@ func TestStagingRefusesBadRows(t *testing.T) {
 	} {
 		x := from.export()
 		spoil(x)
-		if _, err := x.stage(t, "clu_b"); !errors.Is(err, state.ErrNotImportable) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", want, err)
-		}
+		_, err := x.stage(t, "clu_b")
+		assert.ErrorIs(t, err, state.ErrNotImportable, want)
+		assert.ErrorContains(t, err, want)
 	}
 }
 
@@ -396,9 +394,9 @@ func TestImportedLogIsSealed(t *testing.T) {
 	}
 	w.reopen()
 	w.wantConsistent()
-	if leaf, err := w.s.Log(log).Leaf(7); err != nil || !bytes.Equal(leaf, x.leaves[0][7]) {
-		t.Errorf("%s, %v", leaf, err)
-	}
+	leaf, err := w.s.Log(log).Leaf(7)
+	require.NoError(t, err, "%s", leaf)
+	assert.Equal(t, x.leaves[0][7], leaf, "leaf")
 }
 
 // Whatever a file puts into a row, it is refused, or the tenant is consistent and lives through ten years without a fault.

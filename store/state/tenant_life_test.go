@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/command"
@@ -129,9 +131,9 @@ func TestTenantRequestNeedsTwoAdministrators(t *testing.T) {
 	w.view(func(v *state.View) {
 		row, _ := v.Tenant("ten_a")
 		open, err := v.TenantRequests(row, w.now)
-		if err != nil || len(open) != 1 || open[0].ApprovedBy.GetId() != "cli_two" {
-			t.Errorf("%v, %v", open, err)
-		}
+		require.NoError(t, err)
+		require.Len(t, open, 1, "open")
+		assert.Equal(t, "cli_two", open[0].ApprovedBy.GetId(), "GetId")
 		if open, _ = v.TenantRequests(row, w.now+int64(state.ExportApprovalTTL)); len(open) > 0 {
 			t.Errorf("the approval does not expire: %v", open)
 		}
@@ -155,9 +157,11 @@ func TestHoldsAndRetentionBlockDeletion(t *testing.T) {
 	w.refusedWith(w.requestDeletion(), state.UnderRetention)
 	w.view(func(v *state.View) {
 		var b state.DeletionBlockers
-		if next, err := v.CountDeletionBlockers(tenant("ten_a"), "", &b); next != "" || err != nil || b.People != 1 || b.RetainedNs < w.now+4*365*day {
-			t.Errorf("%+v, %q, %v", b, next, err)
-		}
+		next, err := v.CountDeletionBlockers(tenant("ten_a"), "", &b)
+		assert.Empty(t, next, "next")
+		require.NoError(t, err)
+		assert.Equal(t, 1, b.People, "People")
+		assert.GreaterOrEqual(t, b.RetainedNs, w.now+4*365*day, "RetainedNs")
 	})
 	w.ok(w.erase("sub_ses_1"))
 	w.ok(w.requestDeletion())

@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -60,18 +63,15 @@ func TestTestsAwaitAPerson(t *testing.T) {
 		w.simulated(session, selfie)
 	}
 	w.clean()
-	if got := w.awaited(); got != idsOf([]*command.Session{{Id: "ses_1"}, {Id: "ses_3"}, {Id: "ses_4"}}) {
-		t.Errorf("%q", got)
-	}
-	if one, three := state.SimulatedOutcome(w.session("ses_1")), state.SimulatedOutcome(w.session("ses_3")); one != state.Approved || three != state.Rejected {
-		t.Errorf("%s, %s", one, three)
-	}
+	got := w.awaited()
+	assert.Equal(t, idsOf([]*command.Session{{Id: "ses_1"}, {Id: "ses_3"}, {Id: "ses_4"}}), got, "awaited")
+	one, three := state.SimulatedOutcome(w.session("ses_1")), state.SimulatedOutcome(w.session("ses_3"))
+	assert.Equal(t, state.Approved, one, "one")
+	assert.Equal(t, state.Rejected, three, "three")
 	w.ok(w.settle("ses_1", state.Approved))
 	w.ok(w.settle("ses_3", state.Approved)) // a different decision by somebody else
 	w.ok(w.erase("sub_ses_4"))
-	if got := w.awaited(); got != "" {
-		t.Errorf("%q", got)
-	}
+	assert.Empty(t, w.awaited(), "awaited")
 	w.clean()
 }
 
@@ -81,15 +81,11 @@ func TestEventsSayThatTheyAreOfATest(t *testing.T) {
 	w.do(w.settle("ses_9", state.Approved)) // refused
 	w.ok(w.tick(w.now + int64(time.Hour)))
 	for seq := range w.size("ten_a") {
-		if leaf := string(w.leaf("ten_a", seq)); !strings.Contains(leaf, `"test":true`) {
-			t.Errorf("%s", leaf)
-		}
+		assert.Contains(t, string(w.leaf("ten_a", seq)), `"test":true`)
 	}
 	for _, log := range []string{"system", "ten_b"} {
 		for seq := range w.size(log) {
-			if leaf := string(w.leaf(log, seq)); strings.Contains(leaf, `"test"`) {
-				t.Errorf("%s", leaf)
-			}
+			assert.NotContains(t, string(w.leaf(log, seq)), `"test"`)
 		}
 	}
 }
@@ -161,21 +157,18 @@ func TestNothingIsLeftOfALoadTest(t *testing.T) {
 	if deleted != 9 {
 		t.Errorf("%d events tell of it", deleted)
 	}
-	if got := w.session("ses_9"); got.Subject != "sub_ses_5" {
-		t.Errorf("%v", got)
-	}
+	assert.Equal(t, "sub_ses_5", w.session("ses_9").Subject, "Subject")
 	w.pass()
 	w.ok(w.tick(w.now + int64(24*time.Hour)))
 	w.pass()
 	// Only the fact that a blocklist entry was removed remains, not whose it was.
-	if left := w.left(t); len(left) != 1 || !strings.HasPrefix(left[0], "subjects: ") || strings.Count(left[0], "\n") != 1 ||
-		!strings.Contains(left[0], "sub_blk_2") {
-		t.Errorf("%q", left)
-	}
+	left := w.left(t)
+	require.Len(t, left, 1, "left")
+	assert.Regexp(t, `^subjects: `, left[0])
+	assert.Equal(t, 1, strings.Count(left[0], "\n"), "count of \\n")
+	assert.Contains(t, left[0], "sub_blk_2")
 	w.ok(w.tick(w.now + int64(8*24*time.Hour))) // by now every gallery has seen the removals
-	if got := rows(t, w)["removals"]; got != "" {
-		t.Errorf("%s", got)
-	}
+	assert.Empty(t, rows(t, w)["removals"], "rows[removals]")
 	w.clean()
 }
 
@@ -228,7 +221,7 @@ func TestALoadTestIsAFunctionOfTheLog(t *testing.T) {
 	if got, want := markOf(t, again.s), markOf(t, w.s); got != want {
 		t.Errorf("state %x, want %x", got.hash, want.hash)
 	}
-	if findings, err := again.s.Check(context.Background(), nil, nil); err != nil || len(findings) > 0 {
-		t.Errorf("%v, %v", findings, err)
-	}
+	findings, err := again.s.Check(context.Background(), nil, nil)
+	require.NoError(t, err)
+	assert.Empty(t, findings, "findings")
 }

@@ -4,10 +4,11 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/command"
@@ -69,9 +70,9 @@ func TestLoginsEnd(t *testing.T) {
 	if w.login("usr_1", 2) != nil {
 		t.Error("it lasts for longer than a day's work")
 	}
-	if leaf := string(w.leaf("ten_a", before)); !strings.Contains(leaf, "auth.signout") || !strings.Contains(leaf, "usr_1") {
-		t.Errorf("%s", leaf)
-	}
+	leaf := string(w.leaf("ten_a", before))
+	assert.Contains(t, leaf, "auth.signout")
+	assert.Contains(t, leaf, "usr_1")
 	w.ok(w.seen("usr_1", 2)) // too late, so no effect
 	if w.login("usr_1", 2) != nil {
 		t.Error("what has ended is back")
@@ -146,9 +147,9 @@ func TestRefusedUsers(t *testing.T) {
 	w.ok(w.save("usr_1", named("bert", ""))) // the old name is free
 	w.ok(w.save("usr_3", named("anna", "")))
 	w.view(func(v *state.View) {
-		if u, err := v.UserByName("ten_a", hash("bert")); err != nil || u.Id != "usr_1" {
-			t.Errorf("%v, %v", u, err)
-		}
+		u, err := v.UserByName("ten_a", hash("bert"))
+		require.NoError(t, err)
+		assert.Equal(t, "usr_1", u.Id, "Id")
 		if u, err := v.UserByName("ten_b", hash("bert")); err == nil {
 			t.Errorf("another tenant finds %v", u)
 		}
@@ -159,9 +160,8 @@ func TestRefusedUsers(t *testing.T) {
 // Nobody can sign in before all members support users.
 func TestNoUserBeforeItsVersion(t *testing.T) {
 	w := foundedAt(t, 3)
-	if a := w.do(w.logIn("usr_1", 1)); a.Refusal != string(state.VersionUnsupported) {
-		t.Errorf("%v", a)
-	}
+	a := w.do(w.logIn("usr_1", 1))
+	assert.Equal(t, string(state.VersionUnsupported), a.Refusal, "Refusal")
 	w.ok(w.finalise(4))
 	w.ok(w.logIn("usr_1", 1))
 }
@@ -218,9 +218,7 @@ func TestCheckKnowsUsers(t *testing.T) {
 			w.clean()
 			must(t, w.s.Close())
 			alter(t, w.path, func(tx *bolt.Tx) { c.do(t, tx) })
-			if found := checked(t, w, nil); !strings.Contains(fmt.Sprint(found), c.what) {
-				t.Errorf("%v", found)
-			}
+			assert.Contains(t, fmt.Sprint(checked(t, w, nil)), c.what)
 		})
 	}
 }
@@ -296,7 +294,7 @@ func TestLoginsAreAFunctionOfTheLog(t *testing.T) {
 	if got, want := markOf(t, again.s), markOf(t, w.s); got != want {
 		t.Errorf("state %x, want %x", got.hash, want.hash)
 	}
-	if findings, err := again.s.Check(context.Background(), nil, nil); err != nil || len(findings) > 0 {
-		t.Errorf("%v, %v", findings, err)
-	}
+	findings, err := again.s.Check(context.Background(), nil, nil)
+	require.NoError(t, err)
+	assert.Empty(t, findings, "findings")
 }

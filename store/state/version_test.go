@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/store/audit"
@@ -53,9 +54,9 @@ func TestCommandsOfTheNextVersion(t *testing.T) {
 	for _, c := range next() {
 		w.ok(c)
 	}
-	if a := w.do(w.finalise(1)); a.Refusal != string(state.VersionUnsupported) { // it never goes back
-		t.Errorf("%v", a)
-	}
+	// it never goes back
+	a := w.do(w.finalise(1))
+	assert.Equal(t, string(state.VersionUnsupported), a.Refusal, "Refusal")
 	w.clean()
 }
 
@@ -107,9 +108,8 @@ func TestFinaliseAsksTheMembers(t *testing.T) {
 	w := clustered(t)
 	unsupported := func(what string) {
 		t.Helper()
-		if a := w.do(w.finalise(tomorrow)); a.Refusal != string(state.VersionUnsupported) {
-			t.Errorf("%s: %v", what, a)
-		}
+		a := w.do(w.finalise(tomorrow))
+		assert.Equal(t, string(state.VersionUnsupported), a.Refusal, "%s: Refusal", what)
 	}
 	knows := func(node string) *command.Command {
 		return w.change(&command.ChangeMember{Node: node, Commands: &tomorrow})
@@ -128,9 +128,8 @@ func TestFinaliseAsksTheMembers(t *testing.T) {
 func TestAFoundingOfAVersionThatIsNotKnown(t *testing.T) {
 	w := empty(t)
 	c := w.command(command.Type_FOUND, "", &command.Found{Cluster: "clu_a", Node: "nod_a", SetupCode: hash("code"), Version: command.Version + 1})
-	if _, err := w.s.Apply([]state.Entry{w.entry(c)}); !errors.Is(err, command.ErrUnknown) {
-		t.Errorf("%v", err)
-	}
+	_, err := w.s.Apply([]state.Entry{w.entry(c)})
+	assert.ErrorIs(t, err, command.ErrUnknown)
 }
 
 func TestActiveVersionFollowsTheState(t *testing.T) {

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/command"
@@ -72,12 +74,8 @@ func TestNoticesOfASession(t *testing.T) {
 	w.ok(w.erase("sub_ses_1"))
 	want := []string{"0 session.returned ses_1 collecting", "1 session.decided ses_1 review", "2 session.decided ses_1 approved",
 		"3 session.failed ses_2 failed", "4 session.expired ses_3 expired", "5 session.erased ses_1 erased"}
-	if got := w.waiting("whk_1"); !slices.Equal(got, want) {
-		t.Errorf("%q", got)
-	}
-	if got := w.waiting("whk_2"); !slices.Equal(got, []string{"0 session.failed ses_2 failed", "1 session.erased ses_1 erased"}) {
-		t.Errorf("%q", got)
-	}
+	assert.Equal(t, want, w.waiting("whk_1"), "waiting")
+	assert.Equal(t, []string{"0 session.failed ses_2 failed", "1 session.erased ses_1 erased"}, w.waiting("whk_2"), "waiting")
 	w.view(func(v *state.View) {
 		one, err := v.WebhookEvent("ten_a", "whk_1", 5)
 		must(t, err)
@@ -93,9 +91,8 @@ func TestNoticesOfASession(t *testing.T) {
 // Before their version is active, webhooks are refused and the state is unchanged.
 func TestNoWebhookBeforeItsVersion(t *testing.T) {
 	w := foundedAt(t, 3)
-	if a := w.do(w.addWebhook("whk_1")); a.Refusal != string(state.VersionUnsupported) {
-		t.Errorf("%v", a)
-	}
+	a := w.do(w.addWebhook("whk_1"))
+	assert.Equal(t, string(state.VersionUnsupported), a.Refusal, "Refusal")
 	w.ok(w.finalise(4))
 	w.ok(w.addWebhook("whk_1"))
 }
@@ -115,26 +112,21 @@ func TestGivenUpAndSentAgain(t *testing.T) {
 		t.Error("a delivery left an event")
 	}
 	w.ok(w.settleNotices("whk_1", "timeout", 1, 2, 7))
-	if leaf := string(w.leaf("ten_a", before)); !strings.Contains(leaf, "webhook.fail") || !strings.Contains(leaf, `"notifications":"2"`) {
-		t.Errorf("%s", leaf)
-	}
+	leaf := string(w.leaf("ten_a", before))
+	assert.Contains(t, leaf, "webhook.fail")
+	assert.Contains(t, leaf, `"notifications":"2"`)
 	var rows []state.QueuedWebhookEvent
 	w.view(func(v *state.View) { rows, _ = v.AbandonedEvents("ten_a", "whk_1", 10) })
 	if len(rows) != 2 || rows[0].Failure != "timeout" || rows[0].GivenUpNs == 0 || len(w.waiting("whk_1")) != 0 {
 		t.Fatalf("given up: %v", rows)
 	}
-	if a := w.do(w.resend("whk_1", rows[1].Id, "msg_unknown")); a.Refusal != string(state.NoNotice) {
-		t.Errorf("%v", a)
-	}
+	a := w.do(w.resend("whk_1", rows[1].Id, "msg_unknown"))
+	assert.Equal(t, string(state.NoNotice), a.Refusal, "Refusal")
 	w.ok(w.resend("whk_1", rows[1].Id))
 	w.ok(w.resend("whk_1"))
-	if got := w.waiting("whk_1"); !slices.Equal(got, []string{"3 session.failed ses_2 failed", "4 session.failed ses_1 failed"}) {
-		t.Errorf("%q", got)
-	}
+	assert.Equal(t, []string{"3 session.failed ses_2 failed", "4 session.failed ses_1 failed"}, w.waiting("whk_1"), "waiting")
 	w.ok(w.resend("whk_1")) // there is nothing
-	if leaf := string(w.leaf("ten_a", w.size("ten_a")-1)); !strings.Contains(leaf, `"notifications":"0"`) {
-		t.Errorf("%s", leaf)
-	}
+	assert.Contains(t, string(w.leaf("ten_a", w.size("ten_a")-1)), `"notifications":"0"`)
 	w.clean()
 }
 
@@ -156,9 +148,10 @@ func TestOutboxIsBounded(t *testing.T) {
 	log = append(log, w.erased("sub_one", sessions)...)
 	_, err := w.s.Apply(log)
 	must(t, err)
-	if b := w.backlog("whk_1"); b.Waiting != state.MaxWebhookEvents || b.GivenUp != 0 || b.Dropped != more {
-		t.Errorf("%v", b)
-	}
+	b := w.backlog("whk_1")
+	assert.EqualValues(t, state.MaxWebhookEvents, b.Waiting, "Waiting")
+	assert.Zero(t, b.GivenUp, "GivenUp")
+	assert.EqualValues(t, more, b.Dropped, "Dropped")
 	if first := w.waiting("whk_1")[0]; !strings.HasPrefix(first, "30 ") { // 5, 6 and 7 were dropped first, as they had been abandoned
 		t.Errorf("the oldest is %s", first)
 	}
@@ -229,9 +222,7 @@ func TestSentAgainInSteps(t *testing.T) {
 	w.pass() // the backfill for a new version
 	before := w.size("ten_a")
 	w.ok(w.resend("whk_1"))
-	if leaf := string(w.leaf("ten_a", before)); !strings.Contains(leaf, `"notifications":"2500"`) {
-		t.Errorf("%s", leaf)
-	}
+	assert.Contains(t, string(w.leaf("ten_a", before)), `"notifications":"2500"`)
 	waits(sessions, 0)
 	if n := len(w.waiting("whk_1")); n != entry {
 		t.Errorf("one entry has moved %d", n)
@@ -279,9 +270,8 @@ func TestCheckKnowsWebhooks(t *testing.T) {
 			must(t, w.s.Close())
 			alter(t, w.path, func(tx *bolt.Tx) { c.do(t, tx) })
 			findings := checked(t, w, nil)
-			if !slices.ContainsFunc(findings, func(f state.Finding) bool { return f.Kind == "webhook" && strings.Contains(f.What, c.what) }) {
-				t.Errorf("%v", findings)
-			}
+			assert.True(t, slices.ContainsFunc(findings, func(f state.Finding) bool { return f.Kind == "webhook" && strings.Contains(f.What, c.what) }),
+				"want a match in findings: %v", findings)
 		})
 	}
 }
@@ -311,9 +301,10 @@ func TestRefusedWebhooks(t *testing.T) {
 	refused(change(&command.ChangeWebhook{Webhook: "whk_0", Secret: []byte("third")}), state.TwoSecrets)
 	w.ok(change(&command.ChangeWebhook{Webhook: "whk_0", Drop: true}))
 	w.view(func(v *state.View) {
-		if row, err := v.Webhook("ten_a", "whk_0"); err != nil || len(row.Secrets) != 1 || string(row.Secrets[0].Sealed) != "second" {
-			t.Errorf("%v, %v", row, err)
-		}
+		row, err := v.Webhook("ten_a", "whk_0")
+		require.NoError(t, err)
+		require.Len(t, row.Secrets, 1, "row.Secrets")
+		assert.Equal(t, "second", string(row.Secrets[0].Sealed), "row.Secrets[0].Sealed")
 	})
 	for i := 1; i < state.MaxWebhooks; i++ {
 		w.ok(w.addWebhook(fmt.Sprint("whk_", i)))
@@ -375,9 +366,9 @@ func TestOutboxIsAFunctionOfTheLog(t *testing.T) {
 	if got, want := markOf(t, again.s), markOf(t, w.s); got != want {
 		t.Errorf("state %x, want %x", got.hash, want.hash)
 	}
-	if findings, err := again.s.Check(context.Background(), nil, nil); err != nil || len(findings) > 0 {
-		t.Errorf("%v, %v", findings, err)
-	}
+	findings, err := again.s.Check(context.Background(), nil, nil)
+	require.NoError(t, err)
+	assert.Empty(t, findings, "findings")
 }
 
 // Settings define the webhooks and their events. If they define none, the API's configuration applies again.
@@ -413,9 +404,9 @@ func TestSettingsDecideWebhooks(t *testing.T) {
 	}
 	a := w.ok(write(&command.Webhooks{All: []*command.Webhook{hook("whk_3", "a", state.EventDecided), hook("whk_4", "c")}}))
 	told("written", "a[session.decided]whk_1", "c[]whk_4")
-	if got := w.decoded(a.Log, a.Seq+3); got.Action != "webhook.change" || got.Object.ID != "whk_4" {
-		t.Errorf("%+v", got)
-	}
+	got := w.decoded(a.Log, a.Seq+3)
+	assert.EqualValues(t, "webhook.change", got.Action, "Action")
+	assert.Equal(t, "whk_4", got.Object.ID, "Object.ID")
 	w.ok(write(&command.Webhooks{}))
 	told("none")
 	w.ok(undo())
@@ -434,8 +425,7 @@ func TestSettingsDecideWebhooks(t *testing.T) {
 		many.All = append(many.All, hook(fmt.Sprint("whk_m", i), fmt.Sprint(i)))
 	}
 	for _, bad := range []*command.Webhooks{many, {All: []*command.Webhook{{Id: "whk_5", Url: "e"}}}} {
-		if a := w.do(write(bad)); a.Refusal != string(state.Malformed) {
-			t.Errorf("%v", a)
-		}
+		a := w.do(write(bad))
+		assert.Equal(t, string(state.Malformed), a.Refusal, "Refusal")
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -336,9 +337,8 @@ func TestWrongFileOrKey(t *testing.T) {
 		"other key":     {encrypt(t, plain, recipient), other, tenantfile.ErrIdentity},
 		"newer format":  {encrypt(t, newerPlain, recipient), identity, tenantfile.ErrVersion},
 	} {
-		if _, _, err := open(c.file, c.identity); !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, _, err := open(c.file, c.identity)
+		assert.ErrorIs(t, err, c.want, name)
 	}
 }
 
@@ -350,9 +350,9 @@ func TestBadRecipients(t *testing.T) {
 		"none": nil, "empty": {""}, "mistyped": {classic[:len(classic)-1]}, "secret": {secret}, "mixed": {classic, hybrid},
 		"too many": slices.Repeat([]string{classic}, tenantfile.MaxRecipients+1),
 	} {
-		if err := tenantfile.CheckRecipients(all); !errors.Is(err, tenantfile.ErrRecipient) || strings.Contains(err.Error(), secret) {
-			t.Errorf("%s: %v", name, err)
-		}
+		err := tenantfile.CheckRecipients(all)
+		assert.ErrorIs(t, err, tenantfile.ErrRecipient, name)
+		assert.NotContains(t, err.Error(), secret, name)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-text/typesetting/font"
 	"github.com/go-text/typesetting/font/cff"
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/image/font/gofont/gobold"
 	"golang.org/x/image/font/gofont/goregular"
 )
@@ -61,9 +62,9 @@ func TestFontThatFailsLateIsLeftOut(t *testing.T) {
 	folder, _ := fonts.folder()
 	folder[0].data = folder[0].data[:100] // only embedding reads these bytes again
 	data, result := renderPDF(t, of(Paragraph(gopher)), fonts)
-	if string(result.Missing) != gopher || !strings.Contains(fmt.Sprint(result.Damaged), "late.ttf") || !strings.Contains(pageTexts(t, data)[0], "[U+F800]") {
-		t.Errorf("%+v", result)
-	}
+	assert.Equal(t, gopher, string(result.Missing), "result.Missing")
+	assert.Contains(t, fmt.Sprint(result.Damaged), "late.ttf")
+	assert.Contains(t, pageTexts(t, data)[0], "[U+F800]")
 }
 
 func TestPostScriptOutlinesSurviveSubsetting(t *testing.T) {

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"unicode"
+
+	"github.com/stretchr/testify/require"
 )
 
 func readFont(name string) ([]byte, error) { return os.ReadFile("../../build/assets/fonts/" + name) }
@@ -75,9 +77,8 @@ func TestPopplerReadsTheSample(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "pdftotext", "-htmlmeta", "-enc", "UTF-8", "-", "-")
 	cmd.Stdin, cmd.Stderr = bytes.NewReader(data), &complaints
 	out, err := cmd.Output()
-	if err != nil || complaints.Len() > 0 {
-		t.Fatal(err, &complaints)
-	}
+	require.NoError(t, err)
+	require.LessOrEqual(t, complaints.Len(), 0, "complaints.Len")
 	for _, want := range append([]string{"<title>KYC report č. 7</title>", `content="Example Bank"`}, names...) {
 		if !bytes.Contains(out, []byte(want)) {
 			t.Errorf("the text lacks %q", want)
@@ -166,9 +167,9 @@ func TestHeadingsStayWithTheirBlock(t *testing.T) {
 func TestPictures(t *testing.T) {
 	p := newPhoto(pngFile(t, 2600, 130))
 	img, format, err := image.Decode(bytes.NewReader(p.jpeg))
-	if err != nil || format != "jpeg" || img.Bounds() != image.Rect(0, 0, maxSide, 60) {
-		t.Fatal(err, format, p.Width, p.Height)
-	}
+	require.NoError(t, err, "%v, %v", p.Width, p.Height)
+	require.Equal(t, "jpeg", format, "format")
+	require.Equal(t, image.Rect(0, 0, maxSide, 60), img.Bounds(), "Bounds")
 	if r, _, _, _ := img.At(5, 5).RGBA(); r < 0xf000 {
 		t.Error("a transparent area is not white")
 	}

@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/account/idp"
 	"gatehouse/appliance/base/access"
@@ -278,9 +279,8 @@ func TestAudienceSelectsTheTenant(t *testing.T) {
 	own, n := newKey(""), b.settings("other")
 	n.Keys = keySet(own.Public())
 	b.set(kyctest.OtherBank, n)
-	if c := b.accepts(sign(jose.ES256, own, nil, b.payload(claims{"aud": "other"}))); c.Tenant != kyctest.OtherBank {
-		t.Errorf("%+v", c)
-	}
+	c := b.accepts(sign(jose.ES256, own, nil, b.payload(claims{"aud": "other"})))
+	assert.Equal(t, kyctest.OtherBank, c.Tenant, "Tenant")
 	b.refuses(sign(jose.ES256, own, nil, b.payload(nil)), problem.Unauthorized, "not signed")
 }
 
@@ -331,9 +331,8 @@ func TestTokenBoundToACertificate(t *testing.T) {
 	token := b.token(claims{"cnf": claims{"x5t#S256": base64.RawURLEncoding.EncodeToString(sum[:])}})
 	for certificate, works := range map[string]bool{"ours": true, "theirs": false} {
 		conn := &tls.ConnectionState{PeerCertificates: []*x509.Certificate{{Raw: []byte(certificate)}}}
-		if err := b.service.Authenticate(t.Context(), &access.Caller{}, token, conn); (err == nil) != works {
-			t.Errorf("%s: %v", certificate, err)
-		}
+		err := b.service.Authenticate(t.Context(), &access.Caller{}, token, conn)
+		assert.Equal(t, works, err == nil, "%s: whether Authenticate succeeds: %v", certificate, err)
 	}
 }
 

@@ -1,11 +1,12 @@
 package staff_test
 
 import (
-	"errors"
 	"testing"
 	"time"
 
 	"github.com/descope/virtualwebauthn"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
@@ -74,18 +75,18 @@ func TestPasskeyAlone(t *testing.T) {
 	c.in, err = w.AddPasskey(t.Context(), v, l, "telephone", made)
 	must(t, err)
 	v, l = c.from()
-	if !v.HasRole(access.TenantAdmin) || v.Authn != access.ByPasskey {
-		t.Errorf("%+v", v.Caller)
-	}
+	assert.True(t, v.HasRole(access.TenantAdmin), "HasRole: %+v", v.Caller)
+	assert.Equal(t, access.ByPasskey, v.Authn, "Authn")
 	_, err = w.AddPasskey(t.Context(), v, l, "telephone", made)
 	refused(t, err, problem.Exists)
 
 	answer := mine.use(t, w.ask())
 	in, err = w.SignInPasskey(t.Context(), w.visitor(), answer)
 	must(t, err)
-	if who, l, err := w.Authenticate(in.Cookie); err != nil || who.Client != u.Id || !l.HasRecentStepUp(w.clock()) {
-		t.Errorf("%+v %+v %v", who, l, err)
-	}
+	who, login, err := w.Authenticate(in.Cookie)
+	require.NoError(t, err)
+	assert.Equal(t, u.Id, who.Client, "who.Client")
+	assert.True(t, login.HasRecentStepUp(w.clock()), "HasRecentStepUp: %+v", login)
 	_, err = w.SignInPasskey(t.Context(), w.visitor(), answer)
 	refused(t, err, problem.WrongSignIn)
 	w.pass(10 * time.Minute)
@@ -118,9 +119,8 @@ func TestPasskeyAlone(t *testing.T) {
 		},
 	} {
 		mine.Key.Counter += 10
-		if _, err := w.SignInPasskey(t.Context(), w.visitor(), do()); !errors.Is(err, problem.New(problem.WrongSignIn, "")) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := w.SignInPasskey(t.Context(), w.visitor(), do())
+		assert.ErrorIs(t, err, problem.New(problem.WrongSignIn, ""), name)
 	}
 	w.pass(-time.Hour)
 	c.in, err = w.SignInPasskey(t.Context(), w.visitor(), mine.use(t, w.ask()))
@@ -146,8 +146,8 @@ func TestPasskeysNeedAHostName(t *testing.T) {
 		"https://127.0.0.1:8443": false, "https://[::1]:8443": false, "http://idv.bank.test": false, "": false} {
 		e, err := w.SignInOptions("", origin)
 		must(t, err)
-		if _, err := w.BeginPasskeyLogin("", origin); e.Passkeys != works || (err == nil) != works {
-			t.Errorf("%s: %v, %v", origin, e.Passkeys, err)
-		}
+		_, err = w.BeginPasskeyLogin("", origin)
+		assert.Equal(t, works, e.Passkeys, "%s: Passkeys", origin)
+		assert.Equal(t, works, err == nil, "%s: whether BeginPasskeyLogin succeeds: %v", origin, err)
 	}
 }

@@ -15,10 +15,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
@@ -35,9 +37,8 @@ func provide(t testing.TB, origin string) *idp {
 	program := filepath.Join(t.TempDir(), "provider")
 	build := exec.Command("go", "build", "-o", program, ".")
 	build.Dir = "testdata/provider"
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	output, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", output)
 	run := exec.Command(program, origin+staff.ProviderPath)
 	run.Stderr = os.Stderr
 	in, err := run.StdinPipe()
@@ -79,9 +80,7 @@ func (p *idp) signIn(t testing.TB, location, name string) url.Values {
 	text, err := io.ReadAll(page.Body)
 	must(t, err)
 	request := regexp.MustCompile(`name="id" value="([^"]+)"`).FindSubmatch(text)
-	if request == nil {
-		t.Fatalf("%s: %s", page.Status, text)
-	}
+	require.NotNil(t, request, "%s: request: %s", page.Status, text)
 	back, err := b.PostForm(p.Issuer+"/login/username", url.Values{"id": {string(request[1])}, "username": {name}, "password": {"verysecure"}})
 	must(t, err)
 	defer back.Body.Close()
@@ -114,9 +113,9 @@ func TestSignInByProvider(t *testing.T) {
 	if strings.Contains(string(row.Secret), "shared") {
 		t.Error("the secret is in the clear")
 	}
-	if e, err := w.SignInOptions("", v.Origin); err != nil || e.Provider != "Bank login" {
-		t.Errorf("%+v %v", e, err)
-	}
+	e, err := w.SignInOptions("", v.Origin)
+	require.NoError(t, err)
+	assert.Equal(t, "Bank login", e.Provider, "Provider")
 	there := func(name string) (*staff.ProviderRedirect, url.Values) {
 		t.Helper()
 		d, err := w.BeginProviderSignIn(t.Context(), "", v.Origin, staff.PromptIfNeeded)
@@ -127,10 +126,10 @@ func TestSignInByProvider(t *testing.T) {
 	in, err := w.FinishProviderSignIn(t.Context(), v, d.Cookie, query)
 	must(t, err)
 	who, l, err := w.Authenticate(in.Cookie)
-	if err != nil || !slices.Equal(who.Roles, []access.Role{access.Reviewer, access.Compliance}) || who.Authn != access.ByProvider ||
-		!l.HasRecentStepUp(w.clock()) {
-		t.Errorf("%+v %+v %v", who, l, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, []access.Role{access.Reviewer, access.Compliance}, who.Roles, "who.Roles")
+	assert.Equal(t, access.ByProvider, who.Authn, "who.Authn")
+	assert.True(t, l.HasRecentStepUp(w.clock()), "HasRecentStepUp: %+v", l)
 	if name := w.Name(w.tenant, who.Client); name != "Test User" {
 		t.Errorf("called %q", name)
 	}
@@ -149,9 +148,9 @@ func TestSignInByProvider(t *testing.T) {
 	must(t, err)
 	in2, err := w.FinishProviderSignIn(t.Context(), v, d.Cookie, p.signIn(t, d.Location, "test-user@127.0.0.1"))
 	must(t, err)
-	if same, _, err := w.Authenticate(in2.Cookie); err != nil || same.Client != who.Client {
-		t.Errorf("%+v %v", same, err)
-	}
+	same, _, err := w.Authenticate(in2.Cookie)
+	require.NoError(t, err)
+	assert.Equal(t, who.Client, same.Client, "same.Client")
 	from := v
 	from.Caller = who
 	_, _, err = w.SetPassword(t.Context(), from, l, staff.PasswordChange{Login: "x", Password: "around the provider"})
@@ -166,9 +165,9 @@ func TestSignInByProvider(t *testing.T) {
 	d, query = there("test-user@127.0.0.1")
 	in, err = w.FinishProviderSignIn(t.Context(), v, d.Cookie, query)
 	must(t, err)
-	if who, _, err = w.Authenticate(in.Cookie); err != nil || !slices.Equal(who.Roles, []access.Role{access.Compliance}) {
-		t.Errorf("%+v %v", who, err)
-	}
+	who, _, err = w.Authenticate(in.Cookie)
+	require.NoError(t, err)
+	assert.Equal(t, []access.Role{access.Compliance}, who.Roles, "who.Roles")
 	// Clock skew of minutes is tolerated unless the authentication time matters. A resulting refusal is
 	// explained.
 	for _, c := range []struct {
@@ -214,9 +213,9 @@ func TestProvidersThatFail(t *testing.T) {
 		(&idp{Issuer: issuer}).set(t, w, nil)
 		_, err := w.BeginProviderSignIn(t.Context(), "", w.visitor().Origin, staff.PromptIfNeeded)
 		var p *problem.Problem
-		if !errors.As(err, &p) || p.Kind != problem.ProviderFailed || !strings.Contains(p.Detail, want) {
-			t.Errorf("%s: %v", issuer, err)
-		}
+		require.ErrorAs(t, err, &p, issuer)
+		assert.Equal(t, problem.ProviderFailed, p.Kind, "%s: Kind", issuer)
+		assert.Contains(t, p.Detail, want, issuer)
 	}
 	_, err = c.signIn()
 	must(t, err)
@@ -241,14 +240,14 @@ func TestSettingsThatNoProviderHas(t *testing.T) {
 	} {
 		n := staff.ProviderSettings{Issuer: p.Issuer, Client: "gatehouse", Groups: []*command.Group{{Name: "a", Role: "reviewer"}}}
 		change(&n)
-		if _, err := w.SetProvider(t.Context(), w.admin(), n); !errors.Is(err, problem.New(problem.BadValue, "")) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := w.SetProvider(t.Context(), w.admin(), n)
+		assert.ErrorIs(t, err, problem.New(problem.BadValue, ""), name)
 	}
 	_, err := w.Provider(t.Context(), w.admin())
 	refused(t, err, problem.NotFound)
 	p.set(t, w, func(n *staff.ProviderSettings) { n.Name = "" })
-	if row, err := w.Provider(t.Context(), w.admin()); err != nil || row.Name != "login.bank.test" || row.Claim != "groups" {
-		t.Errorf("%v %v", row, err)
-	}
+	row, err := w.Provider(t.Context(), w.admin())
+	require.NoError(t, err)
+	assert.Equal(t, "login.bank.test", row.Name, "row.Name")
+	assert.Equal(t, "groups", row.Claim, "row.Claim")
 }

@@ -3,10 +3,12 @@ package staff_test
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
@@ -20,15 +22,14 @@ import (
 func TestAReviewersFirstDays(t *testing.T) {
 	w := found(t)
 	u := w.invite("Анна <b>Мейер</b>", access.Reviewer)
-	if u.State != staff.IsInvited || u.Link == "" {
-		t.Errorf("%+v", u)
-	}
+	assert.Equal(t, staff.IsInvited, u.State, "State")
+	assert.NotEmpty(t, u.Link, "Link")
 	for range 3 { // a mail scanner opens it first
 		i, err := w.LookupInvitation(u.Link)
 		must(t, err)
-		if i.Organisation != "First Bank" || i.Name != "Анна <b>Мейер</b>" || !slices.Equal(i.Roles, []access.Role{access.Reviewer}) {
-			t.Errorf("%+v", i)
-		}
+		assert.Equal(t, "First Bank", i.Organisation, "Organisation")
+		assert.Equal(t, "Анна <b>Мейер</b>", i.Name, "Name")
+		assert.Equal(t, []access.Role{access.Reviewer}, i.Roles, "Roles")
 	}
 	in, err := w.AcceptInvitation(t.Context(), w.visitor(), u.Link)
 	must(t, err)
@@ -36,18 +37,25 @@ func TestAReviewersFirstDays(t *testing.T) {
 	refused(t, err, problem.NotFound)
 	c := &colleague{w: w, id: u.Id, login: "anna@bank.test", password: "пароль с пробелом", in: in}
 	who, l, err := w.Authenticate(in.Cookie)
-	if err != nil || who.Client != u.Id || who.Tenant != w.tenant || !who.HasRole(access.Reviewer) || who.Authn != access.ByLink || !l.Unset {
-		t.Fatalf("%+v %+v %v", who, l, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, u.Id, who.Client, "who.Client")
+	require.Equal(t, w.tenant, who.Tenant, "who.Tenant")
+	require.True(t, who.HasRole(access.Reviewer), "HasRole: %+v", who)
+	require.Equal(t, access.ByLink, who.Authn, "who.Authn")
+	require.True(t, l.Unset, "Unset")
 	c.set("  Anna@Bank.Test ") // as a phone writes it
 	if _, _, err := w.Authenticate(in.Cookie); !errors.Is(err, problem.New(problem.SignedOut, "")) {
 		t.Errorf("the browser keeps its first cookie: %v", err)
 	}
 	v, l := c.from()
 	a, err := w.Account(v.Caller)
-	if err != nil || a.Login != "anna@bank.test" || a.Codes != len(c.codes) || a.Codes == 0 || !a.Password || a.Logins != 1 || l.Unset {
-		t.Errorf("%+v %+v %v", a, l, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, "anna@bank.test", a.Login, "Login")
+	assert.Equal(t, len(c.codes), a.Codes, "Codes")
+	assert.NotZero(t, a.Codes, "Codes")
+	assert.True(t, a.Password, "Password")
+	assert.Equal(t, 1, a.Logins, "Logins")
+	assert.False(t, l.Unset, "Unset")
 	must(t, w.SignOut(t.Context(), v.Caller, l))
 	_, _, err = w.Authenticate(c.in.Cookie)
 	refused(t, err, problem.SignedOut)
@@ -55,23 +63,23 @@ func TestAReviewersFirstDays(t *testing.T) {
 	w.pass(20 * time.Hour)
 	in, err = c.signIn()
 	must(t, err)
-	if who, l, err = w.Authenticate(in.Cookie); err != nil || who.Authn != access.ByAuthenticator || !l.HasRecentStepUp(w.clock()) {
-		t.Errorf("%+v %+v %v", who, l, err)
-	}
+	who, l, err = w.Authenticate(in.Cookie)
+	require.NoError(t, err)
+	assert.Equal(t, access.ByAuthenticator, who.Authn, "who.Authn")
+	assert.True(t, l.HasRecentStepUp(w.clock()), "HasRecentStepUp: %+v", l)
 	if name := w.Name(w.tenant, u.Id); name != "Анна <b>Мейер</b>" {
 		t.Errorf("called %q", name)
 	}
 	last := w.leaves(0)
-	if one := last[len(last)-1]; one.Action != audit.AuthSignin || one.Actor != (audit.Actor{Type: "user", ID: u.Id, Authn: "password+totp"}) {
-		t.Errorf("%+v", one)
-	}
+	one := last[len(last)-1]
+	assert.Equal(t, audit.AuthSignin, one.Action, "one.Action")
+	assert.Equal(t, audit.Actor{Type: "user", ID: u.Id, Authn: "password+totp"}, one.Actor, "one.Actor")
 	if strings.Contains(w.log.String(), "nna") || strings.Contains(fmt.Sprintf("%+v", l), strings.TrimLeft(in.Cookie, "0123456789")[60:]) {
 		t.Errorf("a name or a secret is in the log: %s", &w.log)
 	}
 	findings, err := w.s.Check(t.Context(), nil, nil)
-	if err != nil || len(findings) > 0 {
-		t.Errorf("%v %v", findings, err)
-	}
+	require.NoError(t, err)
+	assert.Empty(t, findings, "findings")
 }
 
 // A privileged user has no roles until two factors are set up.
@@ -88,9 +96,9 @@ func TestAnAdministratorsLink(t *testing.T) {
 		}
 		c := &colleague{w: w, id: u.Id, password: "long enough, this", in: first}
 		c.set("boss." + string(role))
-		if who, _, err := w.Authenticate(c.in.Cookie); err != nil || !who.HasRole(role) {
-			t.Errorf("%+v, %v", who, err)
-		}
+		who, _, err := w.Authenticate(c.in.Cookie)
+		require.NoError(t, err)
+		assert.True(t, who.HasRole(role), "HasRole: %+v", who)
 		_, _, err = w.Authenticate(first.Cookie)
 		refused(t, err, problem.SignedOut)
 		_, err = w.AcceptInvitation(t.Context(), w.visitor(), u.Link)
@@ -112,9 +120,9 @@ func TestLinksThatLeadNowhere(t *testing.T) {
 		"another tenant's": other.Link[:26] + u.Link[26:], "another user's": u.Link[:26] + late.Link[26:52] + u.Link[52:], "replaced": reset.Link,
 	} {
 		_, err := w.AcceptInvitation(t.Context(), w.visitor(), link)
-		if _, looked := w.LookupInvitation(link); !errors.Is(err, problem.New(problem.NotFound, "")) || !errors.Is(looked, problem.New(problem.NotFound, "")) {
-			t.Errorf("%s: %v, %v", name, err, looked)
-		}
+		_, looked := w.LookupInvitation(link)
+		assert.ErrorIs(t, err, problem.New(problem.NotFound, ""), name)
+		assert.ErrorIs(t, looked, problem.New(problem.NotFound, ""), name)
 	}
 	w.pass(24 * time.Hour)
 	_, err = w.AcceptInvitation(t.Context(), w.visitor(), late.Link)
@@ -173,9 +181,9 @@ func TestWrongSignIns(t *testing.T) {
 	if denied != 9 { // an unknown tenant has no log
 		t.Errorf("%d events", denied)
 	}
-	if _, _, err := w.Authenticate(in.Cookie); !errors.Is(err, problem.New(problem.SignedOut, "")) { // hours have passed
-		t.Errorf("%v", err)
-	}
+	// hours have passed
+	_, _, err = w.Authenticate(in.Cookie)
+	assert.ErrorIs(t, err, problem.New(problem.SignedOut, ""))
 }
 
 func TestRecoveryCodesWorkOnce(t *testing.T) {
@@ -185,9 +193,8 @@ func TestRecoveryCodesWorkOnce(t *testing.T) {
 		a := staff.SignInForm{Login: c.login, Password: c.password, Code: typed}
 		in, err := w.SignIn(t.Context(), w.visitor(), a)
 		must(t, err)
-		if who, _, _ := w.Authenticate(in.Cookie); who.Authn != access.ByRecovery {
-			t.Errorf("%+v", who)
-		}
+		who, _, _ := w.Authenticate(in.Cookie)
+		assert.Equal(t, access.ByRecovery, who.Authn, "who.Authn")
 		_, err = w.SignIn(t.Context(), w.visitor(), a)
 		refused(t, err, problem.WrongSignIn)
 	}
@@ -313,7 +320,7 @@ func TestUseOfLoginsIsNoted(t *testing.T) {
 			c.from()
 		}
 		if seen := w.Uses(); len(seen) != 1 {
-			t.Fatalf("%v", seen)
+			t.Fatalf("uses %v, want one", seen)
 		} else {
 			w.Tell(t.Context(), seen)
 		}
@@ -336,7 +343,7 @@ func TestStaffOfATestTenant(t *testing.T) {
 	w.tenant = made.Id
 	in, err := w.AcceptInvitation(t.Context(), w.visitor(), w.invite("Somebody", access.Reviewer).Link)
 	must(t, err)
-	if who, _, err := w.Authenticate(in.Cookie); err != nil || who.Test != state.SpecimenTenant {
-		t.Errorf("%+v, %v", who, err)
-	}
+	who, _, err := w.Authenticate(in.Cookie)
+	require.NoError(t, err)
+	assert.Equal(t, state.SpecimenTenant, who.Test, "who.Test")
 }

@@ -1,10 +1,12 @@
 package staff_test
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
@@ -20,41 +22,41 @@ func TestAdministration(t *testing.T) {
 	c := w.join("anna", access.Reviewer)
 	u, err := w.ChangeRoles(t.Context(), w.admin(), c.id, []access.Role{access.Auditor, access.Auditor})
 	must(t, err)
-	if len(u.Roles) != 1 || u.Logins != 0 {
-		t.Errorf("%+v", u)
-	}
+	assert.Len(t, u.Roles, 1, "Roles")
+	assert.Zero(t, u.Logins, "Logins")
 	_, _, err = w.Authenticate(c.in.Cookie)
 	refused(t, err, problem.SignedOut)
 	c.in, err = c.signIn()
 	must(t, err)
-	if v, _ := c.from(); !v.HasRole(access.Auditor) || v.HasRole(access.Reviewer) {
-		t.Errorf("%+v", v.Caller)
-	}
+	v, _ := c.from()
+	assert.True(t, v.HasRole(access.Auditor), "HasRole: %+v", v.Caller)
+	assert.False(t, v.HasRole(access.Reviewer), "HasRole: %+v", v.Caller)
 	u, err = w.EndLogins(t.Context(), w.admin(), c.id)
-	if err != nil || u.Logins != 0 {
-		t.Errorf("%+v %v", u, err)
-	}
+	require.NoError(t, err)
+	assert.Zero(t, u.Logins, "Logins")
 	u, err = w.Disable(t.Context(), w.admin(), c.id)
-	if err != nil || u.State != staff.IsDisabled || u.DisabledNs == 0 {
-		t.Errorf("%+v %v", u, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, staff.IsDisabled, u.State, "State")
+	assert.NotZero(t, u.DisabledNs, "DisabledNs")
 	_, err = w.ChangeRoles(t.Context(), w.admin(), c.id, []access.Role{access.Reviewer})
 	refused(t, err, problem.Exists)
 	_, err = c.signIn()
 	refused(t, err, problem.WrongSignIn)
 	u, err = w.Reset(t.Context(), w.admin(), c.id, nil)
-	if err != nil || u.State != staff.IsInvited || u.Login != "anna" {
-		t.Errorf("%+v %v", u, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, staff.IsInvited, u.State, "State")
+	assert.Equal(t, "anna", u.Login, "Login")
 	_, err = c.signIn() // the old password is gone
 	refused(t, err, problem.WrongSignIn)
 	c.in, err = w.AcceptInvitation(t.Context(), w.visitor(), u.Link)
 	must(t, err)
 	c.set("") // the name stays
 	all, err := w.Users(t.Context(), w.admin(), "", 10)
-	if err != nil || len(all) != 1 || all[0].State != staff.IsActive || all[0].Login != "anna" || all[0].Link != "" {
-		t.Errorf("%+v %v", all, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, all, 1, "Users")
+	assert.Equal(t, staff.IsActive, all[0].State, "Users[0].State")
+	assert.Equal(t, "anna", all[0].Login, "Users[0].Login")
+	assert.Empty(t, all[0].Link, "Users[0].Link")
 }
 
 // A tenant administrator cannot gain control of the cluster.
@@ -86,9 +88,9 @@ func TestInvitationsComeAgain(t *testing.T) {
 	first, err := w.Invite(t.Context(), w.admin(), n, once)
 	must(t, err)
 	again, err := w.Invite(t.Context(), w.admin(), n, once)
-	if err != nil || again.Id != first.Id || again.Link != first.Link {
-		t.Errorf("%+v %v", again, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, first.Id, again.Id, "again.Id")
+	assert.Equal(t, first.Link, again.Link, "again.Link")
 	_, err = w.Invite(t.Context(), w.admin(), n, &proposal.Idempotency{Key: sum("key"), Request: sum("another")})
 	refused(t, err, problem.KeyReused)
 	_, err = w.Invite(t.Context(), w.admin(), n, nil)
@@ -96,9 +98,10 @@ func TestInvitationsComeAgain(t *testing.T) {
 	reset := &proposal.Idempotency{Key: sum("reset"), Request: sum("reset")}
 	two, err := w.Reset(t.Context(), w.admin(), first.Id, reset)
 	must(t, err)
-	if same, err := w.Reset(t.Context(), w.admin(), first.Id, reset); err != nil || same.Link != two.Link || two.Link == first.Link {
-		t.Errorf("%+v %v", same, err)
-	}
+	same, err := w.Reset(t.Context(), w.admin(), first.Id, reset)
+	require.NoError(t, err)
+	assert.Equal(t, two.Link, same.Link, "same.Link")
+	assert.NotEqual(t, first.Link, two.Link, "two.Link")
 	_, err = w.AcceptInvitation(t.Context(), w.visitor(), two.Link)
 	must(t, err)
 	_, err = w.Reset(t.Context(), w.admin(), first.Id, reset)
@@ -129,14 +132,12 @@ func TestNamesOfPeople(t *testing.T) {
 			refused(t, err, problem.BadValue)
 			continue
 		}
-		if err != nil || u.Name != c.n.Name {
-			t.Errorf("%+v: %+v %v", c.n, u, err)
-		}
+		require.NoError(t, err, "%+v", c.n)
+		assert.Equal(t, c.n.Name, u.Name, "%+v: Name", c.n)
 	}
 	for _, roles := range [][]access.Role{nil, {"root"}, {""}} {
-		if _, err := w.Invite(t.Context(), w.admin(), staff.Invitee{Roles: roles}, nil); !errors.Is(err, problem.New(problem.BadValue, "")) {
-			t.Errorf("%v: %v", roles, err)
-		}
+		_, err := w.Invite(t.Context(), w.admin(), staff.Invitee{Roles: roles}, nil)
+		assert.ErrorIs(t, err, problem.New(problem.BadValue, ""), "%v", roles)
 	}
 }
 
@@ -149,9 +150,7 @@ func TestPasswords(t *testing.T) {
 		strings.Repeat("a", 2000): false, "a\x00bcdefghijklm": false} {
 		v, l := c.from()
 		in, _, err := w.SetPassword(t.Context(), v, l, staff.PasswordChange{Password: password})
-		if (err == nil) != good {
-			t.Errorf("%q: %v", password, err)
-		}
+		assert.Equal(t, good, err == nil, "%q: whether SetPassword succeeds: %v", password, err)
 		if err == nil {
 			c.in = in
 		}
@@ -176,12 +175,12 @@ func TestStaffOfAnotherTenant(t *testing.T) {
 	first := w.tenant
 	w.tenant = test.Id
 	there := w.join("anna", access.Reviewer) // the name is free there
-	if v, _ := there.from(); v.Test != state.SpecimenTenant || v.Tenant != test.Id {
-		t.Errorf("%+v", v.Caller)
-	}
-	if v, _ := home.from(); v.Test != "" || v.Tenant != first {
-		t.Errorf("%+v", v.Caller)
-	}
+	v, _ := there.from()
+	assert.Equal(t, state.SpecimenTenant, v.Test, "Test")
+	assert.Equal(t, test.Id, v.Tenant, "Tenant")
+	v, _ = home.from()
+	assert.Empty(t, v.Test, "Test")
+	assert.Equal(t, first, v.Tenant, "Tenant")
 	w.pass(30 * time.Second)
 	for _, a := range []staff.SignInForm{{Login: "anna", Password: there.password, Code: there.code()},
 		{Tenant: first, Login: "anna", Password: there.password, Code: there.code()}} {

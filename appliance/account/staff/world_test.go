@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/pquerna/otp/totp"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/account/staff"
@@ -114,9 +115,8 @@ func (w *world) newTenant(name string) *command.Tenant {
 
 func (w *world) do(typ command.Type, action audit.Action, payload proto.Message) {
 	w.t.Helper()
-	if _, err := w.Service.Proposer.Propose(w.t.Context(), access.Caller{}, typ, payload, nil, proposal.Event(access.Caller{}, action, "", "")); err != nil {
-		w.t.Fatalf("%v: %v", typ, err)
-	}
+	_, err := w.Service.Proposer.Propose(w.t.Context(), access.Caller{}, typ, payload, nil, proposal.Event(access.Caller{}, action, "", ""))
+	require.NoError(w.t, err, "%v", typ)
 }
 
 // admin returns an API client with all permissions.

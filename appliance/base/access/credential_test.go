@@ -11,6 +11,9 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/access"
 )
 
@@ -18,13 +21,15 @@ func TestKeys(t *testing.T) {
 	seen := map[string]bool{}
 	for range 100 {
 		text, hash, err := access.NewKey(rand.Reader)
-		if err != nil || seen[text] || !strings.HasPrefix(text, "gh_") || len(text) != 61 || hash != sha256.Sum256([]byte(text)) {
-			t.Fatalf("%q %x %v", text, hash, err)
-		}
+		require.NoError(t, err)
+		require.False(t, seen[text], "seen[text]: %q", text)
+		require.Regexp(t, `^gh_`, text)
+		require.Len(t, text, 61, "text")
+		require.Equal(t, sha256.Sum256([]byte(text)), hash, "hash")
 		seen[text] = true
-		if got, err := access.HashKey(text); err != nil || got != hash {
-			t.Errorf("%q: %x %v", text, got, err)
-		}
+		got, err := access.HashKey(text)
+		require.NoError(t, err, "%q", text)
+		assert.Equal(t, hash, got, "%q: HashKey", text)
 		for i := range text { // every single letter is covered by the checksum
 			b := []byte(text)
 			if b[i]++; b[i] == '_' {
@@ -35,14 +40,12 @@ func TestKeys(t *testing.T) {
 			}
 		}
 		for _, bad := range []string{"", "gh_", text[3:], text + "0", text[:60], " " + text, text + "\n", strings.ToUpper(text)} {
-			if _, err := access.HashKey(bad); !errors.Is(err, access.ErrKey) {
-				t.Errorf("%q: %v", bad, err)
-			}
+			_, err := access.HashKey(bad)
+			assert.ErrorIs(t, err, access.ErrKey, "%q", bad)
 		}
 	}
-	if _, _, err := access.NewKey(iotest.ErrReader(io.ErrClosedPipe)); !errors.Is(err, io.ErrClosedPipe) {
-		t.Error(err)
-	}
+	_, _, err := access.NewKey(iotest.ErrReader(io.ErrClosedPipe))
+	assert.ErrorIs(t, err, io.ErrClosedPipe)
 	if _, _, err := access.NewKey(bytes.NewReader(make([]byte, 31))); err == nil {
 		t.Error("a key of 31 bytes")
 	}
@@ -50,9 +53,8 @@ func TestKeys(t *testing.T) {
 
 func TestSetupCodes(t *testing.T) {
 	text, hash, err := access.NewCode(rand.Reader)
-	if err != nil || len(strings.ReplaceAll(text, "-", "")) != 26 {
-		t.Fatalf("%q %v", text, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, strings.ReplaceAll(text, "-", ""), 26, "text")
 	for _, typed := range []string{text, strings.ToLower(text), strings.ReplaceAll(text, "-", ""), strings.ReplaceAll(text, "-", " "),
 		strings.ReplaceAll(text, "0", "O"), strings.ReplaceAll(text, "1", "l")} {
 		if access.HashCode(typed) != hash {
@@ -114,9 +116,9 @@ func FuzzHashKey(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		hash, err := access.HashKey(text)
 		if err != nil {
-			if !errors.Is(err, access.ErrKey) || hash != [32]byte{} || len(err.Error()) > 100 {
-				t.Errorf("%q: %x %v", text, hash, err)
-			}
+			assert.ErrorIs(t, err, access.ErrKey, "%q", text)
+			assert.Equal(t, [32]byte{}, hash, "%q: hash", text)
+			assert.LessOrEqual(t, len(err.Error()), 100, "%q: length of HashKey", text)
 			return
 		}
 		if hash != sha256.Sum256([]byte(text)) {

@@ -1,10 +1,11 @@
 package egress_test
 
 import (
-	"errors"
 	"net/http"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/egress/egresstest"
@@ -18,9 +19,9 @@ func TestBadProxiesAreRefused(t *testing.T) {
 	for _, setting := range []string{"", "http://proxy.test:3128", "a.test=proxy.test:3128", "a.test=http://proxy.test", "*.test=http://proxy.test:3128",
 		"a.test=socks5://proxy.test:1080", "a.test=http://me:hunter2@proxy.test:3128", "169.254.0.1=http://proxy.test:3128",
 		"a.test=http://169.254.0.1:3128", "LOGIN.test:443=http://other.test:3128"} {
-		if err := p.Add(setting); err == nil || strings.Contains(err.Error(), "hunter2") {
-			t.Errorf("%q: %v", setting, err)
-		}
+		err := p.Add(setting)
+		require.Error(t, err, "%q", setting)
+		assert.NotContains(t, err.Error(), "hunter2", "%q", setting)
 	}
 }
 
@@ -34,9 +35,8 @@ func TestTunnelKeepsTheGuards(t *testing.T) {
 	}
 	client := http.Client{Transport: p.Tunnel(&http.Transport{}, network.Dialer())}
 	for _, address := range []string{"https://login.test", "http://login.test:443", "https://other.test"} {
-		if _, err := client.Get(address); !errors.Is(err, egress.ErrForbidden) {
-			t.Errorf("%s: %v", address, err)
-		}
+		_, err := client.Get(address)
+		assert.ErrorIs(t, err, egress.ErrForbidden, address)
 	}
 	if got := network.Attempts(); len(got) > 0 {
 		t.Errorf("attempts: %q", got)

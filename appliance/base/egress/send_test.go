@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/egress/egresstest"
 )
@@ -19,9 +22,7 @@ func post(t *testing.T, s egress.Sender, url string) *egress.Failure {
 	t.Helper()
 	_, err := s.Post(t.Context(), egress.Message{URL: url, Timeout: 5 * time.Minute}, func(io.Reader) error { return nil })
 	var f *egress.Failure
-	if !errors.As(err, &f) {
-		t.Fatalf("%s: %v", url, err)
-	}
+	require.ErrorAs(t, err, &f, url)
 	return f
 }
 
@@ -55,9 +56,8 @@ func TestInternalAddressesAreNeverDialled(t *testing.T) {
 		// The C library reads these names as 127.0.0.1.
 		for _, host := range []string{"2130706433", "0177.0.0.1", "0x7f000001", "0x7f.1", "127.1"} {
 			network.Resolve(host, "127.0.0.1")
-			if f := post(t, s, "https://"+host); f.Code != egress.NotAllowed && f.Code != egress.NameUnknown {
-				t.Errorf("%s: %v", host, f)
-			}
+			f := post(t, s, "https://"+host)
+			assert.Contains(t, []string{egress.NotAllowed, egress.NameUnknown}, f.Code, "%s: Code", host)
 		}
 		if got := network.Attempts(); len(got) > 0 {
 			t.Errorf("%v let %q through", allow, got)
@@ -69,9 +69,8 @@ func TestNameIsCheckedAtEachConnection(t *testing.T) {
 	s, network := intercepted(t, nil)
 	for _, step := range [][2]string{{"10.0.0.1", egress.NotConnected}, {"127.0.0.1", egress.NotAllowed}, {"192.0.2.1", egress.NotAllowed}} {
 		network.Resolve("receiver.test", step[0])
-		if f := post(t, s, "https://receiver.test/"); f.Code != step[1] {
-			t.Errorf("%s: %v", step[0], f)
-		}
+		f := post(t, s, "https://receiver.test/")
+		assert.Equal(t, step[1], f.Code, "%s: Code", step[0])
 	}
 	if got := network.Attempts(); !slices.Equal(got, []string{"10.0.0.1:443"}) {
 		t.Errorf("attempts: %q", got)

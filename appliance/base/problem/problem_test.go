@@ -1,13 +1,13 @@
 package problem_test
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"regexp"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/base/problem"
 )
@@ -18,12 +18,12 @@ func TestKinds(t *testing.T) {
 		t.Fatalf("%d kinds", len(problem.Kinds()))
 	}
 	for _, k := range problem.Kinds() {
-		if !regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`).MatchString(string(k)) {
-			t.Errorf("%q", k)
-		}
-		if k.Status() < 400 || http.StatusText(k.Status()) == "" || k.Title() == "" || problem.New(k, "").Advice() == "" || titles[k.Title()] {
-			t.Errorf("%s: %d %q %q", k, k.Status(), k.Title(), problem.New(k, "").Advice())
-		}
+		assert.Regexp(t, `^[a-z]+(-[a-z]+)*$`, string(k))
+		assert.GreaterOrEqual(t, k.Status(), 400, "%s: Status", k)
+		assert.NotEmpty(t, http.StatusText(k.Status()), "%s: StatusText", k)
+		assert.NotEmpty(t, k.Title(), "%s: Title", k)
+		assert.NotEmpty(t, problem.New(k, "").Advice(), "%s: Advice", k)
+		assert.False(t, titles[k.Title()], "%s: titles[k.Title()]", k)
 		titles[k.Title()] = true
 	}
 }
@@ -31,15 +31,15 @@ func TestKinds(t *testing.T) {
 func TestProblem(t *testing.T) {
 	p := problem.New(problem.TooLarge, "%d", 7).WithField("a").WithLimit("b").WithCause(io.ErrClosedPipe)
 	err := fmt.Errorf("above: %w", p)
-	if !errors.Is(err, problem.New(problem.TooLarge, "")) || errors.Is(err, problem.New(problem.TooSlow, "")) || !errors.Is(err, io.ErrClosedPipe) {
-		t.Error(err)
-	}
-	if p.Detail != "7" || p.Field != "a" || p.Limit != "b" || p.Error() == "" {
-		t.Errorf("%+v", p)
-	}
-	if p.Next = "go home"; p.Advice() != "go home" {
-		t.Error(p.Advice())
-	}
+	assert.ErrorIs(t, err, problem.New(problem.TooLarge, ""))
+	assert.NotErrorIs(t, err, problem.New(problem.TooSlow, ""))
+	assert.ErrorIs(t, err, io.ErrClosedPipe)
+	assert.Equal(t, "7", p.Detail, "Detail")
+	assert.Equal(t, "a", p.Field, "Field")
+	assert.Equal(t, "b", p.Limit, "Limit")
+	assert.NotEmpty(t, p.Error(), "WithCause")
+	p.Next = "go home"
+	assert.Equal(t, "go home", p.Advice(), "Advice")
 }
 
 // A problem is unchanged when it is passed between nodes.
@@ -63,8 +63,6 @@ func TestToldByAnotherNode(t *testing.T) {
 		t.Errorf("of a newer node: %v", got)
 	}
 	for _, none := range []string{"", "{}", "null", "<html>"} {
-		if got := problem.ParseFromPeer([]byte(none)); got != nil {
-			t.Errorf("%q: %v", none, got)
-		}
+		assert.Nil(t, problem.ParseFromPeer([]byte(none)), "%q: ParseFromPeer", none)
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"encoding/hex"
 	"fmt"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // The golden value was written by zlib, from the description in FORMAT.md.
@@ -16,9 +19,9 @@ func TestGoldenCompactJSON(t *testing.T) {
 	const want = `{"outcome":"approved","score":97.5,"reasons":[],"signals":[{"name":"document.zone","value":1,"unit":"boolean","status":"passed"}]}`
 	golden, _ := hex.DecodeString("01c33f016f690e1a7fa4e1143cd00d00")
 	for _, stored := range [][]byte{golden, []byte(want)} {
-		if got, err := expand(stored); err != nil || string(got) != want {
-			t.Errorf("%s, %v", got, err)
-		}
+		got, err := expand(stored)
+		require.NoError(t, err, "%s", got)
+		assert.Equal(t, want, string(got), "expand")
 	}
 }
 

@@ -3,8 +3,10 @@ package strictyaml_test
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/strictyaml"
 )
@@ -31,12 +33,16 @@ func TestRead(t *testing.T) {
 	one := strictyaml.Read([]byte("name: 3 # a text all the same\nrate: 1e-3\non: true\nlist:\n- {id: x, land: NO}\nany: {a: 0.5, b: failed}\n"), &a)
 	two := strictyaml.Read([]byte("\ufeff"+`{"any": {"b": "failed", "a": 0.5}, "list": [{"id": "x", "land": "NO"}], "on": true, "rate": 0.001, "name": "3"}`),
 		&b)
-	if one.Err() != nil || two.Err() != nil || string(one.JSON) != string(two.JSON) || fmt.Sprint(a) != fmt.Sprint(b) {
-		t.Errorf("%v %v\n%s\n%s", one.Err(), two.Err(), one.JSON, two.JSON)
-	}
-	if a.Name != "3" || a.Rate != 1e-3 || !a.On || a.List[0].Land != "NO" || a.Any["a"] != 0.5 || a.Any["b"] != "failed" {
-		t.Errorf("%+v", a)
-	}
+	require.NoError(t, one.Err())
+	require.NoError(t, two.Err())
+	assert.Equal(t, string(two.JSON), string(one.JSON), "one.JSON")
+	assert.Equal(t, fmt.Sprint(b), fmt.Sprint(a), "paper")
+	assert.Equal(t, "3", a.Name, "Name")
+	assert.Equal(t, 1e-3, a.Rate, "Rate")
+	assert.True(t, a.On, "On")
+	assert.Equal(t, "NO", a.List[0].Land, "List[0].Land")
+	assert.Equal(t, 0.5, a.Any["a"], "Any[a]")
+	assert.Equal(t, "failed", a.Any["b"], "Any[b]")
 }
 
 func TestMistakes(t *testing.T) {
@@ -68,24 +74,25 @@ func TestMistakes(t *testing.T) {
 		var p paper
 		err := strictyaml.Read([]byte(c.text), &p).Err()
 		var all strictyaml.Mistakes
-		if !errors.As(err, &all) || !strings.Contains(err.Error(), c.says) || len(all) > 100 {
-			t.Errorf("%s: %v", name, err)
-		}
+		require.ErrorAs(t, err, &all, name)
+		assert.ErrorContains(t, err, c.says, name)
+		assert.LessOrEqual(t, len(all), 100, "%s: length of Mistakes", name)
 	}
 	var p paper
 	err := strictyaml.Read([]byte("rate: x\ncount: y\nlist:\n- idd: x\n  land: [a]\n"), &p).Err()
 	var all strictyaml.Mistakes
-	if errors.As(err, &all); len(all) != 4 || all[3].Line != 5 || all[3].Column != 9 {
-		t.Errorf("%+v", all)
-	}
+	errors.As(err, &all)
+	require.Len(t, all, 4, "Mistakes")
+	assert.Equal(t, 5, all[3].Line, "Mistakes[3].Line")
+	assert.Equal(t, 9, all[3].Column, "Mistakes[3].Column")
 }
 
 func TestDiff(t *testing.T) {
 	all, err := strictyaml.Diff([]byte(`{"a":1,"r":[{"id":"x","w":"1"},{"id":"y","w":"2"}],"l":["p","q"]}`),
 		[]byte(`{"r":[{"id":"y","w":"2"},{"id":"x","w":"3"},{"id":"z","w":"4","v":"5"}],"l":["p"],"t":{"u":0.1}}`))
-	if got := fmt.Sprint(all); err != nil || got != "[{a 1 } {l p, q p} {r.x.w 1 3} {r.z  v: 5; w: 4} {t.u  0.1}]" {
-		t.Errorf("%s, %v", got, err)
-	}
+	got := fmt.Sprint(all)
+	require.NoError(t, err, "%s", got)
+	assert.Equal(t, "[{a 1 } {l p, q p} {r.x.w 1 3} {r.z  v: 5; w: 4} {t.u  0.1}]", got, "Diff")
 }
 
 func FuzzRead(f *testing.F) {

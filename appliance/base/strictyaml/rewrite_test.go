@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/strictyaml"
 )
 
@@ -22,9 +24,9 @@ func TestAssign(t *testing.T) {
 func TestReadable(t *testing.T) {
 	long := strings.TrimSpace(strings.Repeat("word ", 40))
 	got := string(strictyaml.Readable([]byte(`{"rules": [{"id": "a", "text": "` + long + `"}, {"id": "b"}]}`)))
-	if !strings.HasPrefix(got, "rules:\n  - id: a\n    text: word ") || !strings.HasSuffix(got, "word\n\n  - id: b\n") || strings.Contains(got, long) {
-		t.Error(got)
-	}
+	assert.Regexp(t, `^rules:\n  - id: a\n    text: word `, got)
+	assert.Regexp(t, `word\n\n  - id: b\n$`, got)
+	assert.NotContains(t, got, long)
 	if own := "rules: [{id: a},   {id: b}] # mine\n"; string(strictyaml.Readable([]byte(own))) != own {
 		t.Error("a document with short lines was rewritten")
 	}

@@ -2,9 +2,11 @@ package usertext_test
 
 import (
 	"encoding/csv"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/usertext"
 )
@@ -20,7 +22,7 @@ func TestNoCellStartsAFormula(t *testing.T) {
 		t.Fatal(err)
 	}
 	rows, err := csv.NewReader(strings.NewReader(file.String())).ReadAll()
-	if err != nil || len(rows) != 1 || !slices.Equal(rows[0], []string{"", "a=b", "'=A1", `a",=A1`, "a\n=A1"}) {
-		t.Errorf("%q, %v", rows, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, rows, 1, "rows")
+	assert.Equal(t, []string{"", "a=b", "'=A1", `a",=A1`, "a\n=A1"}, rows[0], "rows[0]")
 }

@@ -12,6 +12,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // cluster is a fake with a number of workers, one second per verification, and a bounded queue. It runs on
@@ -138,9 +141,10 @@ func TestThroughputOfAClusterWithoutRoom(t *testing.T) {
 func TestSlowServerIsNotFlattered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := test(t, &cluster{workers: 1, queue: 1000}, Steady, 120, time.Minute) // twice its capacity
-		if r.Due != 120 || r.Decided != 120 || !near(r.Times[0].P99, 60_000, 0.05) || !near(r.Times[0].P50, 30_000, 0.05) {
-			t.Errorf("%+v", r)
-		}
+		assert.Equal(t, 120, r.Due, "Due")
+		assert.Equal(t, 120, r.Decided, "Decided")
+		assert.True(t, near(r.Times[0].P99, 60_000, 0.05), "near: %+v", r)
+		assert.True(t, near(r.Times[0].P50, 30_000, 0.05), "near: %+v", r)
 		if r.Times[3].P99 != 1000 || r.Times[1].P50 != 500 {
 			t.Errorf("the stages are %+v", r.Times)
 		}
@@ -189,10 +193,11 @@ func TestSpikes(t *testing.T) {
 		if len(due) != 5 || due[0] != 20 || due[1] != 100 || due[3] != 200 || due[4] != 20 {
 			t.Errorf("due a minute: %v", due)
 		}
-		if r.Phases[1].Refused != 0 || r.Phases[3].Refused == 0 || r.Recovery == nil || r.Phases[3].P95 < r.Phases[3].P50 ||
-			r.verdict("normal again within 5 s") != CheckPassed {
-			t.Errorf("%+v %+v", r.Phases, r.Findings)
-		}
+		assert.Zero(t, r.Phases[1].Refused, "Phases[1].Refused")
+		assert.NotZero(t, r.Phases[3].Refused, "Phases[3].Refused")
+		require.NotNil(t, r.Recovery, "Recovery")
+		assert.GreaterOrEqual(t, r.Phases[3].P95, r.Phases[3].P50, "Phases[3].P95")
+		assert.Equal(t, CheckPassed, r.verdict("normal again within 5 s"), "verdict")
 	})
 }
 
@@ -202,9 +207,13 @@ func TestInterrupted(t *testing.T) {
 		defer cancel()
 		c := &cluster{workers: 2, queue: 20}
 		r, err := (&Test{Profile: Hours, Rate: 60, Length: 8 * time.Hour, Verify: c.verify}).Run(ctx)
-		if err != nil || !r.Interrupted || r.Passed() || r.Failed > 0 || r.Decided+r.CutOff != 90 || r.CutOff > 2 || r.Seconds > 95 {
-			t.Errorf("%+v, %v", r, err)
-		}
+		require.NoError(t, err)
+		assert.True(t, r.Interrupted, "Interrupted")
+		assert.False(t, r.Passed(), "Passed: %+v", r)
+		assert.LessOrEqual(t, r.Failed, 0, "Failed")
+		assert.Equal(t, 90, r.Decided+r.CutOff, "Decided + CutOff")
+		assert.LessOrEqual(t, r.CutOff, 2, "CutOff")
+		assert.LessOrEqual(t, r.Seconds, 95.0, "Seconds")
 	})
 }
 
@@ -212,9 +221,8 @@ func TestWrongSchedules(t *testing.T) {
 	for _, w := range []Test{{Profile: "flood", Rate: 1, Length: time.Minute}, {Profile: Steady, Rate: 0, Length: time.Minute},
 		{Profile: Steady, Rate: math.NaN(), Length: time.Minute},
 		{Profile: Steady, Rate: 1e9, Length: time.Minute}, {Profile: Steady, Rate: 1, Length: time.Second}, {Profile: Hours, Rate: 1, Length: 25 * time.Hour}} {
-		if _, err := w.Run(t.Context()); !errors.Is(err, ErrSchedule) {
-			t.Errorf("%+v: %v", w, err)
-		}
+		_, err := w.Run(t.Context())
+		assert.ErrorIs(t, err, ErrSchedule, "%+v", w)
 	}
 	if _, err := MeasureThroughput(t.Context(), 2, func(context.Context) Outcome { return Outcome{Kind: "retake"} }); !errors.Is(err, ErrPictures) {
 		t.Errorf("pictures that decide nothing: %v", err)
@@ -248,12 +256,14 @@ func TestPage(t *testing.T) {
 				}
 			}
 		}
-		if elements["script"] > 0 || elements["svg"] < 6 || elements["table"] < 5 || elements["tr"] < slicesShown {
-			t.Errorf("%v", elements)
-		}
-		if text := r.Text(); !strings.Contains(text, "accepted work keeps its time") ||
-			!strings.Contains(text, "server-1") && !strings.Contains(text, "script") {
-			t.Error(text)
+		require.LessOrEqual(t, elements["script"], 0, "elements[script]")
+		assert.GreaterOrEqual(t, elements["svg"], 6, "elements[svg]")
+		assert.GreaterOrEqual(t, elements["table"], 5, "elements[table]")
+		assert.GreaterOrEqual(t, elements["tr"], slicesShown, "elements[tr]")
+		text := r.Text()
+		assert.Contains(t, text, "accepted work keeps its time")
+		if !strings.Contains(text, "server-1") {
+			assert.Contains(t, text, "script")
 		}
 	})
 }

@@ -3,6 +3,8 @@ package capture
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
 )
@@ -24,7 +26,7 @@ func TestConsentLanguage(t *testing.T) {
 		t.Errorf("without English: %v", got)
 	}
 	own["en"] = policy.ConsentText{Version: "e", Text: "Yes"}
-	if other, french := consentIn(own, "ar"), consentIn(own, "fr"); other.Version != "e" || french.Version != "f" {
-		t.Errorf("%v, %v", other, french)
-	}
+	other, french := consentIn(own, "ar"), consentIn(own, "fr")
+	assert.Equal(t, "e", other.Version, "other.Version")
+	assert.Equal(t, "f", french.Version, "french.Version")
 }

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
@@ -133,9 +135,10 @@ func TestJourney(t *testing.T) {
 	b, ctx := newBank(t, command.Version), t.Context()
 	id, ticket := b.create(state.KindDocument)
 	for range 2 { // as the preview of a message does
-		if seen, err := b.Peek(ctx, capture.Visit{Ticket: ticket}); err != nil || seen.Held || seen.Session != id {
-			t.Fatalf("%+v, %v", seen, err)
-		}
+		seen, err := b.Peek(ctx, capture.Visit{Ticket: ticket})
+		require.NoError(t, err)
+		require.False(t, seen.Held, "seen.Held")
+		require.Equal(t, id, seen.Session, "seen.Session")
 	}
 	c, _ := b.open(ticket)
 	text := b.at(c, capture.StepConsent).Branding.Consent
@@ -152,9 +155,9 @@ func TestJourney(t *testing.T) {
 	}
 	kyctest.WantProblem(t, b.Service.Submit(ctx, c), problem.EvidenceMissing)
 	must(t, b.Put(ctx, c, picture(state.SlotFront, 1)))
-	if v := b.at(c, capture.StepBack); !v.CanSkipBack || v.Challenge {
-		t.Errorf("%+v", v)
-	}
+	v := b.at(c, capture.StepBack)
+	assert.True(t, v.CanSkipBack, "CanSkipBack")
+	assert.False(t, v.Challenge, "Challenge")
 	must(t, b.SkipBack(ctx, c))
 	b.at(c, capture.StepSubmit)
 	must(t, b.Service.Submit(ctx, c))
@@ -163,9 +166,9 @@ func TestJourney(t *testing.T) {
 
 	b.askAgain(c, state.SlotBack, "document.back_missing")
 	must(t, b.SkipBack(ctx, c))
-	if v := b.at(c, capture.StepBack); v.CanSkipBack || !strings.Contains(v.Retake, "Rückseite") {
-		t.Errorf("%+v", v)
-	}
+	v = b.at(c, capture.StepBack)
+	assert.False(t, v.CanSkipBack, "CanSkipBack")
+	assert.Contains(t, v.Retake, "Rückseite")
 	must(t, b.Put(ctx, c, picture(state.SlotBack, 2)))
 	b.at(c, capture.StepSubmit)
 }
@@ -407,9 +410,9 @@ func TestStaffFinish(t *testing.T) {
 	must(t, b.AskStaff(ctx, c))
 	kyctest.WantProblem(t, b.Service.Submit(ctx, c), problem.SessionClosed)
 	must(t, b.sessions.SubmitAdmitted(ctx, b.branch, c.Session))
-	if row := b.Session(c.Session); row.State != state.Submitted || row.Retakes {
-		t.Errorf("%v", row)
-	}
+	row := b.Session(c.Session)
+	assert.Equal(t, state.Submitted, row.State, "row.State")
+	assert.False(t, row.Retakes, "row.Retakes")
 }
 
 func TestErasureEndsTheTicket(t *testing.T) {
@@ -465,9 +468,7 @@ func TestBackSentByMistake(t *testing.T) {
 	must(t, b.Service.Submit(ctx, c))
 	const several = "document.several"
 	b.askAgain(c, state.SlotBack, several)
-	if v := b.at(c, capture.StepBack); !v.CanSkipBack {
-		t.Errorf("%+v", v)
-	}
+	assert.True(t, b.at(c, capture.StepBack).CanSkipBack, "CanSkipBack")
 	must(t, b.Put(ctx, c, picture(state.SlotBack, 3)))
 	must(t, b.Service.Submit(ctx, c))
 	b.Do(command.Type_RETURN, kyctest.Bank, &command.Return{Session: c.Session, Attempt: b.Session(c.Session).Attempt, Slot: state.SlotBack,
@@ -483,8 +484,8 @@ func TestOnlyWhatAReviewerAskedForHasTries(t *testing.T) {
 	row := &command.Session{Kind: state.KindIdentity, State: state.Collecting, Outcome: state.InReview, SubmittedNs: 1,
 		Evidence: []*command.Evidence{{Slot: state.SlotFront}, {Slot: state.SlotSelfie, Refused: "selfie.blurred"}}}
 	for _, p := range capture.Pictures(row) {
-		if isAsked := p.Slot == state.SlotSelfie; isAsked != (p.TriesLeft > 0) || isAsked == p.Done {
-			t.Errorf("%+v", p)
-		}
+		isAsked := p.Slot == state.SlotSelfie
+		assert.Equal(t, p.TriesLeft > 0, isAsked, "isAsked: %+v", p)
+		assert.NotEqual(t, p.Done, isAsked, "isAsked: %+v", p)
 	}
 }

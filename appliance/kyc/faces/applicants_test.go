@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/kyc/faces"
@@ -55,23 +57,22 @@ func TestRecognise(t *testing.T) {
 	w.with(state.Approved, "ses_c", "sub_c", "three", probe(501, 0))
 	k := w.loaded()
 	was, err := k.Identify(t.Context(), home, "sub_new", probe(500, 1))
-	if err != nil || !slices.Equal(ids(&was.Subjects), []string{"ses_a one", "ses_b two"}) {
-		t.Fatalf("%+v, %v", was, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, []string{"ses_a one", "ses_b two"}, ids(&was.Subjects), "ids")
 	for _, document := range []string{"", "three", "four"} { // another's, or nobody's
-		if is, err := k.RecogniseReturning(t.Context(), home, "sub_new", probe(500, 1), was, []byte(document)); err != nil || is != was {
-			t.Errorf("%q: %+v, %v", document, is, err)
-		}
+		is, err := k.RecogniseReturning(t.Context(), home, "sub_new", probe(500, 1), was, []byte(document))
+		require.NoError(t, err, "%q", document)
+		assert.Same(t, was, is, "%q: RecogniseReturning", document)
 	}
 	is, err := k.RecogniseReturning(t.Context(), home, "sub_new", probe(500, 1), was, []byte("one"))
-	if err != nil || is.SameAs != "sub_a" || !slices.Equal(ids(&is.Subjects), []string{"ses_b two"}) {
-		t.Fatalf("%+v, %v", is, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, "sub_a", is.SameAs, "SameAs")
+	require.Equal(t, []string{"ses_b two"}, ids(&is.Subjects), "ids")
 	w.erase(home, "sub_a")
-	if again, err := k.UpdateSearch(t.Context(), home, "sub_new", probe(500, 1), is); err != nil || again.SameAs != "" ||
-		!slices.Equal(ids(&again.Subjects), []string{"ses_b two"}) {
-		t.Errorf("%+v, %v", again, err)
-	}
+	again, err := k.UpdateSearch(t.Context(), home, "sub_new", probe(500, 1), is)
+	require.NoError(t, err)
+	assert.Empty(t, again.SameAs, "again.SameAs")
+	assert.Equal(t, []string{"ses_b two"}, ids(&again.Subjects), "ids")
 }
 
 // pass advances time in one entry.
@@ -104,23 +105,23 @@ func TestApplicants(t *testing.T) {
 	look := func(k *testManager) {
 		t.Helper()
 		f, err := k.Identify(t.Context(), home, "sub_a", probe(500, 1))
-		if err != nil || len(f.Subjects.Candidates)+len(f.Blocklist.Candidates) != 0 || f.Subjects.Compared != 300 || f.Applicants.Compared != 3 {
-			t.Fatalf("%+v, %v", f, err)
-		}
-		if got := ids(f.Applicants); !slices.Equal(got, []string{"ses_a one", "ses_b two"}) { // the person's own too
-			t.Errorf("%q", got)
-		}
+		require.NoError(t, err)
+		require.Zero(t, len(f.Subjects.Candidates)+len(f.Blocklist.Candidates), "length of Subjects.Candidates + length of Blocklist.Candidates")
+		require.Equal(t, 300, f.Subjects.Compared, "Subjects.Compared")
+		require.Equal(t, 3, f.Applicants.Compared, "Applicants.Compared")
+		assert.Equal(t, []string{"ses_a one", "ses_b two"}, ids(f.Applicants), "ids") // the person's own too
 		again, err := k.UpdateSearch(t.Context(), home, "sub_a", probe(500, 1), f)
-		if err != nil || !slices.Equal(ids(again.Applicants), ids(f.Applicants)) || again.SearchedApplicants != f.SearchedApplicants {
-			t.Errorf("%+v, %v", again, err)
-		}
+		require.NoError(t, err)
+		assert.Equal(t, ids(f.Applicants), ids(again.Applicants), "ids")
+		assert.Equal(t, f.SearchedApplicants, again.SearchedApplicants, "again.SearchedApplicants")
 		s, err := k.Search(t.Context(), home, probe(500, 1), faces.Query{K: 5, Subject: "sub_a"})
 		if err != nil || !slices.Equal(ids(s.Applicants), []string{"ses_b two"}) {
 			t.Errorf("a search for others: %+v, %v", s.Applicants, err)
 		}
-		if r, err := k.Verify(t.Context(), home); err != nil || !r.OK() || r.Templates != 303 {
-			t.Errorf("%+v, %v", r, err)
-		}
+		r, err := k.Verify(t.Context(), home)
+		require.NoError(t, err)
+		assert.True(t, r.OK(), "OK: %+v", r)
+		assert.Equal(t, 303, r.Templates, "Templates")
 	}
 	look(k)
 	look(w.loaded()) // from the snapshot, and those since
@@ -133,9 +134,10 @@ func TestApplicants(t *testing.T) {
 	if err != nil || f.Applicants.Compared != 0 || len(f.Applicants.Candidates) != 0 {
 		t.Errorf("a month later: %+v, %v", f.Applicants, err)
 	}
-	if left, err := os.ReadDir(w.dir); err != nil || len(left) != 2 { // the customers' snapshot is still valid
-		t.Errorf("%v, %v", left, err)
-	}
+	// the customers' snapshot is still valid
+	left, err := os.ReadDir(w.dir)
+	require.NoError(t, err)
+	assert.Len(t, left, 2, "left")
 	k.whole(t, home, 300, 0)
 }
 
@@ -158,21 +160,24 @@ func TestGalleriesFollowTheSorting(t *testing.T) {
 	w.pass(0)
 	for i, k := range []*testManager{w.loaded(), old, w.loaded()} { // the first from the snapshot; the last has none
 		f, err := k.Identify(t.Context(), home, "sub_x", probe(305, 1))
-		if err != nil || len(f.Subjects.Candidates) != 0 || f.Subjects.Compared != 300 || f.Applicants.Compared != 10 ||
-			!slices.Equal(ids(f.Applicants), []string{session(305) + " "}) {
-			t.Errorf("%d: %+v, %v", i, f, err)
-		}
-		if r, err := k.Verify(t.Context(), home); err != nil || !r.OK() || r.Templates != 310 {
-			t.Errorf("%d: %+v, %v", i, r, err)
-		}
+		require.NoError(t, err, "%d", i)
+		assert.Empty(t, f.Subjects.Candidates, "%d: Subjects.Candidates", i)
+		assert.Equal(t, 300, f.Subjects.Compared, "%d: Subjects.Compared", i)
+		assert.Equal(t, 10, f.Applicants.Compared, "%d: Applicants.Compared", i)
+		assert.Equal(t, []string{session(305) + " "}, ids(f.Applicants), "%d: ids", i)
+		r, err := k.Verify(t.Context(), home)
+		require.NoError(t, err, "%d", i)
+		assert.True(t, r.OK(), "%d: OK: %+v", i, r)
+		assert.Equal(t, 310, r.Templates, "%d: Templates", i)
 	}
 	w.add(command.Type_DECIDE_CASE, home, "review.decide", &command.DecideCase{Session: session(305), Outcome: state.Approved, Reason: "same_person"})
-	if refusal := w.try(); refusal != string(state.NoCase) { // it was rejected
-		t.Error(refusal)
-	}
-	if s, err := old.Stats(home); err != nil || s.Applicants == nil || s.Applicants.Templates != 10 {
-		t.Errorf("%+v, %v", s, err)
-	}
+	// it was rejected
+	refusal := w.try()
+	assert.Equal(t, string(state.NoCase), refusal, "refusal")
+	s, err := old.Stats(home)
+	require.NoError(t, err)
+	require.NotNil(t, s.Applicants, "Applicants")
+	assert.Equal(t, 10, s.Applicants.Templates, "Applicants.Templates")
 }
 
 // A gallery that is weeks behind is rebuilt, since the removal records have expired.
@@ -197,11 +202,10 @@ func TestAwayForWeeks(t *testing.T) {
 	}
 	for person, want := range map[uint64][]string{500: nil, 501: {"ses_b ses_b"}} {
 		f, err := k.Identify(t.Context(), home, "sub_new", probe(person, 1))
-		if err != nil || !slices.Equal(ids(&f.Subjects), want) {
-			t.Errorf("%d: %+v, %v", person, f, err)
-		}
+		require.NoError(t, err, "%d", person)
+		assert.Equal(t, want, ids(&f.Subjects), "%d: ids", person)
 	}
-	if s, err := k.Stats(home); err != nil || s.Subjects.Templates != 2 {
-		t.Errorf("%+v, %v", s, err)
-	}
+	s, err := k.Stats(home)
+	require.NoError(t, err)
+	assert.Equal(t, 2, s.Subjects.Templates, "Subjects.Templates")
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/faces"
 )
 
@@ -42,7 +44,7 @@ func BenchmarkIdentify(b *testing.B) {
 	for b.Loop() {
 		f, err := k.Identify(context.Background(), home, "sub_x", p)
 		if err != nil || f.Subjects.Compared != some {
-			b.Fatalf("%+v, %v", f, err)
+			b.Fatalf("found %+v, %v; want all faces compared", f, err)
 		}
 	}
 }
@@ -63,7 +65,5 @@ func BenchmarkAgain(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	if last.Searched != was.Searched {
-		b.Error(last.Searched)
-	}
+	assert.Equal(b, was.Searched, last.Searched, "last.Searched")
 }

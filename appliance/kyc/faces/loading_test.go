@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/store/keys"
 	"gatehouse/store/testwait"
@@ -64,14 +67,14 @@ func TestNothingBeforeAllIsLoaded(t *testing.T) {
 func TestNewTenant(t *testing.T) {
 	w := founded(t)
 	k := w.loaded()
-	if f, err := k.Identify(t.Context(), other, "sub_x", probe(0, 1)); err != nil || f.Subjects.Compared != 0 ||
-		f.Searched != 0 || f.Subjects.Candidates == nil {
-		t.Errorf("%+v, %v", f, err)
-	}
+	f, err := k.Identify(t.Context(), other, "sub_x", probe(0, 1))
+	require.NoError(t, err)
+	assert.Zero(t, f.Subjects.Compared, "Subjects.Compared")
+	assert.Zero(t, f.Searched, "Searched")
+	assert.NotNil(t, f.Subjects.Candidates, "Subjects.Candidates")
 	w.many(other, 0, 1)
-	if got, _ := k.find(t, other, probe(0, 1), faces.Query{}); !one(got, session(0)) {
-		t.Errorf("%v", got)
-	}
+	got, _ := k.find(t, other, probe(0, 1), faces.Query{})
+	assert.True(t, one(got, session(0)), "one: %v", got)
 }
 
 // A sealed node has no gallery, and says so; an unsealed one has all again.

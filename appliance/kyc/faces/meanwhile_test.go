@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/faces"
 )
 
@@ -142,9 +144,7 @@ func TestEnrolledWhileSearched(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(f.Subjects.Candidates) != 1 {
-		t.Errorf("%+v", f.Subjects.Candidates)
-	}
+	assert.Len(t, f.Subjects.Candidates, 1, "Subjects.Candidates")
 }
 
 // Only a removal invalidates the snapshot.

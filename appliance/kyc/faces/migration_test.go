@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/kyc/faces"
@@ -168,9 +170,7 @@ func (m *migration) recompute(limit int) bool {
 		}
 		cmd.Faces = append(cmd.Faces, one)
 	}
-	if refusal := m.do(command.Type_RECOMPUTE_TEMPLATES, home, "nod_a", cmd); refusal != "" {
-		m.t.Fatal(refusal)
-	}
+	require.Empty(m.t, m.do(command.Type_RECOMPUTE_TEMPLATES, home, "nod_a", cmd), "refusal")
 	return true
 }
 
@@ -259,9 +259,9 @@ func (m *migration) wantAllFound() {
 		}
 		slices.Reverse(packs)
 	}
-	if r, err := m.k.Verify(m.t.Context(), home); err != nil || !r.OK() {
-		m.t.Fatalf("%+v, %v", r, err)
-	}
+	r, err := m.k.Verify(m.t.Context(), home)
+	require.NoError(m.t, err)
+	require.True(m.t, r.OK(), "OK: %+v", r)
 }
 
 func (m *migration) wantConsistent() {
@@ -269,9 +269,8 @@ func (m *migration) wantConsistent() {
 	findings, err := m.state.Check(m.t.Context(), nil, nil)
 	// The world's events name no object.
 	findings = slices.DeleteFunc(findings, func(f state.Finding) bool { return strings.Contains(fmt.Sprint(f), "the audit log has no") })
-	if err != nil || len(findings) > 0 {
-		m.t.Fatalf("%v, %v", findings, err)
-	}
+	require.NoError(m.t, err)
+	require.Empty(m.t, findings, "findings")
 }
 
 func (m *migration) randomMove() {
@@ -334,9 +333,7 @@ func TestLargeMigration(t *testing.T) {
 	m.importPack(packs[1])
 	for m.recompute(state.MaxRecomputed) {
 	}
-	if refusal := m.step(state.StepPromote); refusal != "" {
-		t.Fatal(refusal)
-	}
+	require.Empty(t, m.step(state.StepPromote), "refusal")
 	files := func() int { all, _ := os.ReadDir(m.dir); return len(all) }
 	m.restart()
 	m.restart()
@@ -408,11 +405,9 @@ func TestVerifyReportsBothModels(t *testing.T) {
 	m.enrolNew(state.FaceListBlocklist, false, packs[0], packs[1])
 	for m.recompute(10) {
 	}
-	if refusal := m.step(state.StepPromote); refusal != "" {
-		t.Fatal(refusal)
-	}
+	require.Empty(t, m.step(state.StepPromote), "refusal")
 	want := faces.Report{Templates: 2, Others: 1, OtherModel: packs[0].Model, OtherTemplates: 2, Fallback: 1}
-	if r, err := m.k.Verify(t.Context(), home); err != nil || *r != want {
-		t.Errorf("%+v, %v", r, err)
-	}
+	r, err := m.k.Verify(t.Context(), home)
+	require.NoError(t, err)
+	assert.Equal(t, want, *r, "Verify")
 }

@@ -10,6 +10,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/face"
@@ -57,13 +60,12 @@ func TestNextSearchKnows(t *testing.T) {
 	w.enrol(home, session(p+1), subject(p+1), probe(p, 0))
 	w.flush()
 	was, err := k.Identify(t.Context(), home, "sub_x", probe(p, 1))
-	if err != nil || len(was.Subjects.Candidates) != 1 {
-		t.Fatalf("%+v, %v", was, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, was.Subjects.Candidates, 1, "was.Subjects.Candidates")
 	w.erase(home, subject(p+1))
-	if is, err := k.UpdateSearch(t.Context(), home, "sub_x", probe(p, 1), was); err != nil || len(is.Subjects.Candidates) != 0 {
-		t.Errorf("%+v, %v", is, err)
-	}
+	is, err := k.UpdateSearch(t.Context(), home, "sub_x", probe(p, 1), was)
+	require.NoError(t, err)
+	assert.Empty(t, is.Subjects.Candidates, "Subjects.Candidates")
 }
 
 // A person with several faces is erased with all of them.
@@ -99,10 +101,12 @@ func TestOthers(t *testing.T) {
 	w.flush()
 	k := w.loaded()
 	f, err := k.Identify(t.Context(), home, "sub_x", probe(50, 0))
-	if err != nil || f.Subjects.Others != 2 || f.Blocklist.Others != 1 || f.Subjects.Compared != 4 || f.Blocklist.Compared != 0 ||
-		len(f.Subjects.Candidates) != 0 {
-		t.Errorf("%+v, %v", f, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, 2, f.Subjects.Others, "Subjects.Others")
+	assert.Equal(t, 1, f.Blocklist.Others, "Blocklist.Others")
+	assert.Equal(t, 4, f.Subjects.Compared, "Subjects.Compared")
+	assert.Zero(t, f.Blocklist.Compared, "Blocklist.Compared")
+	assert.Empty(t, f.Subjects.Candidates, "Subjects.Candidates")
 	w.erase(home, subject(50))
 	w.unblock(home, blocked(52))
 	if f, err = k.Identify(t.Context(), home, "sub_x", probe(50, 0)); err != nil || f.Subjects.Others != 1 || f.Blocklist.Others != 0 {
@@ -125,13 +129,17 @@ func TestOthersFromASnapshot(t *testing.T) {
 	w.flush()
 	w.saved()
 	k := w.loaded()
-	if s, err := k.Stats(home); err != nil || s.Subjects.Others != 1 || s.Blocklist.Others != 1 || s.Subjects.Templates != 300 || s.Snapshot == 0 {
-		t.Fatalf("%+v, %v", s, err)
-	}
+	s, err := k.Stats(home)
+	require.NoError(t, err)
+	require.Equal(t, 1, s.Subjects.Others, "Subjects.Others")
+	require.Equal(t, 1, s.Blocklist.Others, "Blocklist.Others")
+	require.Equal(t, 300, s.Subjects.Templates, "Subjects.Templates")
+	require.NotZero(t, s.Snapshot, "Snapshot")
 	w.unblock(home, blocked(501))
-	if f, err := k.Identify(t.Context(), home, "sub_x", probe(1, 1)); err != nil || f.Subjects.Others != 1 || f.Blocklist.Others != 0 {
-		t.Errorf("%+v, %v", f, err)
-	}
+	f, err := k.Identify(t.Context(), home, "sub_x", probe(1, 1))
+	require.NoError(t, err)
+	assert.Equal(t, 1, f.Subjects.Others, "Subjects.Others")
+	assert.Zero(t, f.Blocklist.Others, "Blocklist.Others")
 }
 
 func TestProbeOfAnotherModel(t *testing.T) {
@@ -146,9 +154,9 @@ func TestProbeOfAnotherModel(t *testing.T) {
 		"dimension": {face.Template{Model: model, Vector: persons.Template(0, 0)[:64]}, gallery.ErrDimension},
 		"length":    {face.Template{Model: model, Vector: make([]float32, dimension)}, gallery.ErrNotUnit},
 	} {
-		if f, err := k.Identify(t.Context(), home, "sub_x", c.probe); !errors.Is(err, c.want) || f != nil {
-			t.Errorf("%s: %+v, %v", name, f, err)
-		}
+		f, err := k.Identify(t.Context(), home, "sub_x", c.probe)
+		assert.ErrorIs(t, err, c.want, name)
+		assert.Nil(t, f, "%s: Identify", name)
 	}
 	if _, err := k.Search(t.Context(), home, probe(0, 0), faces.Query{K: 1, Engine: gallery.Graph}); !errors.Is(err, gallery.ErrNoGraph) {
 		t.Errorf("without a graph: %v", err)
@@ -215,24 +223,27 @@ func TestThreshold(t *testing.T) {
 		}
 		s := f.Subjects
 		want, beyond := c.SearchThreshold(pack.DefaultFPIR, int(to))
-		if s.Threshold != want || s.Beyond != beyond || s.Threshold <= last || s.FPIR != pack.DefaultFPIR || s.Compared != int(to) || s.Engine != "exact" {
-			t.Errorf("%d: %+v", to, s)
-		}
+		assert.Equal(t, want, s.Threshold, "%d: Threshold", to)
+		assert.Equal(t, beyond, s.Beyond, "%d: Beyond", to)
+		assert.Greater(t, s.Threshold, last, "%d: Threshold", to)
+		assert.Equal(t, pack.DefaultFPIR, s.FPIR, "%d: FPIR", to)
+		assert.Equal(t, int(to), s.Compared, "%d: Compared", to)
+		assert.Equal(t, "exact", s.Engine, "%d: Engine", to)
 		if got := pack.FPIR(s.ThresholdFMR, int(to)); math.Abs(got-pack.DefaultFPIR) > 1e-6 {
 			t.Errorf("%d: the threshold's FMR %g makes an FPIR of %g", to, s.ThresholdFMR, got)
 		}
 		if f.Blocklist.Compared != 0 || f.Blocklist.Threshold > s.Threshold {
 			t.Errorf("%d: the blocklist has a threshold of its own: %+v", to, f.Blocklist)
 		}
-		if len(s.Candidates) == 0 || s.Candidates[0].ID != session(0) {
-			t.Fatalf("%d: %+v", to, s.Candidates)
-		}
+		require.NotEmpty(t, s.Candidates, "%d: Candidates", to)
+		require.Equal(t, session(0), s.Candidates[0].ID, "%d: Candidates[0].ID", to)
 		for _, one := range s.Candidates {
 			fmr, _ := c.SearchFMR(one.Similarity)
-			if one.Similarity < s.Threshold || one.FMR != fmr || one.FMR > s.ThresholdFMR || one.FPIR != pack.FPIR(fmr, int(to)) ||
-				one.FPIR > pack.DefaultFPIR+1e-6 {
-				t.Errorf("%d: %+v", to, one)
-			}
+			assert.GreaterOrEqual(t, one.Similarity, s.Threshold, "%d: one.Similarity", to)
+			assert.Equal(t, fmr, one.FMR, "%d: one.FMR", to)
+			assert.LessOrEqual(t, one.FMR, s.ThresholdFMR, "%d: one.FMR", to)
+			assert.Equal(t, pack.FPIR(fmr, int(to)), one.FPIR, "%d: one.FPIR", to)
+			assert.LessOrEqual(t, one.FPIR, pack.DefaultFPIR+1e-6, "%d: one.FPIR", to)
 		}
 		last = s.Threshold
 	}
@@ -313,10 +324,11 @@ func TestTwoAtOnce(t *testing.T) {
 			t.Fatalf("the second: %q", got)
 		}
 		c, err := two.UpdateSearch(t.Context(), home, "sub_"+second, probe(p, 1), b)
-		if err != nil || len(c.Subjects.Candidates) != 1 || c.Subjects.Candidates[0].ID != "ses_"+first ||
-			c.Searched <= b.Searched || c.Subjects.Compared != a.Subjects.Compared+1 {
-			t.Fatalf("%+v, %v", c, err)
-		}
+		require.NoError(t, err)
+		require.Len(t, c.Subjects.Candidates, 1, "Subjects.Candidates")
+		require.Equal(t, "ses_"+first, c.Subjects.Candidates[0].ID, "Subjects.Candidates[0].ID")
+		require.Greater(t, c.Searched, b.Searched, "Searched")
+		require.Equal(t, a.Subjects.Compared+1, c.Subjects.Compared, "Subjects.Compared")
 		w.decided(home, "ses_"+second, "sub_"+second, probe(p, 1), c.Searched)
 		if got := w.try(); got != "" {
 			t.Fatalf("the second, again: %s", got)
@@ -366,9 +378,8 @@ func TestAgainIsAsASearchAnew(t *testing.T) {
 			w.many(home, 100, 100+before-2)
 			k := w.loaded()
 			was, err := k.Identify(t.Context(), home, "sub_x", probe(p, 0))
-			if err != nil || len(was.Subjects.Candidates) == 0 {
-				t.Fatalf("%+v, %v", was, err)
-			}
+			require.NoError(t, err)
+			require.NotEmpty(t, was.Subjects.Candidates, "was.Subjects.Candidates")
 			since(w)
 			w.flush()
 			is, err := k.UpdateSearch(t.Context(), home, "sub_x", probe(p, 0), was)

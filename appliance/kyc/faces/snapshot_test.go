@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/kyc/faces"
@@ -41,9 +43,7 @@ func TestSnapshot(t *testing.T) {
 	if s, err := k.Stats(home); err != nil || s.Snapshot != at {
 		t.Errorf("%+v, %v: want the snapshot of entry %d", s, err, at)
 	}
-	if strings.Contains(k.log.String(), unusable) {
-		t.Error(k.log)
-	}
+	assert.NotContains(t, k.log.String(), unusable)
 	k.Drop()
 
 	w.many(home, 300, 310)
@@ -125,9 +125,9 @@ func TestSnapshotIsSealed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if info, err := os.Stat(w.file(home, list)); err != nil || info.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v, %v", list, info.Mode(), err)
-		}
+		info, err := os.Stat(w.file(home, list))
+		require.NoError(t, err, list)
+		assert.EqualValues(t, 0o600, info.Mode().Perm(), "%s: Perm", list)
 		for p := range uint64(1300) {
 			if bytes.Contains(b, faces.EncodeVector(persons.Template(p, 0)[:4])) || bytes.Contains(b, []byte(session(p))) ||
 				bytes.Contains(b, []byte(subject(p))) {
@@ -159,9 +159,9 @@ func TestPartOfASnapshot(t *testing.T) {
 		}
 	}
 	w.loaded().whole(t, home, 5, 0)
-	if left, err := os.ReadDir(w.dir); err != nil || len(left) != 0 {
-		t.Errorf("%v, %v", left, err)
-	}
+	left, err := os.ReadDir(w.dir)
+	require.NoError(t, err)
+	assert.Empty(t, left, "left")
 }
 
 // A full disk leaves no snapshot, not even a partial one.
@@ -170,9 +170,9 @@ func TestNoRoomForASnapshot(t *testing.T) {
 	w.many(home, 0, 300)
 	k := w.loaded(func(c *faces.ManagerConfig) { c.HasSpace = func(uint64) bool { return false } })
 	k.Close(context.Background())
-	if left, err := os.ReadDir(w.dir); err != nil || len(left) != 0 {
-		t.Errorf("%v, %v", left, err)
-	}
+	left, err := os.ReadDir(w.dir)
+	require.NoError(t, err)
+	assert.Empty(t, left, "left")
 }
 
 // A removal deletes the snapshot at once. Shutdown writes a new one without the removed face.
@@ -190,9 +190,9 @@ func TestRemovalTakesTheSnapshot(t *testing.T) {
 		if err := k.Sync(home); err != nil {
 			t.Fatal(err)
 		}
-		if left, err := os.ReadDir(w.dir); err != nil || len(left) != 0 {
-			t.Errorf("%s: %v, %v", name, left, err)
-		}
+		left, err := os.ReadDir(w.dir)
+		require.NoError(t, err, name)
+		assert.Empty(t, left, "%s: left", name)
 		k.Close(t.Context())
 	}
 	k := w.loaded()
@@ -206,9 +206,9 @@ func TestRemovalTakesTheSnapshot(t *testing.T) {
 	if err := k.SyncRemoval(home); err != nil {
 		t.Fatal(err)
 	}
-	if left, err := os.ReadDir(w.dir); err != nil || len(left) != 0 {
-		t.Errorf("%v, %v", left, err)
-	}
+	left, err := os.ReadDir(w.dir)
+	require.NoError(t, err)
+	assert.Empty(t, left, "left")
 }
 
 // A snapshot from before an erasure cannot be decrypted once the erasure key is destroyed. The galleries are
@@ -230,14 +230,12 @@ func TestSnapshotEndsWithAnErasure(t *testing.T) {
 	}
 	k := w.loaded()
 	k.whole(t, home, 300, 0)
-	if log := k.log.String(); !strings.Contains(log, "an erasure invalidated") || strings.Contains(log, unusable) {
-		t.Error(log)
-	}
+	log := k.log.String()
+	assert.Contains(t, log, "an erasure invalidated")
+	assert.NotContains(t, log, unusable)
 	k.Drop()
 	w.saved()
 	k = w.loaded()
 	k.whole(t, home, 300, 0)
-	if strings.Contains(k.log.String(), "an erasure invalidated") {
-		t.Error(k.log)
-	}
+	assert.NotContains(t, k.log.String(), "an erasure invalidated")
 }

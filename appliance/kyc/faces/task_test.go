@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/gallery"
@@ -47,12 +50,13 @@ func TestRebuild(t *testing.T) {
 		}
 		return errors.Is(k.Start(home, true), faces.ErrBusy) && errors.Is(k.Start(other, false), faces.ErrBusy)
 	})
-	if s, err := k.Stats(home); err != nil || s.Task.Name != "rebuild" {
-		t.Errorf("%+v, %v", s, err)
-	}
-	if task := k.ended(t, home); task.Error != "" || task.Done != 2010 || task.Of != 2010 {
-		t.Errorf("%+v", task)
-	}
+	s, err := k.Stats(home)
+	require.NoError(t, err)
+	assert.Equal(t, "rebuild", s.Task.Name, "Task.Name")
+	task := k.ended(t, home)
+	assert.Empty(t, task.Error, "task.Error")
+	assert.Equal(t, 2010, task.Done, "task.Done")
+	assert.Equal(t, 2010, task.Of, "task.Of")
 	k.whole(t, home, 2000, 10)
 	if after, _ := k.find(t, home, probe(5, 1), faces.Query{K: 50, FPIR: 0.9}); !slices.Equal(before, after) {
 		t.Errorf("%v, before %v", after, before)
@@ -77,7 +81,7 @@ func TestSearchDuringARebuild(t *testing.T) {
 				f, err := k.Identify(t.Context(), home, "sub_x", probe(5, 0))
 				if err != nil || f.Subjects.Compared != 20 || f.Blocklist.Compared != 2 || len(f.Subjects.Candidates) == 0 ||
 					f.Subjects.Candidates[0].ID != session(5) {
-					t.Errorf("%+v, %v", f, err)
+					t.Errorf("found %+v, %v; want session 5 first", f, err)
 					return
 				}
 			}
@@ -105,7 +109,7 @@ func TestVerifyMeanwhile(t *testing.T) {
 		group.Go(func() {
 			for ctx.Err() == nil {
 				if r, err := k.Verify(t.Context(), home); err != nil || !r.OK() {
-					t.Errorf("%+v, %v", r, err)
+					t.Errorf("verified %+v, %v; want no difference", r, err)
 					return
 				}
 			}
@@ -127,16 +131,18 @@ func TestGraph(t *testing.T) {
 	if err := k.Start(home, true); err != nil {
 		t.Fatal(err)
 	}
-	if task := k.ended(t, home); task.Error != "" || task.Name != "graph" {
-		t.Fatalf("%+v", task)
-	}
+	task := k.ended(t, home)
+	require.Empty(t, task.Error, "task.Error")
+	require.Equal(t, "graph", task.Name, "task.Name")
 	s, err := k.Stats(home)
-	if err != nil || s.Subjects.Graph != 2000 || s.Subjects.Recall < 0.9 {
-		t.Errorf("%+v, %v", s, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, 2000, s.Subjects.Graph, "Subjects.Graph")
+	assert.GreaterOrEqual(t, s.Subjects.Recall, 0.9, "Subjects.Recall")
 	f, err := k.Search(t.Context(), home, probe(5, 1), faces.Query{K: 3, Engine: gallery.Graph})
-	if err == nil && (f.Subjects.Engine != "graph" || len(f.Subjects.Candidates) == 0 || f.Subjects.Candidates[0].ID != session(5)) {
-		t.Errorf("%+v", f)
+	if err == nil {
+		assert.Equal(t, "graph", f.Subjects.Engine, "Subjects.Engine")
+		require.NotEmpty(t, f.Subjects.Candidates, "Subjects.Candidates")
+		assert.Equal(t, session(5), f.Subjects.Candidates[0].ID, "Subjects.Candidates[0].ID")
 	}
 	if err != nil {
 		t.Errorf("a search of the graph: %v", err)
@@ -211,9 +217,7 @@ func TestAllAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	k.whole(t, home, s.Subjects.Templates, s.Blocklist.Templates)
-	if task := k.ended(t, home); task.Error != "" {
-		t.Errorf("%+v", task)
-	}
+	assert.Empty(t, k.ended(t, home).Error, "task.Error")
 }
 
 // Stopping or sealing under load leaves no gallery in memory, and intact files on disk.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/kyc/faces"
@@ -145,9 +147,7 @@ func TestSnapshotOfTwoTimes(t *testing.T) {
 	}
 	k := w.loaded()
 	k.whole(t, home, 600, 0)
-	if !strings.Contains(k.log.String(), unusable) {
-		t.Error(k.log)
-	}
+	assert.Contains(t, k.log.String(), unusable)
 }
 
 // A snapshot for another model or template length is unusable.
@@ -218,9 +218,8 @@ func TestSnapshotOfAnotherState(t *testing.T) {
 				t.Errorf("%+v, %v; want %d; the log says %s", got, err, c.want, k.log)
 			}
 			r, err := k.Verify(t.Context(), home)
-			if err != nil || r.Missing+r.Different+r.Extra > 0 {
-				t.Errorf("%+v, %v", r, err)
-			}
+			require.NoError(t, err)
+			assert.LessOrEqual(t, r.Missing+r.Different+r.Extra, 0, "Missing + Different + Extra")
 		})
 	}
 }

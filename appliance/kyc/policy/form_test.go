@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/policy"
@@ -105,9 +107,7 @@ func TestFormChanges(t *testing.T) {
 		{Path: "Accepted documents", Was: "all but visas, from any issuer (default)", Is: "Passport, Issuers AUT, DEU"},
 		{Path: "Minimum age", Was: "21 years", Is: "18 years (default)"},
 		{Path: "Deadlines", Was: "P1 5 min, P2 30 min, P3 240 min, P4 1440 min (default)", Is: "P1 5 min, P2 20 min, P3 240 min, P4 1440 min"}}
-	if got := form.Changes([]byte(was), is); !slices.Equal(got, want) {
-		t.Errorf("%q", got)
-	}
+	assert.Equal(t, want, form.Changes([]byte(was), is), "Changes")
 }
 
 func TestFormMistakes(t *testing.T) {
@@ -133,7 +133,7 @@ func TestFormMistakes(t *testing.T) {
 		}
 		var p *problem.Problem
 		if !errors.As(problem.InvalidDocument("settings", err), &p) || len(p.Mistakes) != 1 {
-			t.Errorf("%s %q: %v", c.path, c.rows, err)
+			t.Errorf("%s %q: %v; want one mistake", c.path, c.rows, err)
 			continue
 		}
 		for _, f := range form {

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/policy"
 )
 
@@ -30,9 +32,9 @@ func TestLayoutInTheForm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s, _, err := policy.ReadSettings(text, nil); err != nil || len(s.Layouts) != 1 {
-		t.Fatalf("%s: %v", text, err)
-	}
+	s, _, err := policy.ReadSettings(text, nil)
+	require.NoError(t, err, "%s", text)
+	require.Len(t, s.Layouts, 1, "%s: Layouts", text)
 	shown := form.Read(text)["layouts"].Rows
 	for _, f := range form {
 		if f.Path == "layouts" && (!f.Equal(shown, typed) || !strings.HasPrefix(shown[0][0], "name: service-card\nbase: iso-18013\ntitles:")) {

@@ -1,9 +1,11 @@
 package policy_test
 
 import (
-	"errors"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
@@ -54,9 +56,10 @@ func around() *policy.Environment {
 
 func TestSettings(t *testing.T) {
 	s, _, err := policy.ReadSettings([]byte(everything), around())
-	if err != nil || !s.Changes.Second || s.Branding.Texts["en"]["document.expired"] == "" || len(s.Documents) != 2 {
-		t.Errorf("%+v, %v", s, err)
-	}
+	require.NoError(t, err)
+	assert.True(t, s.Changes.Second, "Changes.Second")
+	assert.NotEmpty(t, s.Branding.Texts["en"]["document.expired"], "Branding.Texts[en][document.expired]")
+	assert.Len(t, s.Documents, 2, "Documents")
 }
 
 // All errors are reported together, each with its location.
@@ -92,9 +95,7 @@ func TestWrongSettings(t *testing.T) {
 		{"session.decided", "session.decide", `did you mean "session.decided"`},
 		{"[session.decided]", "[]", "at least one"},
 	} {
-		if !strings.Contains(everything, c.old) {
-			t.Fatal(c.old)
-		}
+		require.Contains(t, everything, c.old)
 		_, _, err := policy.ReadSettings([]byte(strings.Replace(everything, c.old, c.new, 1)), around())
 		if err == nil || !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), "line") {
 			t.Errorf("%s: %v, want %s", c.new, err, c.says)
@@ -103,13 +104,12 @@ func TestWrongSettings(t *testing.T) {
 	_, _, err := policy.ReadSettings([]byte(strings.NewReplacer("0.0003", "1", "search_fpir", "search", "AUT", "AU", "#14507a", "#fff").Replace(everything)),
 		around())
 	var all strictyaml.Mistakes
-	if !errors.As(err, &all) || len(all) != 4 || all[2].Line != 5 || all[3].Line != 17 {
-		t.Errorf("%v", all)
-	}
+	require.ErrorAs(t, err, &all)
+	require.Len(t, all, 4, "Mistakes")
+	assert.Equal(t, 5, all[2].Line, "Mistakes[2].Line")
+	assert.Equal(t, 17, all[3].Line, "Mistakes[3].Line")
 	_, _, err = policy.ReadSettings([]byte(strings.Repeat(" ", 65<<10)), around())
-	if !errors.As(err, &all) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorAs(t, err, &all)
 }
 
 // A publisher's list can be required before it is imported.
@@ -124,9 +124,9 @@ func TestRequiredBeforeImport(t *testing.T) {
 // Active settings stay readable even if their lists have changed.
 func TestSettingsOutliveTheirLists(t *testing.T) {
 	s, _, err := policy.ReadSettings([]byte(everything), nil)
-	if err != nil || len(*s.Webhooks) != 2 || s.Screening.Required[0] != "un" {
-		t.Errorf("%+v, %v", s, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, *s.Webhooks, 2, "Webhooks")
+	assert.Equal(t, "un", s.Screening.Required[0], "Screening.Required[0]")
 }
 
 // An attack detection error rate can be set only within the measured range.
@@ -135,9 +135,8 @@ func TestAttackRate(t *testing.T) {
 	m.Liveness.APCER = &measured
 	for rate, ok := range map[string]bool{"0.05": true, "0.01": false} {
 		packs := &policy.Environment{Packs: []policy.NamedCalibration{{Calibration: m}}}
-		if _, _, err := policy.ReadSettings([]byte("format: 1\nthresholds: {attack_apcer: "+rate+"}"), packs); (err == nil) != ok {
-			t.Errorf("%s: %v", rate, err)
-		}
+		_, _, err := policy.ReadSettings([]byte("format: 1\nthresholds: {attack_apcer: "+rate+"}"), packs)
+		assert.Equal(t, ok, err == nil, "%s: whether ReadSettings succeeds: %v", rate, err)
 	}
 }
 

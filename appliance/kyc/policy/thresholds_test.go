@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/pack"
@@ -57,14 +59,12 @@ func TestSettingsOutliveTheirPack(t *testing.T) {
 		{"attack_apcer: 0.02", 0.2, 0.1, "cannot guarantee attack_apcer"},
 	} {
 		p := stored(t, c.settings).policy(narrow().Calibration)
-		if math.Abs(p.Thresholds[ruleset.Match]-c.match) > 1e-3 || math.Abs(p.Thresholds[ruleset.PossibleFace]-c.other) > 1e-3 ||
-			!strings.Contains(strings.Join(p.Warnings, "\n"), c.warning) || (c.warning == "") != (p.Warnings == nil) {
-			t.Errorf("%s: %v, %q", c.settings, p.Thresholds, p.Warnings)
-		}
+		assert.InDelta(t, c.match, p.Thresholds[ruleset.Match], 1e-3, "%s: Thresholds[ruleset.Match]", c.settings)
+		assert.InDelta(t, c.other, p.Thresholds[ruleset.PossibleFace], 1e-3, "%s: Thresholds[ruleset.PossibleFace]", c.settings)
+		assert.Contains(t, strings.Join(p.Warnings, "\n"), c.warning, c.settings)
+		assert.Equal(t, p.Warnings == nil, c.warning == "", "%s: warning == : %v, %q", c.settings, p.Thresholds, p.Warnings)
 		live := p.Reevaluate(measured(ruleset.Liveness, "liveness", 0.99, 0.5), ruleset.Attributes{})[0]
-		if (live.Status == engine.Failed) != strings.Contains(c.settings, "apcer") {
-			t.Errorf("%s: %+v", c.settings, live)
-		}
+		assert.Equal(t, strings.Contains(c.settings, "apcer"), live.Status == engine.Failed, "%s: live.Status == engine.Failed: %+v", c.settings, live)
 		for i, packs := range [][]NamedCalibration{{corrected()}, {corrected(), narrow()}} {
 			_, _, err := ReadSettings([]byte("format: 1\nthresholds: {"+c.settings+"}"), &Environment{Packs: packs})
 			if refused := i == 1 && c.warning != ""; refused != (err != nil) || refused && !strings.Contains(err.Error(), "model pack new") {

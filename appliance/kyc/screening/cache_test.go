@@ -5,6 +5,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/cluster/replica"
 	"gatehouse/store/blob"
@@ -58,7 +61,8 @@ func TestUnreadDates(t *testing.T) {
 	l, err := w.deliver(officer(bank, "a"), "un", map[string][]byte{"un.xml": file(t, "un.xml")})
 	must(t, err)
 	all, err := w.service().UnreadDates(t.Context(), l)
-	if want := `un.xml, line 28: date of birth: "24/06/1402 (Hijri Calendar)"`; err != nil || len(all) != 1 || all[0] != want {
-		t.Errorf("%q, %v", all, err)
-	}
+	want := `un.xml, line 28: date of birth: "24/06/1402 (Hijri Calendar)"`
+	require.NoError(t, err)
+	require.Len(t, all, 1, "UnreadDates")
+	assert.Equal(t, want, all[0], "UnreadDates[0]")
 }

@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
@@ -66,16 +69,17 @@ func TestStoredHitGetsItsCategory(t *testing.T) {
 	w.activated(bank, "own", categorised("PEP; Adverse media"))
 	r, err := w.lists.Search(t.Context(), bank, "", match.Query{Names: []string{"Anna Maria Eriksson"}})
 	must(t, err)
-	if len(r.Hits) != 1 || r.Reason() != "screening.adverse_media" || r.CountCategory(screening.PEP) != 1 {
-		t.Fatalf("%+v", r)
-	}
+	require.Len(t, r.Hits, 1, "Hits")
+	require.Equal(t, "screening.adverse_media", r.Reason(), "Reason")
+	require.Equal(t, 1, r.CountCategory(screening.PEP), "CountCategory")
 	r.Hits[0].Category, r.Hits[0].PEP = "", false // as 0.3.0 stored it
 	r.Hits = append(r.Hits, r.Hits[0])
 	r.Hits[1].List = "removed"
 	must(t, w.lists.ApplyJudgements(bank, "", r))
-	if h := r.Hits; h[0].Category != screening.AdverseMedia || !h[0].PEP || h[1].Category != screening.Sanctions {
-		t.Errorf("%+v", h)
-	}
+	h := r.Hits
+	assert.Equal(t, screening.AdverseMedia, h[0].Category, "Hits[0].Category")
+	assert.True(t, h[0].PEP, "Hits[0].PEP")
+	assert.Equal(t, screening.Sanctions, h[1].Category, "Hits[1].Category")
 }
 
 func TestConfirmedPEPCountsWithoutHit(t *testing.T) {

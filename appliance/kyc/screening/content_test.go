@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -33,10 +35,8 @@ func TestContentHashesOfEarlierLists(t *testing.T) {
 	must(t, err)
 	for _, node := range []*screening.Service{w.lists, w.service()} {
 		facts := w.screeningFacts(node, bank)
-		if facts["content_un"] != fmt.Sprintf("sha256:%x", sum(string(un))) ||
-			facts["content_watch"] != fmt.Sprintf("salted-sha256:%x", sum(fmt.Sprintf("%s\n%x\n", salt, sum(string(own))))) {
-			t.Errorf("%v", facts)
-		}
+		assert.Equal(t, fmt.Sprintf("sha256:%x", sum(string(un))), facts["content_un"], "facts[content_un]")
+		assert.Equal(t, fmt.Sprintf("salted-sha256:%x", sum(fmt.Sprintf("%s\n%x\n", salt, sum(string(own))))), facts["content_watch"], "facts[content_watch]")
 	}
 	if theirs, err := w.lists.Salt(w.activated(other, "watch", map[string][]byte{"watch.csv": own})); err != nil || len(theirs) != 64 || theirs == salt {
 		t.Errorf("another tenant's salt is %q, %v", theirs, err)
@@ -49,9 +49,8 @@ func TestContentHashesFitIntoALeaf(t *testing.T) {
 	l := w.activated(bank, "un", map[string][]byte{"un.xml": file(t, "un.xml")})
 	e := &command.Event{Facts: map[string]string{"hit_1": strings.Repeat("x", audit.MaxLeaf-2100)}}
 	w.lists.IdentifyLists(e, []screening.Source{{List: l.Name, Version: l.Active.Id}})
-	if e.Facts["list_un"] != l.Active.Id || e.Facts["content_un"] != "" {
-		t.Errorf("%q, %q", e.Facts["list_un"], e.Facts["content_un"])
-	}
+	assert.Equal(t, l.Active.Id, e.Facts["list_un"], "Facts[list_un]")
+	assert.Empty(t, e.Facts["content_un"], "Facts[content_un]")
 }
 
 // lastEvent returns the data of the newest event in the bank's log.

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/problem"
 )
 
@@ -28,9 +31,9 @@ func TestExtendedFilesNeedFinalisedUpgrade(t *testing.T) {
 		if p := (*problem.Problem)(nil); !errors.As(err, &p) || !strings.Contains(fmt.Sprintf("%+v", *p), "finalise the upgrade first") {
 			t.Errorf("%s at version 4: %v", c.list, err)
 		}
-		if l, err := current.deliver(officer(bank, "a"), "", c.files); err != nil || l.Name != c.list {
-			t.Errorf("%s: %v, %v", c.list, l, err)
-		}
+		l, err := current.deliver(officer(bank, "a"), "", c.files)
+		require.NoError(t, err, c.list)
+		assert.Equal(t, c.list, l.Name, "Name")
 	}
 }
 

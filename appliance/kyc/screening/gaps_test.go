@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/screening"
@@ -123,9 +126,9 @@ func TestGoingBack(t *testing.T) {
 	_, err = activate(ofacSet(204, 7, 8, 9)) // it lacks only one of the newest, but was active before
 	kyctest.WantProblem(t, err, problem.SecondPerson)
 	l = w.activated(bank, "", ofacSet(202))
-	if got := w.lists.Warnings(t.Context(), bank, l.Active); len(got) != 1 || !strings.Contains(got[0], "older") {
-		t.Errorf("%q", got)
-	}
+	got := w.lists.Warnings(t.Context(), bank, l.Active)
+	require.Len(t, got, 1, "Warnings")
+	assert.Contains(t, got[0], "older")
 }
 
 func TestNotScreened(t *testing.T) {

@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/screening"
 )
 
@@ -58,7 +61,6 @@ func TestUndoToWeakerVersionNeedsFourEyes(t *testing.T) {
 	_, err := w.lists.Undo(t.Context(), officer(bank, "a"), "own", valid, nil)
 	must(t, err)
 	l, err := w.lists.Undo(t.Context(), officer(bank, "a"), "own", expired, nil) // this loses nothing
-	if err != nil || l.Active.Id != valid {
-		t.Errorf("%v, %v", l, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, valid, l.Active.Id, "Active.Id")
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
 )
@@ -32,7 +34,7 @@ func TestManualSearch(t *testing.T) {
 		r, err := search(c.asked)
 		must(t, err)
 		if r.Alerts() != c.alerts || len(r.Hits) != c.hits || len(r.Candidates) != c.candidates || r.Missing != "" {
-			t.Errorf("%+v: %+v", c.asked, r)
+			t.Errorf("%+v: %+v; want %d alerts, %d hits and %d candidates", c.asked, r, c.alerts, c.hits, c.candidates)
 		} else if c.says != "" {
 			parts := r.Hits[0].Parts
 			if got := screening.Explain(match.Part(parts[len(parts)-1])); !strings.Contains(got, c.says) {
@@ -53,9 +55,8 @@ func TestManualSearch(t *testing.T) {
 	} {
 		r, err := search(c.asked)
 		must(t, err)
-		if r.Alerts() != c.alerts || r.Missing != c.missing {
-			t.Errorf("%+v: %+v", c.asked, r)
-		}
+		assert.Equal(t, c.alerts, r.Alerts(), "%+v: Alerts", c.asked)
+		assert.Equal(t, c.missing, r.Missing, "%+v: Missing", c.asked)
 	}
 	for _, q := range []screening.NameRequest{{}, {Documents: []string{"12"}}, {Name: "A", Threshold: new(80.0)}, {Name: "A", Threshold: new(math.NaN())}} {
 		if _, err := search(q); err == nil {

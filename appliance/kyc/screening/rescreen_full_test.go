@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/screening"
@@ -64,37 +67,37 @@ const allApproved = "approved approved approved approved approved"
 
 func TestFullRescreeningKeepsItsPace(t *testing.T) {
 	w := upgraded(t)
-	if text := w.rescreenFully(screening.NotNeeded, allApproved).Summary(); !strings.Contains(text, "will be due once") {
-		t.Error(text)
-	}
+	assert.Contains(t, w.rescreenFully(screening.NotNeeded, allApproved).Summary(), "will be due once")
 	w.finalise()
 	f := w.rescreenFully(screening.Due, allApproved)
 	var counts string
 	for _, c := range f.Preview.Counts {
 		counts += fmt.Sprintln(c.List, c.Category, c.Alerts, c.Customers)
 	}
-	if f.Preview.Compared != 5 || f.Preview.Cases != 4 || counts != "own own 3 3\nown pep 1 1\n" {
-		t.Errorf("%v", f.Preview)
-	}
+	assert.EqualValues(t, 5, f.Preview.Compared, "Preview.Compared")
+	assert.EqualValues(t, 4, f.Preview.Cases, "Preview.Cases")
+	assert.Equal(t, "own own 3 3\nown pep 1 1\n", counts, "counts")
 	w.eraseCustomer("b") // after the plan was made
 	w.eraseCustomer("d")
 	w.control(state.StartRescreening, 1)
 	w.rescreenFully(screening.Running, "approved erased review erased approved") // the PEP waits
-	if c := w.caseOf("c"); c.Triage.Priority != 2 || time.Duration(c.DueNs-c.OpenedNs) != 5*24*time.Hour || c.Desk != state.QueueCompliance {
-		t.Errorf("%v", c)
-	}
+	c := w.caseOf("c")
+	assert.EqualValues(t, 2, c.Triage.Priority, "Triage.Priority")
+	assert.Equal(t, 5*24*time.Hour, time.Duration(c.DueNs-c.OpenedNs), "DueNs - OpenedNs")
+	assert.Equal(t, state.QueueCompliance, c.Desk, "Desk")
 
 	w.lists = w.service() // another leader
-	if f := w.rescreenFully(screening.Running, "approved erased review erased approved"); f.OpenCases != 1 || f.Waiting != 1 || f.Preview.Cases != 4 {
-		t.Errorf("%+v", f)
-	}
+	f = w.rescreenFully(screening.Running, "approved erased review erased approved")
+	assert.Equal(t, 1, f.OpenCases, "OpenCases")
+	assert.EqualValues(t, 1, f.Waiting, "Waiting")
+	assert.EqualValues(t, 4, f.Preview.Cases, "Preview.Cases")
 	w.control(state.PauseRescreening, 1)
 	w.eraseCustomer("c") // frees its place
 	w.rescreenFully(screening.Paused, "approved erased erased erased approved")
 	w.control(state.StartRescreening, 1)
-	if f := w.rescreenFully(screening.Finished, "review erased erased erased approved"); f.Alerts != 2 || f.Cases != 2 {
-		t.Errorf("%+v", f)
-	}
+	f = w.rescreenFully(screening.Finished, "review erased erased erased approved")
+	assert.EqualValues(t, 2, f.Alerts, "Alerts")
+	assert.EqualValues(t, 2, f.Cases, "Cases")
 
 	w.customer("f", called("Ottokar Zwiebelfisch"))
 	w.lists = w.service()
@@ -110,9 +113,10 @@ func TestFullRescreeningCannotBeForgotten(t *testing.T) {
 	w := upgraded(t)
 	w.finalise()
 	w.rescreenFully(screening.Due, allApproved)
-	if notes, err := w.lists.FullRescreeningNotes(""); err != nil || len(notes) != 1 || !strings.Contains(notes[0], "by itself at 2026-11-23 09:00") {
-		t.Errorf("%q, %v", notes, err)
-	}
+	notes, err := w.lists.FullRescreeningNotes("")
+	require.NoError(t, err)
+	require.Len(t, notes, 1, "notes")
+	assert.Contains(t, notes[0], "by itself at 2026-11-23 09:00")
 	if notes, err := w.lists.FullRescreeningNotes(other); err != nil || len(notes) != 0 {
 		t.Errorf("another tenant sees %q, %v", notes, err)
 	}
@@ -127,9 +131,9 @@ func TestFullRescreeningCannotBeForgotten(t *testing.T) {
 	w.rescreenFully(screening.Paused, allApproved)
 	w.Advance(state.RescreeningGrace)
 	w.rescreenFully(screening.Paused, allApproved)
-	if detail, err := w.lists.DescribeLongPause(); err != nil || !strings.Contains(detail, bank) {
-		t.Errorf("%q, %v", detail, err)
-	}
+	detail, err := w.lists.DescribeLongPause()
+	require.NoError(t, err)
+	assert.Contains(t, detail, bank)
 }
 
 // False positives and the alerts of a verification are not raised again, but a true match that is not accepted is.
@@ -159,9 +163,7 @@ func TestNewListOvertakesFullRescreening(t *testing.T) {
 	w.activated(bank, "own", map[string][]byte{"own.csv": []byte(missedList + "p-5,person,Maria Mustermann,\np-6,person,Baldur Rasselbock,\n")})
 	must(t, w.lists.Rescreen(t.Context()))
 	w.rescreenFully(screening.Paused, "approved review review review review")
-	if c := w.caseOf("d"); c.Triage.Priority != 1 {
-		t.Errorf("%v", c)
-	}
+	assert.EqualValues(t, 1, w.caseOf("d").Triage.Priority, "Triage.Priority")
 }
 
 // A monitored customer is rescreened, and a person with two sessions takes one place of the pace.
@@ -186,9 +188,11 @@ func TestFullRescreeningCountsPeople(t *testing.T) {
 
 	w.control(state.StartRescreening, 5)
 	f := w.rescreenFully(screening.Finished, "review review review review approved")
-	if got := w.states("m", "b2"); got != "review review " || f.Preview.Compared != 7 || f.Preview.Cases != 5 || f.Cases != 5 {
-		t.Errorf("%s: %v", got, f.FullRescreening)
-	}
+	got := w.states("m", "b2")
+	assert.Equal(t, "review review ", got, "states")
+	assert.EqualValues(t, 7, f.Preview.Compared, "%s: Preview.Compared", got)
+	assert.EqualValues(t, 5, f.Preview.Cases, "%s: Preview.Cases", got)
+	assert.EqualValues(t, 5, f.Cases, "%s: Cases", got)
 }
 
 func TestNewTenantNeedsNoFullRescreening(t *testing.T) {
@@ -214,14 +218,11 @@ func TestFullRescreeningSkipsUnreadableCustomer(t *testing.T) {
 		Identity: []byte("damaged")})
 	w.finalise()
 	w.control(state.StartRescreening, 10)
-	if err := w.lists.RescreenFully(t.Context()); err == nil || !strings.Contains(w.lists.DescribeStalls(), "ses_0") {
-		t.Errorf("%v, %q", err, w.lists.DescribeStalls())
-	}
+	require.Error(t, w.lists.RescreenFully(t.Context()))
+	assert.Contains(t, w.lists.DescribeStalls(), "ses_0")
 	w.rescreenFully(screening.Running, "review review review review approved")
 	w.eraseCustomer("0")
 	w.Advance(time.Hour)
 	w.rescreenFully(screening.Finished, "review review review review approved")
-	if stalled := w.lists.DescribeStalls(); stalled != "" {
-		t.Error(stalled)
-	}
+	assert.Empty(t, w.lists.DescribeStalls(), "stalled")
 }

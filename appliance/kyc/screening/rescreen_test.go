@@ -3,10 +3,11 @@ package screening_test
 import (
 	"bytes"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
@@ -56,15 +57,14 @@ func TestCustomersAreScreenedAgain(t *testing.T) {
 	own := file(t, "own.csv")
 	w.activated(bank, "own", map[string][]byte{"own.csv": own})
 	must(t, w.lists.Rescreen(t.Context()))
-	if got := w.states("anna", "early", "other1"); got != "review review approved " {
-		t.Errorf("%s", got)
-	}
+	assert.Equal(t, "review review approved ", w.states("anna", "early", "other1"), "states")
 	if c := w.caseOf("anna"); time.Duration(c.DueNs-c.OpenedNs) != screening.DefaultDeadline {
 		t.Errorf("the alert is due after %v", time.Duration(c.DueNs-c.OpenedNs))
 	}
-	if r := w.repeat("own"); r.Compared != 32 || r.Raised != 2 || r.FinishedNs == 0 {
-		t.Errorf("%v", r)
-	}
+	got := w.repeat("own")
+	assert.EqualValues(t, 32, got.Compared, "Compared")
+	assert.EqualValues(t, 2, got.Raised, "Raised")
+	assert.NotZero(t, got.FinishedNs, "FinishedNs")
 	must(t, w.lists.Rescreen(t.Context())) // there is nothing to do
 	var tenant *command.Tenant
 	var subject *command.Subject
@@ -79,18 +79,20 @@ func TestCustomersAreScreenedAgain(t *testing.T) {
 	u, err := k.Subject("sub_anna", subject.Key)
 	must(t, err)
 	r, err := w.lists.AddRescreeningHits(bank, "ses_anna", u, nil)
-	if err != nil || len(r.Hits) != 1 || r.Hits[0].Entry != "p-1" || !r.Hits[0].Alert {
-		t.Fatalf("%+v, %v", r, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, r.Hits, 1, "Hits")
+	require.Equal(t, "p-1", r.Hits[0].Entry, "Hits[0].Entry")
+	require.True(t, r.Hits[0].Alert, "Hits[0].Alert")
 
 	// After a reviewer clears the hit, the next version does not raise it again.
 	must(t, w.lists.Judge(t.Context(), officer(bank, "a"), "sub_anna", &r.Hits[0], screening.Other, nil))
 	more := append(bytes.Clone(own), "p-3,person,Otto Specimen,,,,,,,,\n"...)
 	w.activated(bank, "own", map[string][]byte{"own.csv": more})
 	must(t, w.lists.Rescreen(t.Context()))
-	if r := w.repeat("own"); r.Compared != 32 || r.Raised != 30 || r.Withdrawn != 0 {
-		t.Errorf("%v", r)
-	}
+	got = w.repeat("own")
+	assert.EqualValues(t, 32, got.Compared, "Compared")
+	assert.EqualValues(t, 30, got.Raised, "Raised")
+	assert.Zero(t, got.Withdrawn, "Withdrawn")
 
 	// Without the entry, the hits are closed.
 	lines := bytes.SplitAfter(more, []byte("\n"))
@@ -101,9 +103,9 @@ func TestCustomersAreScreenedAgain(t *testing.T) {
 	}
 	w.activated(bank, "own", map[string][]byte{"own.csv": bytes.Join(lines, nil)})
 	must(t, w.lists.Rescreen(t.Context()))
-	if got, r := w.states("anna", "early", "other1"), w.repeat("own"); got != "approved approved review " || r.Withdrawn != 2 {
-		t.Errorf("%s, %v", got, r)
-	}
+	result, found := w.states("anna", "early", "other1"), w.repeat("own")
+	assert.Equal(t, "approved approved review ", result, "states")
+	assert.EqualValues(t, 2, found.Withdrawn, "Withdrawn")
 }
 
 // A true match that was approved while its entry was gone returns to review with the entry, even if its hit was
@@ -133,15 +135,11 @@ func TestRestoredEntryRevokesApproval(t *testing.T) {
 		propose(by, command.Type_DECIDE_CASE, &command.DecideCase{Session: "ses_a", Outcome: state.Approved, Reason: "not_listed",
 			Screened: &command.Screened{Versions: []string{l.Active.Id}}, Delisted: []*command.EntryRef{{List: "own", Entry: "x2"}}})
 	}
-	if got := w.states("a", "b", "c"); got != "approved approved approved " {
-		t.Fatal(got)
-	}
+	require.Equal(t, "approved approved approved ", w.states("a", "b", "c"), "states")
 	_, err := w.lists.Undo(t.Context(), c, "own", l.Active.Id, nil)
 	must(t, err)
 	must(t, w.lists.Rescreen(t.Context()))
-	if got := w.states("a", "b", "c"); got != "review review review " {
-		t.Error(got)
-	}
+	assert.Equal(t, "review review review ", w.states("a", "b", "c"), "states")
 }
 
 func TestRemovedListLeavesNoHits(t *testing.T) {
@@ -156,9 +154,11 @@ func TestRemovedListLeavesNoHits(t *testing.T) {
 	_, err = w.lists.Remove(t.Context(), officer(bank, "a"), "own")
 	must(t, err)
 	history, err := w.lists.History(bank, "sub_a")
-	if got := w.states("a"); err != nil || got != "approved " || len(history) != 2 || history[1].Kind != state.RecordWithdrawn {
-		t.Errorf("%s, %+v, %v", got, history, err)
-	}
+	got := w.states("a")
+	require.NoError(t, err, "%s", got)
+	assert.Equal(t, "approved ", got, "states")
+	require.Len(t, history, 2, "history")
+	assert.Equal(t, state.RecordWithdrawn, history[1].Kind, "history[1].Kind")
 }
 
 func TestOriginNamesMostSeriousAlert(t *testing.T) {
@@ -166,9 +166,8 @@ func TestOriginNamesMostSeriousAlert(t *testing.T) {
 	r := &screening.Result{Hits: []screening.Hit{
 		{List: "peps", Alert: true, Score: 40, MonitoredAt: at, EntrySummary: screening.EntrySummary{Category: screening.PEP}},
 		{List: "un", Alert: true, Score: 30, EntrySummary: screening.EntrySummary{Category: screening.Sanctions}}}}
-	if got := r.DescribeMonitoring("Customer", at); !strings.HasPrefix(got, "Possible sanctions match on list un. Possible PEP match on list peps, found by") {
-		t.Error(got)
-	}
+	got := r.DescribeMonitoring("Customer", at)
+	assert.Regexp(t, `^Possible sanctions match on list un\. Possible PEP match on list peps, found by`, got)
 }
 
 func TestEveryJudgementFollowsAnAlert(t *testing.T) {
@@ -177,7 +176,5 @@ func TestEveryJudgementFollowsAnAlert(t *testing.T) {
 		{Kind: state.RecordFalsePositive, Entry: "2"}, {Kind: state.RecordTrueMatch, Entry: "2"}}) {
 		got += e.Kind + e.Entry + " "
 	}
-	if got != "alert1 true_match1 alert2 false_positive2 true_match2 " {
-		t.Error(got)
-	}
+	assert.Equal(t, "alert1 true_match1 alert2 false_positive2 true_match2 ", got, "result")
 }

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
@@ -36,9 +39,12 @@ func TestFromFilesToHits(t *testing.T) {
 		"sdn_comments.csv": file(t, "sdn_comments.csv")}
 	l, err := w.deliver(officer(bank, "a"), "", files)
 	must(t, err)
-	if v := l.Waiting; l.Name != "ofac-sdn" || v.GetEntries() != 5 || v.Names != 11 || v.Added != 5 || l.Active != nil {
-		t.Errorf("%v", l)
-	}
+	v := l.Waiting
+	assert.Equal(t, "ofac-sdn", l.Name, "Name")
+	assert.EqualValues(t, 5, v.GetEntries(), "GetEntries")
+	assert.EqualValues(t, 11, v.Names, "Names")
+	assert.EqualValues(t, 5, v.Added, "Added")
+	assert.Nil(t, l.Active, "Active")
 	if r := w.search(w.lists, bank, "", anna()); r != nil {
 		t.Errorf("compared with a list that nobody has activated: %+v", r)
 	}
@@ -46,25 +52,25 @@ func TestFromFilesToHits(t *testing.T) {
 	must(t, err)
 	for _, node := range []*screening.Service{w.lists, w.service()} {
 		r := w.search(node, bank, "", anna())
-		if r.Alerts() != 1 || r.Missing != "" || len(r.Hits) != 1 || r.Hits[0].Entry != "101" || r.Hits[0].Version != l.Active.Id ||
-			r.Hits[0].Births[0] != "1974-08-12" {
-			t.Fatalf("%+v", r)
-		}
+		require.Equal(t, 1, r.Alerts(), "Alerts")
+		require.Empty(t, r.Missing, "Missing")
+		require.Len(t, r.Hits, 1, "Hits")
+		require.Equal(t, "101", r.Hits[0].Entry, "Hits[0].Entry")
+		require.Equal(t, l.Active.Id, r.Hits[0].Version, "Hits[0].Version")
+		require.Equal(t, "1974-08-12", r.Hits[0].Births[0], "Hits[0].Births[0]")
 	}
 	if r := w.search(w.lists, other, "", anna()); r != nil {
 		t.Errorf("another tenant's lists: %+v", r)
 	}
-	if r := w.search(w.lists, bank, "", match.Query{Names: []string{"Nobody Atall"}}); r.Alerts() != 0 || len(r.Lists) != 1 {
-		t.Errorf("%+v", r)
-	}
+	r := w.search(w.lists, bank, "", match.Query{Names: []string{"Nobody Atall"}})
+	assert.Zero(t, r.Alerts(), "Alerts")
+	assert.Len(t, r.Lists, 1, "Lists")
 	if _, err := w.lists.Undo(t.Context(), officer(bank, "a"), l.Name, l.Active.Id, nil); !errors.Is(err, problem.New(problem.SecondPerson, "")) {
 		t.Errorf("one person alone deactivates the only list: %v", err)
 	}
 	_, err = w.lists.Undo(t.Context(), officer(bank, "b"), l.Name, l.Active.Id, nil)
 	must(t, err)
-	if r := w.search(w.lists, bank, "", anna()); r != nil {
-		t.Errorf("%+v", r)
-	}
+	assert.Nil(t, w.search(w.lists, bank, "", anna()), "search")
 }
 
 // A judgement of a hit holds until the list entry changes.
@@ -74,37 +80,34 @@ func TestJudgedUntilItChanges(t *testing.T) {
 	own := file(t, "own.csv")
 	w.activated(bank, "", map[string][]byte{"Our PEPs.csv": own})
 	r := w.search(w.lists, bank, "sub_1", anna())
-	if r.Alerts() != 1 || r.Hits[0].List != "our-peps" {
-		t.Fatalf("%+v", r)
-	}
+	require.Equal(t, 1, r.Alerts(), "Alerts")
+	require.Equal(t, "our-peps", r.Hits[0].List, "Hits[0].List")
 	must(t, w.lists.Judge(t.Context(), officer(bank, "a"), "sub_1", &r.Hits[0], screening.Other, nil))
-	if r := w.search(w.lists, bank, "sub_1", anna()); r.Alerts() != 0 || r.Hits[0].Judged != screening.Other {
-		t.Errorf("%+v", r)
-	}
+	r = w.search(w.lists, bank, "sub_1", anna())
+	assert.Zero(t, r.Alerts(), "Alerts")
+	assert.Equal(t, screening.Other, r.Hits[0].Judged, "Hits[0].Judged")
 	if r := w.search(w.lists, bank, "", anna()); r.Alerts() != 1 {
 		t.Errorf("of somebody else: %+v", r)
 	}
 	// Another entry is new: nothing changes.
 	more := append(bytes.Clone(own), "p-3,person,Otto Specimen,,,,,,,,\n"...)
-	if l := w.activated(bank, "our-peps", map[string][]byte{"a.csv": more}); l.Active.Added != 1 || l.Active.Changed+l.Active.Removed != 0 {
-		t.Errorf("%v", l.Active)
-	}
-	if r := w.search(w.lists, bank, "sub_1", anna()); r.Alerts() != 0 {
-		t.Errorf("%+v", r)
-	}
+	l := w.activated(bank, "our-peps", map[string][]byte{"a.csv": more})
+	assert.EqualValues(t, 1, l.Active.Added, "Active.Added")
+	assert.Zero(t, l.Active.Changed+l.Active.Removed, "Active.Changed + Active.Removed")
+	assert.Zero(t, w.search(w.lists, bank, "sub_1", anna()).Alerts(), "Alerts")
 	changed := bytes.Replace(more, []byte("Minister"), []byte("President"), 1)
 	c := officer(bank, "a")
 	l, err := w.deliver(c, "our-peps", map[string][]byte{"a.csv": changed})
 	must(t, err)
-	if changes, _, err := w.lists.Changes(t.Context(), c, l.Name, 10); err != nil || len(changes) != 1 || changes[0].After.ID != "p-1" ||
-		!strings.HasPrefix(changes[0].Detail(), "new: ") || !strings.Contains(changes[0].Detail(), "gone: ") {
-		t.Errorf("%+v, %v", changes, err)
-	}
+	changes, _, err := w.lists.Changes(t.Context(), c, l.Name, 10)
+	require.NoError(t, err)
+	require.Len(t, changes, 1, "changes")
+	assert.Equal(t, "p-1", changes[0].After.ID, "changes[0].After.ID")
+	assert.Regexp(t, `^new: `, changes[0].Detail())
+	assert.Contains(t, changes[0].Detail(), "gone: ")
 	_, err = w.lists.Activate(t.Context(), c, l.Name, l.Waiting.Id, nil)
 	must(t, err)
-	if r := w.search(w.lists, bank, "sub_1", anna()); r.Alerts() != 1 {
-		t.Errorf("%+v", r)
-	}
+	assert.Equal(t, 1, w.search(w.lists, bank, "sub_1", anna()).Alerts(), "Alerts")
 }
 
 // An outdated or unreadable list is reported as missing, unless it was confirmed as current.
@@ -114,29 +117,22 @@ func TestMissing(t *testing.T) {
 	w.activated(bank, "", un)
 	nobody := match.Query{Names: []string{"Nobody Atall"}}
 	w.Advance(screening.DefaultMaxAge + time.Hour)
-	if r := w.search(w.lists, bank, "", nobody); !strings.Contains(r.Missing, "14 days ago") {
-		t.Errorf("%+v", r)
-	}
+	assert.Contains(t, w.search(w.lists, bank, "", nobody).Missing, "14 days ago")
 	if age, which := w.lists.OldestList(); age != screening.DefaultMaxAge+time.Hour || which != "un of "+bank {
 		t.Errorf("the oldest is %s of %s", which, age)
 	}
 	w.settings.Limit = screening.DefaultMaxAge + 2*time.Hour // the tenant's own
-	if r := w.search(w.lists, bank, "", nobody); r.Missing != "" {
-		t.Errorf("%+v", r)
-	}
+	assert.Empty(t, w.search(w.lists, bank, "", nobody).Missing, "Missing")
 	w.settings.Limit = 0
 	l, err := w.deliver(officer(bank, "a"), "", un)
 	must(t, err)
 	if l.Waiting != nil || len(l.Active.Files) != 1 {
 		t.Errorf("the same entries again: %v", l)
 	}
-	if r := w.search(w.lists, bank, "", nobody); r.Missing != "" {
-		t.Errorf("%+v", r)
-	}
+	assert.Empty(t, w.search(w.lists, bank, "", nobody).Missing, "Missing")
 	must(t, w.Store.Blobs.Remove(l.Active.Files[0].Blob))
-	if r := w.search(w.service(), bank, "", nobody); r.Missing != "the lists could not be loaded" {
-		t.Errorf("%+v", r)
-	}
+	r := w.search(w.service(), bank, "", nobody)
+	assert.Equal(t, "the lists could not be loaded", r.Missing, "Missing")
 	w.Store.Keys.Seal()
 	if _, err := w.service().Search(t.Context(), bank, "", nobody); !errors.Is(err, keys.ErrSealed) {
 		t.Errorf("sealed: %v", err)
@@ -165,9 +161,9 @@ func TestRefusedList(t *testing.T) {
 			t.Errorf("%s: %v, want %s with %q", name, err, one.want, one.says)
 		}
 	}
-	if all, err := w.lists.Lists(t.Context(), c); err != nil || len(all) != 0 {
-		t.Errorf("%v, %v", all, err)
-	}
+	all, err := w.lists.Lists(t.Context(), c)
+	require.NoError(t, err)
+	assert.Empty(t, all, "Lists")
 	must(t, w.Store.Blobs.Walk(context.Background(), func(name string, _ int64) error { t.Errorf("the file %s is left", name); return nil }))
 	if _, err := w.deliver(c, "", map[string][]byte{"a.csv": own}, sha256.Sum256(own)); err != nil {
 		t.Errorf("a published hash: %v", err)

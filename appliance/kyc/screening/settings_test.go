@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
@@ -51,17 +54,15 @@ func TestRates(t *testing.T) {
 func TestRequired(t *testing.T) {
 	w := founded(t)
 	w.settings.Required = []string{"un"}
-	if r := w.search(w.lists, bank, "", anna()); r == nil || r.Missing != "the list un is not in force" {
-		t.Errorf("%+v", r)
-	}
+	r := w.search(w.lists, bank, "", anna())
+	require.NotNil(t, r, "search")
+	assert.Equal(t, "the list un is not in force", r.Missing, "Missing")
 	w.activated(bank, "own", map[string][]byte{"own.csv": file(t, "own.csv")})
-	if r := w.search(w.lists, bank, "", anna()); r.Alerts() != 1 || r.Missing != "the list un is not in force" {
-		t.Errorf("%+v", r)
-	}
+	r = w.search(w.lists, bank, "", anna())
+	assert.Equal(t, 1, r.Alerts(), "Alerts")
+	assert.Equal(t, "the list un is not in force", r.Missing, "Missing")
 	w.activated(bank, "un", map[string][]byte{"un.xml": file(t, "un.xml")})
-	if r := w.search(w.lists, bank, "", anna()); r.Missing != "" {
-		t.Errorf("%+v", r)
-	}
+	assert.Empty(t, w.search(w.lists, bank, "", anna()).Missing, "Missing")
 }
 
 // Excluding a list closes its cases, and including it again reopens them.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/kyc/screening"
@@ -53,14 +54,13 @@ func TestOddEntryIDs(t *testing.T) {
 		strings.Repeat("x", 17000), strings.Repeat("𝔵", 65)}
 	w.listOf(strings.Join(ids, ",person,Otto Specimen\n") + ",person,Otto Specimen\n")
 	must(t, w.lists.Rescreen(t.Context()))
-	if r := w.repeat("own"); int(r.Raised) != len(ids) || r.FinishedNs == 0 {
-		t.Errorf("%v", r)
-	}
+	got := w.repeat("own")
+	assert.Equal(t, len(ids), int(got.Raised), "Raised")
+	assert.NotZero(t, got.FinishedNs, "FinishedNs")
 	r, _, err := w.lists.ScreenName(t.Context(), officer(bank, "a"), screening.NameRequest{Name: "Otto Specimen"}, nil)
 	must(t, err)
-	if len(r.Hits) != len(ids) || !slices.ContainsFunc(r.Hits, func(h screening.Hit) bool { return h.Entry == "p-1" }) {
-		t.Errorf("%+v", r.Hits)
-	}
+	assert.Len(t, r.Hits, len(ids), "Hits")
+	assert.True(t, slices.ContainsFunc(r.Hits, func(h screening.Hit) bool { return h.Entry == "p-1" }), "want a match in Hits: %+v", r.Hits)
 	for i := range r.Hits {
 		must(t, w.lists.Judge(t.Context(), officer(bank, "a"), "sub_otto", &r.Hits[i], screening.Other, nil))
 	}
@@ -83,9 +83,9 @@ func TestRescreeningSkipsRefusedHit(t *testing.T) {
 	if err := w.lists.Rescreen(t.Context()); err == nil {
 		t.Error("the skipped customer is not reported")
 	}
-	if got := w.states("a", "b", "c"); got != "review approved review " || w.repeat("own").FinishedNs != 0 {
-		t.Errorf("%s, %v", got, w.repeat("own"))
-	}
+	got := w.states("a", "b", "c")
+	assert.Equal(t, "review approved review ", got, "states")
+	assert.Zero(t, w.repeat("own").FinishedNs, "repeat.FinishedNs")
 	if got := w.lists.DescribeStalls(); !strings.Contains(got, "own of "+bank) || !strings.Contains(got, "ses_b") {
 		t.Errorf("Stalled() = %q", got)
 	}

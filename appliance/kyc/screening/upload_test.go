@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/screening"
@@ -58,13 +61,13 @@ func TestPlaceholders(t *testing.T) {
 		must(t, err)
 		read = append(read, &stored.Entries[0])
 	}
-	if len(read[0].Names) != 1 || len(read[1].Names) != 2 || read[0].Sum == read[1].Sum {
-		t.Errorf("%+v, %+v", read[0], read[1])
-	}
+	require.Len(t, read[0].Names, 1, "read[0].Names")
+	require.Len(t, read[1].Names, 2, "read[1].Names")
+	assert.NotEqual(t, read[1].Sum, read[0].Sum, "read[0].Sum")
 	_, err = w.deliver(officer(bank, "a"), "", map[string][]byte{"own.csv": []byte("Name,DOB\nAnna Berg,soon\n")})
-	if p := (*problem.Problem)(nil); !errors.As(err, &p) || !strings.Contains(p.Next, "correct the file") {
-		t.Error(err)
-	}
+	p := (*problem.Problem)(nil)
+	require.ErrorAs(t, err, &p)
+	assert.Contains(t, p.Next, "correct the file")
 }
 
 func TestFourEyesCause(t *testing.T) {
@@ -113,9 +116,9 @@ func TestMappedList(t *testing.T) {
 	w := founded(t)
 	l, node := w.activated(bank, "", names), w.service()
 	found, err := node.Search(t.Context(), bank, "", match.Query{Names: []string{"Utopia Trading"}, Kind: list.Organisation})
-	if err != nil || found.Alerts() != 1 || found.Hits[0].Remarks != "Reason: Fraud" {
-		t.Errorf("%+v, %v", found, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, 1, found.Alerts(), "Alerts")
+	assert.Equal(t, "Reason: Fraud", found.Hits[0].Remarks, "found.Hits[0].Remarks")
 	if here, there := w.lists.Content(t.Context(), bank, l.Active), node.Content(t.Context(), bank, l.Active); here != there {
 		t.Errorf("the content is %s and %s", here, there)
 	}

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
@@ -164,9 +166,7 @@ func (c *threeNodes) do(t command.Type, payload proto.Message, actions ...string
 	}
 	a, err := c.Propose(c.Context(), cmd)
 	must(c, err)
-	if a.Refusal != "" {
-		c.Fatal(a.Refusal)
-	}
+	require.Empty(c, a.Refusal, "Refusal")
 }
 
 // run runs a node's archiver until it is stopped.
@@ -259,9 +259,8 @@ func TestDrills(t *testing.T) {
 	until(func() bool { return events("failed") > 0 && strings.Contains(c.nodes[1].Status()[0].Problem, "drill") })
 	repaired.Store(true) // the node tries again without a restart or a request
 	until(func() bool { return events("ok") == 1 && c.nodes[1].Status()[0].Problem == "" })
-	if c.nodes[1].Status()[0].Drilled.IsZero() || c.nodes[1].Status().DrillOverdue(time.Now()) {
-		t.Errorf("%+v", c.nodes[1].Status())
-	}
+	assert.False(t, c.nodes[1].Status()[0].Drilled.IsZero(), "Status[0].Drilled.IsZero")
+	assert.False(t, c.nodes[1].Status().DrillOverdue(time.Now()), "DrillOverdue")
 }
 
 // The copy of the state lacks the events that are in sealed segments.

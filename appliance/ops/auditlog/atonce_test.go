@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/appliance/ops/auditlog"
@@ -38,7 +39,7 @@ func TestAllAtOnce(t *testing.T) {
 			for i := 0; ; i++ {
 				last := ctx.Err() != nil
 				if err := do(i); err != nil {
-					t.Errorf("%s: %v", what, err)
+					t.Errorf("%s failed: %v", what, err)
 					return
 				}
 				if last {
@@ -80,8 +81,8 @@ func TestAllAtOnce(t *testing.T) {
 			return err
 		}
 		v, err := bundle.Verify(t.Context(), &b, bundle.Options{Policy: policy, FirstUse: true, Now: time.Now()})
-		if err == nil && !v.Good {
-			t.Errorf("%+v", v.Finding)
+		if err == nil {
+			assert.True(t, v.Good, "Good: %+v", v.Finding)
 		}
 		return err
 	})

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/auditlog"
@@ -68,9 +70,9 @@ func TestBundlesOfClosedEpochs(t *testing.T) {
 	}
 	must(t, l.RotateSigningKey(t.Context(), access.Caller{Tenant: bank}, nil))
 	must(t, l.RetireSigningKey(t.Context(), access.Caller{Tenant: bank}, true, nil))
-	if v := given(name, seen.To); v.To != end || !v.Closed {
-		t.Errorf("%+v", v)
-	}
+	v := given(name, seen.To)
+	assert.Equal(t, end, v.To, "To")
+	assert.True(t, v.Closed, "Closed")
 	present := given(bank, 0)
 	must(t, w.some(bank, 3))
 	given(bank, present.To)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/appliance/ops/auditlog"
@@ -42,9 +43,10 @@ func exported(t *testing.T, l *auditlog.Service, from, to int64) map[string][32]
 	must(t, err)
 	v, err := bundle.Verify(t.Context(), bytes.NewReader(b.Bytes()), bundle.Options{Policy: policy, FirstUse: true, Now: time.Now()})
 	must(t, err)
-	if !v.Good || v.From != from || v.To != to || v.Leaves != to-from {
-		t.Fatalf("%+v: %+v", v, v.Finding)
-	}
+	require.True(t, v.Good, "%+v: Good: %+v", v, v.Finding)
+	require.Equal(t, from, v.From, "%+v: From", v)
+	require.Equal(t, to, v.To, "%+v: To", v)
+	require.Equal(t, to-from, v.Leaves, "%+v: Leaves", v)
 	all := map[string][32]byte{}
 	for r := tar.NewReader(&b); ; {
 		h, err := r.Next()

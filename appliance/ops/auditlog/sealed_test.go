@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/appliance/base/access"
@@ -116,9 +118,7 @@ func (s *story) told(t *testing.T, w *world, l *auditlog.Service) {
 		asked, n := q, 0
 		for page := 0; n < shownMost; page++ {
 			found, err := l.Search(t.Context(), reader(), bank, q, nil)
-			if err != nil {
-				t.Fatalf("%+v: %v", q, err)
-			}
+			require.NoError(t, err, "%+v", q)
 			for _, leaf := range found.Leaves {
 				if n == len(want) || !bytes.Equal(leaf, s.raw[want[n]]) {
 					t.Fatalf("%+v: %d is found, it is not what is sought: %.200s", asked, n, leaf)
@@ -174,9 +174,7 @@ func TestSealedLog(t *testing.T) {
 	check := func(what string, l *auditlog.Service) {
 		t.Helper()
 		s.told(t, w, l)
-		if t.Failed() {
-			t.Fatal(what)
-		}
+		require.False(t, t.Failed(), "Failed: %v", what)
 	}
 	check("sealed", l)
 	if !slices.EqualFunc(bundles(t, l, size), before, same) || !same(exported(t, l, 0, size), whole) {
@@ -240,9 +238,8 @@ func damagedSegment(t *testing.T, w *world, s *story) {
 	damaged := func(what string, err error) {
 		t.Helper()
 		var p *problem.Problem
-		if !errors.As(err, &p) || p.Kind != problem.Damaged {
-			t.Errorf("%s: %v", what, err)
-		}
+		require.ErrorAs(t, err, &p, what)
+		assert.Equal(t, problem.Damaged, p.Kind, "%s: Kind", what)
 	}
 	l := w.service(t)
 	before := w.size(t, bank)
@@ -281,9 +278,7 @@ func TestInterruptedSeal(t *testing.T) {
 	for _, parts := range []int{0, 5} { // of the sixteen
 		w.failing, w.failFrom = command.Type_SEAL_SEGMENT, parts
 		had := w.sealed(t)
-		if err := l.Seal(t.Context()); !errors.Is(err, errNoQuorum) {
-			t.Fatal(err)
-		}
+		require.ErrorIs(t, l.Seal(t.Context()), errNoQuorum)
 		w.failing = command.Type_NONE
 		if got := w.sealed(t) - had; got != int64(parts)*4096 {
 			t.Errorf("%d leaves went with %d parts", got, parts)

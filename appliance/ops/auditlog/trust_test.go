@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/trust"
@@ -31,9 +33,8 @@ func TestPolicyOfAClosedLog(t *testing.T) {
 		must(t, err)
 		p, err := trust.ParsePolicy([]byte(text))
 		must(t, err)
-		if _, err := p.Verify(last, cp.Origin); err != nil {
-			t.Errorf("%s: %v\n%s", what, err, text)
-		}
+		_, err = p.Verify(last, cp.Origin)
+		assert.NoError(t, err, "%s: %s", what, text)
 		if n := strings.Count(text, "log "+cp.Origin+"+"); n != keys/4 {
 			t.Errorf("%s: %d keys of the closed log", what, n)
 		}

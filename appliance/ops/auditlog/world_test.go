@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
@@ -84,9 +85,8 @@ func (w *world) proposer() *proposal.Proposer {
 
 func (w *world) do(t testing.TB, tenant string, typ command.Type, payload proto.Message, events ...*command.Event) {
 	t.Helper()
-	if _, err := w.proposer().Propose(context.Background(), access.Caller{Tenant: tenant}, typ, payload, nil, events...); err != nil {
-		t.Fatalf("%v: %v", typ, err)
-	}
+	_, err := w.proposer().Propose(context.Background(), access.Caller{Tenant: tenant}, typ, payload, nil, events...)
+	require.NoError(t, err, "%v", typ)
 }
 
 func event(action audit.Action, kind, object string) *command.Event {

@@ -6,6 +6,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	dto "github.com/prometheus/client_model/go"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestEveryMetricIsDescribed(t *testing.T) {
@@ -29,9 +31,9 @@ func TestMetricsFollowPrometheusConventions(t *testing.T) {
 		kind := dto.MetricType(dto.MetricType_value[strings.ToUpper(d.Type)])
 		all = append(all, &dto.MetricFamily{Name: &d.Name, Help: &d.Help, Type: &kind})
 	}
-	if problems, err := promlint.NewWithMetricFamilies(all).Lint(); err != nil || len(problems) > 0 {
-		t.Error(problems, err)
-	}
+	problems, err := promlint.NewWithMetricFamilies(all).Lint()
+	require.NoError(t, err)
+	assert.Empty(t, problems, "problems")
 	for _, name := range []string{"gatehouse_jobs_done", "gatehouse_jobs_done_total"} {
 		if described(t)[name] == "" {
 			t.Errorf("%s is not served", name)

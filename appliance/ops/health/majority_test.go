@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/cluster/watch"
 	"gatehouse/engine/onnx"
@@ -84,8 +86,9 @@ func TestSomeNodeStaysReady(t *testing.T) {
 	}
 	var try func(all, rest []voter)
 	try = func(all, rest []voter) {
-		if got := readyVoters(all); strings.Trim(got, "-") != "" && !strings.Contains(got, "r") {
-			t.Errorf("%+v: %s", all, got)
+		got := readyVoters(all)
+		if strings.Trim(got, "-") != "" {
+			assert.Contains(t, got, "r", "%+v", all)
 		}
 		for i := 0; i < len(rest) && len(all) < 5; i++ {
 			try(append(all, rest[i]), rest[i:])

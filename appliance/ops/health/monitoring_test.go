@@ -13,6 +13,7 @@ import (
 	"text/template"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/assert"
 	"go.yaml.in/yaml/v4"
 
 	"gatehouse/appliance/base/manual"
@@ -138,9 +139,10 @@ func TestAlerts(t *testing.T) {
 				t.Errorf("%s: names %q and links to %q", r.Alert, section, url)
 			}
 			expressions["the link of "+r.Alert] = query
-			if r.Alert == "" || names[r.Alert] || r.Annotations["summary"] == "" || !slices.Contains([]string{"warning", "critical"}, r.Labels["severity"]) {
-				t.Errorf("%+v", r)
-			}
+			assert.NotEmpty(t, r.Alert, "Alert")
+			assert.False(t, names[r.Alert], "names[r.Alert]: %+v", r)
+			assert.NotEmpty(t, r.Annotations["summary"], "Annotations[summary]")
+			assert.Contains(t, []string{"warning", "critical"}, r.Labels["severity"])
 			names[r.Alert] = true
 		}
 	}

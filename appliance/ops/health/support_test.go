@@ -2,15 +2,14 @@ package health
 
 import (
 	"fmt"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestTail(t *testing.T) {
 	var tail LogTail
-	if got := tail.Lines(); len(got) != 0 {
-		t.Errorf("%q", got)
-	}
+	assert.Empty(t, tail.Lines(), "Lines")
 	const lines = 50_000
 	for i := range lines {
 		fmt.Fprintf(&tail, "line %05d\n", i)
@@ -27,7 +26,5 @@ func TestTail(t *testing.T) {
 }
 
 func TestGoroutines(t *testing.T) {
-	if got := (&SupportInfo{}).Goroutines(); !strings.Contains(got, "TestGoroutines") {
-		t.Errorf("%.200s", got)
-	}
+	assert.Contains(t, (&SupportInfo{}).Goroutines(), "TestGoroutines")
 }

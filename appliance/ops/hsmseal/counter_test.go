@@ -7,10 +7,11 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/kyctest"
@@ -174,7 +175,6 @@ func TestUnresolvedLogins(t *testing.T) {
 
 func TestNoLoginDuringAnUpgrade(t *testing.T) {
 	err := counter(kyctest.NewAt(t, 4), "nod_a").Reserve(t.Context(), hsm.Login{Token: "token", PINWritten: time.Now()})
-	if !errors.Is(err, hsm.ErrUnavailable) || !strings.Contains(err.Error(), "finalise the upgrade first") {
-		t.Fatal(err)
-	}
+	require.ErrorIs(t, err, hsm.ErrUnavailable)
+	require.ErrorContains(t, err, "finalise the upgrade first")
 }

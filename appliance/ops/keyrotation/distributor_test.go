@@ -1,7 +1,6 @@
 package keyrotation_test
 
 import (
-	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -9,7 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"crypto/rand"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
@@ -70,9 +73,7 @@ func TestSigningKeys(t *testing.T) {
 	f := c.followers(t)[0]
 	old, fresh, err := f.RotateSigning(t.Context())
 	must(t, err)
-	if old.ID == fresh.ID {
-		t.Errorf("%+v, %+v", old, fresh)
-	}
+	assert.NotEqual(t, fresh.ID, old.ID, "old.ID")
 	must(t, f.RetireSigning(t.Context(), old.ID))
 	c.same(t)
 	for _, n := range c.nodes {
@@ -113,16 +114,16 @@ func TestLeaderDiesBeforeTheAgreement(t *testing.T) {
 		dead.port.Close()
 		return unavailable()
 	}
-	if _, err := dead.NewTenant(t.Context(), tenant()); !errors.Is(err, errCut) {
-		t.Errorf("%v", err)
-	}
+	_, err := dead.NewTenant(t.Context(), tenant())
+	assert.ErrorIs(t, err, errCut)
 	if dead.keys.RingSum() != sum {
 		t.Error("the leader uses what was not committed")
 	}
 	dead.stop()
 	for _, n := range c.nodes {
-		if n != dead && (len(n.files(t)) != 2 || n.keys.RingSum() != sum) {
-			t.Errorf("%v", n.files(t))
+		if n != dead {
+			assert.Len(t, n.files(t), 2, "files")
+			assert.Equal(t, sum, n.keys.RingSum(), "RingSum")
 		}
 	}
 	name := tenant()
@@ -157,9 +158,8 @@ func TestLeaderDiesAfterTheAgreement(t *testing.T) {
 		}
 		return unavailable()
 	}
-	if _, err := dead.NewTenant(t.Context(), tenant()); !errors.Is(err, errCut) {
-		t.Errorf("%v", err)
-	}
+	_, err := dead.NewTenant(t.Context(), tenant())
+	assert.ErrorIs(t, err, errCut)
 	dead.before = nil
 	dead.stop()
 	if got := c.same(t); got != before+1 {
@@ -183,9 +183,9 @@ func TestNobodyElseKeepsIt(t *testing.T) {
 	for _, by := range c.nodes { // a follower returns the same error
 		_, err := by.NewTenant(t.Context(), tenant())
 		var p *problem.Problem
-		if !errors.As(err, &p) || p.Kind != problem.Unavailable || !strings.Contains(p.Detail, "no other member has stored the new key-ring") {
-			t.Errorf("%v", err)
-		}
+		require.ErrorAs(t, err, &p)
+		assert.Equal(t, problem.Unavailable, p.Kind, "Kind")
+		assert.Contains(t, p.Detail, "no other member has stored the new key-ring")
 	}
 	if got := c.same(t); got != before {
 		t.Errorf("serial %d after %d", got, before)
@@ -222,9 +222,7 @@ func TestAwayMeanwhile(t *testing.T) {
 	if away.HasCurrentRing() {
 		t.Error("an older key-ring is taken for the active one")
 	}
-	if err := away.Sync(t.Context()); err == nil || !strings.Contains(err.Error(), "no member has the key-ring") {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorContains(t, away.Sync(t.Context()), "no member has the key-ring")
 	for _, n := range c.nodes {
 		n.deaf.Store(false)
 	}

@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/cluster"
 	"gatehouse/store/command"
@@ -128,8 +130,8 @@ func (b *bank) reads(t testing.TB, n *node, s *state.State, who string) error {
 		return err
 	}
 	secret, err := person.Open(secretPlace, u.Sealed)
-	if err == nil && string(secret) != "secret of "+who {
-		t.Errorf("%q", secret)
+	if err == nil {
+		assert.Equal(t, "secret of "+who, string(secret), "secret")
 	}
 	return err
 }

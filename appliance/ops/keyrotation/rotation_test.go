@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/appliance/ops/keyrotation"
@@ -138,8 +140,7 @@ func TestRotation(t *testing.T) {
 		if _, err := one.keys.Tenant(b.id, of.Key); err == nil {
 			t.Errorf("node %d: an old copy of the tenant's key opens", i)
 		}
-		if files, _ := filepath.Glob(filepath.Join(one.dir, "keyring*")); len(files) != 1 {
-			t.Errorf("%v", files)
-		}
+		files, _ := filepath.Glob(filepath.Join(one.dir, "keyring*"))
+		assert.Len(t, files, 1, "files")
 	}
 }

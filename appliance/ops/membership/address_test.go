@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
@@ -84,9 +86,7 @@ func TestCertificateIsRenewed(t *testing.T) {
 	h.ahead.Store(int64(pki.Lifetime + time.Hour)) // the first ones have expired
 	h.nodes[0].afterPolls(t, 2)
 	for _, n := range h.nodes {
-		if o := n.overview(t); !o.Quorum {
-			t.Errorf("%s: %+v", n.name, o)
-		}
+		assert.True(t, n.overview(t).Quorum, "%s: Quorum", n.name)
 	}
 }
 

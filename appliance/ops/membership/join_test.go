@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/membership"
@@ -86,26 +89,25 @@ func TestInvitation(t *testing.T) {
 	t.Run("of another cluster", func(t *testing.T) {
 		token, mine := other.nodes[0].invited(t, ""), a.invited(t, "")
 		token.Addresses, token.Keys = mine.Addresses, mine.Keys // the node at that address is in another cluster
-		if _, err := apply(t, token); !errors.Is(err, membership.ErrUnreachable) || !errors.Is(err, peer.ErrRefused) {
-			t.Errorf("%v", err)
-		}
-		token.Cluster, token.Authority = mine.Cluster, mine.Authority
 		_, err := apply(t, token)
+		assert.ErrorIs(t, err, membership.ErrUnreachable)
+		assert.ErrorIs(t, err, peer.ErrRefused)
+		token.Cluster, token.Authority = mine.Cluster, mine.Authority
+		_, err = apply(t, token)
 		refused(t, err, "invitation")
 	})
 	t.Run("another key is there", func(t *testing.T) {
 		token := a.invited(t, "")
 		rand.Read(token.Keys[0])
-		if _, err := apply(t, token); !errors.Is(err, membership.ErrUnreachable) || !errors.Is(err, peer.ErrRefused) {
-			t.Errorf("%v", err)
-		}
+		_, err := apply(t, token)
+		assert.ErrorIs(t, err, membership.ErrUnreachable)
+		assert.ErrorIs(t, err, peer.ErrRefused)
 	})
 	t.Run("nobody is there", func(t *testing.T) {
 		token := a.invited(t, "")
 		token.Addresses, token.Keys = []string{testport.Reserve(t)}, nil
-		if _, err := apply(t, token); !errors.Is(err, membership.ErrUnreachable) {
-			t.Errorf("%v", err)
-		}
+		_, err := apply(t, token)
+		assert.ErrorIs(t, err, membership.ErrUnreachable)
 		token.Addresses = append(token.Addresses, a.address) // the next one is
 		if _, err := apply(t, token); err != nil {
 			t.Error(err)
@@ -154,9 +156,8 @@ func TestJoinThroughAFollower(t *testing.T) {
 		token := n.invited(t, "")
 		token.Addresses, token.Keys = []string{n.address}, nil // as in an earlier release
 		w, err := membership.Join(t.Context(), token, h.applicant(t, "").JoinRequest)
-		if err != nil || len(w.Members) < 4 {
-			t.Errorf("%v", err)
-		}
+		require.NoError(t, err)
+		assert.GreaterOrEqual(t, len(w.Members), 4, "length of Members")
 	}
 }
 
@@ -174,8 +175,9 @@ func TestApplicationThatDoesNotCome(t *testing.T) {
 	if err == nil {
 		answer.Body.Close()
 	}
-	if err == nil && answer.StatusCode != http.StatusBadRequest { // else it waits for ever
-		t.Errorf("%v", answer)
+	// else it waits for ever
+	if err == nil {
+		assert.Equal(t, http.StatusBadRequest, answer.StatusCode, "answer.StatusCode: %v", answer)
 	}
 	if _, err := membership.Join(t.Context(), a.invited(t, ""), h.applicant(t, "").JoinRequest); err != nil {
 		t.Error(err)

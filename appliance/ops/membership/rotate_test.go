@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/cluster"
@@ -165,9 +167,9 @@ func TestAuthorityIsRotated(t *testing.T) {
 		if !lets(t, n, other, n.authority(t)) {
 			t.Errorf("%s does not let %s in with a certificate of the new authority", n.name, other.name)
 		}
-		if o := n.overview(t); !o.Quorum || len(o.Advice) > 0 {
-			t.Errorf("%s: %v", n.name, o.Advice)
-		}
+		o := n.overview(t)
+		assert.True(t, o.Quorum, "%s: Quorum", n.name)
+		assert.Empty(t, o.Advice, "%s: Advice", n.name)
 	}
 	if got, want := h.nodes[0].steps(t), []string{"trust " + now, "switch " + now, "drop " + before}; !slices.Equal(got, want) {
 		t.Errorf("the log has %v, want %v", got, want)
@@ -220,12 +222,11 @@ func TestRotationWaitsForEveryNode(t *testing.T) {
 	away := membership.RotationBlocker{Node: c.id, Away: true, Why: "does not answer"}
 	for _, n := range []*node{leader, b} {
 		waiting(t, n, away)
-		if r := n.rotation(t); r.Phase != membership.Introducing || r.Authority != before {
-			t.Errorf("%s: %+v", n.name, r)
-		}
-		if advice := strings.Join(n.overview(t).Advice, "\n"); !strings.Contains(advice, "authority waits for "+c.name+", which does not answer") {
-			t.Errorf("%s: %s", n.name, advice)
-		}
+		r := n.rotation(t)
+		assert.Equal(t, membership.Introducing, r.Phase, "%s: Phase", n.name)
+		assert.Equal(t, before, r.Authority, "%s: Authority", n.name)
+		advice := strings.Join(n.overview(t).Advice, "\n")
+		assert.Contains(t, advice, "authority waits for "+c.name+", which does not answer", n.name)
 	}
 	next := leader.authority(t) // the latest
 	for _, by := range []*pki.Authority{first, next} {
@@ -266,9 +267,9 @@ func TestRotationWaitsForEveryNode(t *testing.T) {
 	testwait.For(t, "another leader", b.raft.IsLeader)
 	waiting(t, b, uncertified)
 	c.run()
-	if r = h.in(t, membership.Settled); r.Authority == before || len(r.Waits) > 0 {
-		t.Errorf("%+v", r)
-	}
+	r = h.in(t, membership.Settled)
+	assert.NotEqual(t, before, r.Authority, "Authority")
+	assert.Empty(t, r.Waits, "Waits")
 	if _, err := membership.Join(t.Context(), held, h.applicant(t, "").JoinRequest); err != nil {
 		t.Errorf("an invitation from the middle of it: %v", err)
 	}
@@ -322,9 +323,7 @@ func TestRotationWaitsForTheDisk(t *testing.T) {
 		t.Errorf("certified by %s, want %s", by, before)
 	}
 	a.afterPolls(t, 2)
-	if r := a.rotation(t); r.Phase != membership.Introducing {
-		t.Errorf("%+v", r)
-	}
+	assert.Equal(t, membership.Introducing, a.rotation(t).Phase, "Phase")
 	must(t, os.Remove(path))
 	must(t, os.Rename(path+".away", path))
 	testwait.For(t, "another authority", func() bool {
@@ -375,7 +374,5 @@ func TestTrustIsKept(t *testing.T) {
 	}
 	d, err := membership.OpenDirectory(dir, nil)
 	must(t, err)
-	if err := d.Set(10, who, [][]byte{[]byte("no certificate")}); !errors.Is(err, pki.ErrCertificate) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, d.Set(10, who, [][]byte{[]byte("no certificate")}), pki.ErrCertificate)
 }

@@ -3,11 +3,13 @@ package membership_test
 import (
 	"crypto/rand"
 	"encoding/base64"
-	"errors"
 	"reflect"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/store/id"
@@ -51,9 +53,8 @@ func TestParseToken(t *testing.T) {
 		bad[what] = changed.String()
 	}
 	for what, text := range bad {
-		if _, err := membership.ParseToken(text); !errors.Is(err, membership.ErrToken) {
-			t.Errorf("%s: %v", what, err)
-		}
+		_, err := membership.ParseToken(text)
+		assert.ErrorIs(t, err, membership.ErrToken, what)
 	}
 }
 
@@ -65,14 +66,12 @@ func FuzzParseToken(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := membership.ParseToken(text)
 		if err != nil {
-			if got != nil || !errors.Is(err, membership.ErrToken) {
-				t.Fatalf("%+v, %v", got, err)
-			}
+			require.Nil(t, got, "ParseToken")
+			require.ErrorIs(t, err, membership.ErrToken)
 			return
 		}
-		if len(got.Secret) != 32 || len(got.Addresses) == 0 {
-			t.Fatalf("%+v", got)
-		}
+		require.Len(t, got.Secret, 32, "Secret")
+		require.NotEmpty(t, got.Addresses, "Addresses")
 		again, err := membership.ParseToken(got.String())
 		if len(got.String()) > 4096 { // written as JSON it may be longer than what was read
 			return

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/membership"
@@ -70,9 +72,9 @@ func TestReplace(t *testing.T) {
 	if err := h.lead(t).Directory.Admit(lost.id, [32]byte{}); err == nil {
 		t.Error("the lost one is let in")
 	}
-	if o := h.lead(t).overview(t); len(o.Members) != 3 || !o.Quorum {
-		t.Errorf("%+v", o)
-	}
+	o := h.lead(t).overview(t)
+	assert.Len(t, o.Members, 3, "Members")
+	assert.True(t, o.Quorum, "Quorum")
 }
 
 // A replacement may reuse the lost node's name and address. The lost node is removed first, but not while it
@@ -86,9 +88,7 @@ func TestReplaceUnderTheSameName(t *testing.T) {
 		t.Helper()
 		_, err := membership.Join(t.Context(), token, d.JoinRequest)
 		refused(t, err, why)
-		if o := h.lead(t).overview(t); len(o.Members) != 3 {
-			t.Errorf("%+v", o)
-		}
+		assert.Len(t, h.lead(t).overview(t).Members, 3, "Members")
 	}
 	apply("still answers")
 	lost.stop()

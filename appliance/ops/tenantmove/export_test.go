@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
@@ -187,9 +189,9 @@ func TestExportOfARunningTenant(t *testing.T) {
 	}
 	var tenant struct{ ID string }
 	b, err := os.ReadFile(filepath.Join(dir, "tenant.json"))
-	if err := errors.Join(err, json.Unmarshal(b, &tenant)); err != nil || tenant.ID != kyctest.Bank || bytes.Contains(b, []byte(`"key":`)) {
-		t.Errorf("%s: %v", b, err)
-	}
+	require.NoError(t, errors.Join(err, json.Unmarshal(b, &tenant)), "%s", b)
+	assert.Equal(t, kyctest.Bank, tenant.ID, "%s: tenant.ID", b)
+	assert.NotContains(t, string(b), `"key":`, "%s", b)
 	if left, err := os.ReadDir(w.ExporterConfig.Dir); err != nil || len(left) > 0 {
 		t.Errorf("the node has kept %v: %v", left, err)
 	}

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/store/command"
@@ -74,9 +77,10 @@ func TestForgetTakesAnAddressAsEnableDoes(t *testing.T) {
 		kyctest.WantProblem(t, w.tier.Forget(t.Context(), w.admin, next+suffix), problem.ClusterState)
 		w.must(w.tier.Forget(t.Context(), w.admin, dir+suffix))
 		w.pass(time.Minute)
-		if got := w.status(); len(got.Targets) != 1 || got.Targets[0].Address != next || got.Problem != "" {
-			t.Fatalf("%q: %+v", suffix, got)
-		}
+		got := w.status()
+		require.Len(t, got.Targets, 1, "%q: Targets", suffix)
+		require.Equal(t, next, got.Targets[0].Address, "%q: Targets[0].Address", suffix)
+		require.Empty(t, got.Problem, "%q: Problem", suffix)
 		dir = next
 	}
 }
@@ -88,9 +92,9 @@ func TestScrubReplacesUnreadableFiles(t *testing.T) {
 	unreadable := func(file string) { w.must(errors.Join(os.Remove(file), os.Symlink(file, file))) }
 	unreadable(fileOf(dir, s.Evidence[0]))
 	w.pass(8 * day)
-	if got := w.status(); got.Repaired != 1 || got.Problem != "" {
-		t.Fatalf("%+v", got)
-	}
+	got := w.status()
+	require.EqualValues(t, 1, got.Repaired, "Repaired")
+	require.Empty(t, got.Problem, "Problem")
 	mount := w.unmount(w.backup)
 	w.wantReadable(s)
 	mount()
@@ -101,7 +105,7 @@ func TestScrubReplacesUnreadableFiles(t *testing.T) {
 	w.must(os.Remove(fileOf(w.backup, other.Evidence[0])))
 	w.pass(8 * day)
 	w.wantProblem("the scrub waits")
-	if _, err := os.Lstat(file); err != nil || w.status().Lost != 0 {
-		t.Errorf("%v, %+v", err, w.status())
-	}
+	_, err := os.Lstat(file)
+	require.NoError(t, err)
+	assert.Zero(t, w.status().Lost, "status.Lost")
 }

@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/kyctest"
@@ -179,9 +182,10 @@ func TestScrubRepairsBothWays(t *testing.T) {
 	w.wantOnNode(a, false)
 	w.elect(time.Hour)
 	w.pass(8 * day)
-	if s := w.status(); s.Repaired != 4 || !s.Scrubbed.Equal(w.Now()) || s.Problem != "" {
-		t.Fatalf("%+v", s)
-	}
+	s := w.status()
+	require.EqualValues(t, 4, s.Repaired, "Repaired")
+	require.WithinDuration(t, w.Now(), s.Scrubbed, 0, "Scrubbed")
+	require.Empty(t, s.Problem, "Problem")
 	for _, gone := range []string{dir, w.backup} {
 		mount := w.unmount(gone)
 		w.wantReadable(a)
@@ -285,8 +289,9 @@ func TestEnableRefuses(t *testing.T) {
 		w.backup + "/pictures": "overlaps", w.Dir: "overlaps", "http://127.0.0.1/bucket": "looks like https", "https://127.0.0.1/bucket": "needs credentials",
 	} {
 		_, err := w.tier.Enable(t.Context(), w.admin, backup.Location{Address: address}, 30)
-		if kyctest.WantProblem(t, err, problem.BadValue); err != nil && !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", address, err)
+		kyctest.WantProblem(t, err, problem.BadValue)
+		if err != nil {
+			assert.ErrorContains(t, err, want, "%q", address)
 		}
 	}
 	_, err := w.tier.Enable(t.Context(), w.admin, backup.Location{Address: t.TempDir()}, -1)

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/ops/webhook"
@@ -74,9 +76,8 @@ func TestBody(t *testing.T) {
 	body := string(r.all()[0].body)
 	before, rest, _ := strings.Cut(body, `"timestamp":"2`)
 	_, after, _ := strings.Cut(rest, `Z"`)
-	if before != `{"type":"session.failed",` || after != `,"data":{"session":"ses_1","state":"failed","kind":"identity"}}` {
-		t.Error(body)
-	}
+	assert.Equal(t, `{"type":"session.failed",`, before, "before: %v", body)
+	assert.Equal(t, `,"data":{"session":"ses_1","state":"failed","kind":"identity"}}`, after, "after")
 }
 
 func TestBodyHasTheChipsAssurance(t *testing.T) {
@@ -90,10 +91,9 @@ func TestBodyHasTheChipsAssurance(t *testing.T) {
 		Result:    &command.Result{Session: "ses_1", Summary: []byte("sealed"), Detail: []byte("sealed")},
 		Assurance: "chip", Presence: "challenge", CloningExcluded: true})
 	w.settled(h)
-	if all := r.all(); len(all) != 1 ||
-		!strings.HasSuffix(string(all[0].body), `"assurance":{"document":"chip","cloning_excluded":true,"presence":"challenge"}}}`) {
-		t.Errorf("%+v", all)
-	}
+	all := r.all()
+	require.Len(t, all, 1, "all")
+	assert.Regexp(t, `"assurance":\{"document":"chip","cloning_excluded":true,"presence":"challenge"\}\}\}$`, string(all[0].body))
 }
 
 // A failed delivery is retried before the session's later events, and blocks no other session.
@@ -113,17 +113,17 @@ func TestOrderOfASession(t *testing.T) {
 	}
 	w.settled(h)
 	for _, s := range []string{"ses_1", "ses_2", "ses_3"} {
-		if got := r.of(s); got != "returned failed erased" {
-			t.Errorf("%s: %s", s, got)
-		}
+		assert.Equal(t, "returned failed erased", r.of(s), "%s: of", s)
 	}
 	if got := len(r.all()); got != 11 || w.backlog(h).GivenUp != 0 {
 		t.Errorf("%d requests, given up: %v", got, w.backlog(h))
 	}
 	failed := slices.DeleteFunc(n.Attempts(h.Id), func(t webhook.Attempt) bool { return t.Failure == "" })
-	if len(failed) != 2 || failed[0].Session != "ses_1" || failed[0].Number != 2 || failed[1].Status != 503 || !strings.Contains(failed[1].Failure, "503") {
-		t.Errorf("%+v", failed)
-	}
+	require.Len(t, failed, 2, "failed")
+	assert.Equal(t, "ses_1", failed[0].Session, "failed[0].Session")
+	assert.Equal(t, 2, failed[0].Number, "failed[0].Number")
+	assert.Equal(t, 503, failed[1].Status, "failed[1].Status: %+v", failed)
+	assert.Contains(t, failed[1].Failure, "503")
 }
 
 // An event that keeps failing is abandoned, blocks no later event, and can be resent.
@@ -140,14 +140,15 @@ func TestGivenUp(t *testing.T) {
 	run(t, n)
 	w.session("ses_1")
 	w.settled(h)
-	if got := r.of("ses_1"); got != "returned failed erased" || w.backlog(h).GivenUp != 1 {
-		t.Fatalf("%s, %v", got, w.backlog(h))
-	}
+	got := r.of("ses_1")
+	require.Equal(t, "returned failed erased", got, "of")
+	require.EqualValues(t, 1, w.backlog(h).GivenUp, "backlog.GivenUp")
 	d, err := n.Deliveries(t.Context(), admin(), h.Id)
 	must(t, err)
-	if len(d.Undelivered) != 1 || d.Undelivered[0].Cause != egress.RefusedStatus || *d.Undelivered[0].Status != 500 || len(d.Attempts) != 5 {
-		t.Errorf("%+v", d)
-	}
+	require.Len(t, d.Undelivered, 1, "Undelivered")
+	assert.Equal(t, egress.RefusedStatus, d.Undelivered[0].Cause, "Undelivered[0].Cause")
+	assert.Equal(t, 500, *d.Undelivered[0].Status, "Undelivered[0].Status: %+v", d)
+	assert.Len(t, d.Attempts, 5, "Attempts")
 	well.Store(true)
 	_, err = n.Resend(t.Context(), admin(), h.Id, []string{d.Undelivered[0].Event}, nil)
 	must(t, err)
@@ -209,9 +210,7 @@ func TestAnotherLeader(t *testing.T) {
 	w.noQuorum.Store(false)
 	run(t, w.notifier())
 	w.settled(h)
-	if got := r.of("ses_x"); !strings.HasPrefix(got, "returned failed erased") {
-		t.Error(got)
-	}
+	assert.Regexp(t, `^returned failed erased`, r.of("ses_x"))
 }
 
 // While the node is sealed nothing can be signed, and nothing is lost.
@@ -228,9 +227,8 @@ func TestSealed(t *testing.T) {
 	}
 	must(t, w.keys.UnsealFile())
 	w.settled(h)
-	if got := r.of("ses_1"); got != "returned failed erased" || w.backlog(h).GivenUp != 0 {
-		t.Errorf("%s, %v", got, w.backlog(h))
-	}
+	assert.Equal(t, "returned failed erased", r.of("ses_1"), "of")
+	assert.Zero(t, w.backlog(h).GivenUp, "backlog.GivenUp")
 }
 
 func TestRemovedWebhook(t *testing.T) {
@@ -245,7 +243,7 @@ func TestRemovedWebhook(t *testing.T) {
 	must(t, err)
 	n.Wake()
 	testwait.For(t, "an end", func() bool { return len(n.Attempts(h.Id)) == 0 })
-	if s, err := n.Status(bank); err != nil || s != (webhook.Status{}) {
-		t.Errorf("%+v, %v", s, err)
-	}
+	s, err := n.Status(bank)
+	require.NoError(t, err)
+	assert.Equal(t, webhook.Status{}, s, "Status")
 }

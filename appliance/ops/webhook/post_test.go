@@ -16,6 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/egress/egresstest"
 	"gatehouse/appliance/base/problem"
@@ -73,14 +76,13 @@ func TestBadReceivers(t *testing.T) {
 		got, err := c.by.Test(t.Context(), admin(), h.Id, nil)
 		must(t, err)
 		if c.code == "" {
-			if got.Failure != nil || got.Status != 200 {
-				t.Errorf("%s: %+v", c.url, got)
-			}
+			assert.Nil(t, got.Failure, "%s: Failure", c.url)
+			assert.Equal(t, 200, got.Status, "%s: Status: %+v", c.url, got)
 			continue
 		}
-		if got.Failure == nil || got.Failure.Code != c.code || !strings.Contains(got.Failure.Text(), c.says) {
-			t.Errorf("%s: %+v", c.url, got.Failure)
-		}
+		require.NotNil(t, got.Failure, "%s: Failure", c.url)
+		assert.Equal(t, c.code, got.Failure.Code, "%s: Failure.Code", c.url)
+		assert.Contains(t, got.Failure.Text(), c.says, c.url)
 	}
 	if n := len(elsewhere.all()); n != 0 {
 		t.Errorf("%d redirects were followed", n)
@@ -99,17 +101,16 @@ func TestAuthority(t *testing.T) {
 	must(t, egress.CheckAuthority(file))
 	n, trusting := w.notifier(), w.notifier(func(c *webhook.Config) { c.Authority = file })
 	h := w.add(n, r.URL)
-	if got, err := n.Test(t.Context(), admin(), h.Id, nil); err != nil || got.Failure == nil || got.Failure.Code != egress.Certificate ||
-		!strings.Contains(got.Failure.Text(), "--webhook-ca") {
-		t.Errorf("%+v, %v", got, err)
-	}
-	if got, err := trusting.Test(t.Context(), admin(), h.Id, nil); err != nil || got.Failure != nil {
-		t.Errorf("%+v, %v", got, err)
-	}
+	got, err := n.Test(t.Context(), admin(), h.Id, nil)
+	require.NoError(t, err)
+	require.NotNil(t, got.Failure, "Failure")
+	assert.Equal(t, egress.Certificate, got.Failure.Code, "Failure.Code")
+	assert.Contains(t, got.Failure.Text(), "--webhook-ca")
+	got, err = trusting.Test(t.Context(), admin(), h.Id, nil)
+	require.NoError(t, err)
+	assert.Nil(t, got.Failure, "Failure")
 	must(t, os.WriteFile(file, []byte("none"), 0o600))
-	if err := egress.CheckAuthority(file); !errors.Is(err, egress.ErrAuthority) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, egress.CheckAuthority(file), egress.ErrAuthority)
 }
 
 // The allowlist is checked against the resolved address at each attempt. No connection is opened.
@@ -118,14 +119,17 @@ func TestAReceiverThatMoves(t *testing.T) {
 	n := w.notifier(func(c *webhook.Config) { c.Dialer = network.Dialer() })
 	h := w.add(n, "https://branch.bank.test/")
 	network.Resolve("branch.bank.test", "127.0.0.1")
-	if got, err := n.Test(t.Context(), admin(), h.Id, nil); err != nil || got.Failure == nil || !errors.Is(got.Failure, egresstest.ErrIntercepted) {
-		t.Errorf("%+v, %v", got, err)
-	}
+	got, err := n.Test(t.Context(), admin(), h.Id, nil)
+	require.NoError(t, err)
+	require.NotNil(t, got.Failure, "Failure")
+	assert.True(t, errors.Is(got.Failure, egresstest.ErrIntercepted), "whether the error is egresstest.ErrIntercepted: %+v", got)
 	network.Resolve("branch.bank.test", "127.0.0.2")
-	if got, err := n.Test(t.Context(), admin(), h.Id, nil); err != nil || got.Failure == nil || got.Failure.Code != egress.NotAllowed ||
-		!strings.Contains(got.Failure.Text(), "127.0.0.2") || !strings.Contains(got.Failure.Text(), "--webhook-allow") {
-		t.Errorf("%+v, %v", got, err)
-	}
+	got, err = n.Test(t.Context(), admin(), h.Id, nil)
+	require.NoError(t, err)
+	require.NotNil(t, got.Failure, "Failure")
+	assert.Equal(t, egress.NotAllowed, got.Failure.Code, "Failure.Code")
+	assert.Contains(t, got.Failure.Text(), "127.0.0.2")
+	assert.Contains(t, got.Failure.Text(), "--webhook-allow")
 	if got := network.Attempts(); !slices.Equal(got, []string{"127.0.0.1:443"}) {
 		t.Errorf("attempts: %q", got)
 	}
@@ -148,9 +152,7 @@ func TestNetworks(t *testing.T) {
 		{egress.Networks{local}, "127.0.0.1 ::ffff:127.0.0.1", "127.0.0.2 ::1 10.0.0.1"},
 	} {
 		for _, a := range strings.Fields(c.yes) {
-			if err := webhook.Control(c.list, netip.AddrPortFrom(netip.MustParseAddr(a), 443).String()); err != nil {
-				t.Errorf("%v: %v", c.list, err)
-			}
+			assert.NoError(t, webhook.Control(c.list, netip.AddrPortFrom(netip.MustParseAddr(a), 443).String()), "%v", c.list)
 		}
 		for _, a := range strings.Fields(c.no) {
 			if webhook.Control(c.list, netip.AddrPortFrom(netip.MustParseAddr(a), 443).String()) == nil {
@@ -173,18 +175,14 @@ func TestRefusedAddresses(t *testing.T) {
 		"https://u:p@branch.test/", "https://branch.test/#x",
 		"https://branch.test/a b", "https://10.0.0.1/", "https://[fe80::1]/", "https://169.254.169.254/latest",
 		"https://brücke.test/", "https://branch.test/" + strings.Repeat("x", 2048)} {
-		if _, err := n.Add(t.Context(), admin(), url, webhook.Subscription{}, nil); !errors.Is(err, problem.New(problem.BadValue, "")) {
-			t.Errorf("%.60q: %v", url, err)
-		}
+		_, err := n.Add(t.Context(), admin(), url, webhook.Subscription{}, nil)
+		assert.ErrorIs(t, err, problem.New(problem.BadValue, ""), "%.60q", url)
 	}
-	if _, err := n.Add(t.Context(), admin(), "https://branch.test/", webhook.Subscription{Types: []string{"session.unknown"}}, nil); !errors.Is(err,
-		problem.New(problem.BadValue, "")) {
-		t.Errorf("%v", err)
-	}
+	_, err := n.Add(t.Context(), admin(), "https://branch.test/", webhook.Subscription{Types: []string{"session.unknown"}}, nil)
+	assert.ErrorIs(t, err, problem.New(problem.BadValue, ""))
 	for _, id := range []string{"", "x", "whk_00000000000000000000000000", "ses_065svpb8fdrkv0000000000000"} {
-		if _, err := n.Remove(t.Context(), admin(), id); !errors.Is(err, problem.New(problem.NotFound, "")) {
-			t.Errorf("%q: %v", id, err)
-		}
+		_, err := n.Remove(t.Context(), admin(), id)
+		assert.ErrorIs(t, err, problem.New(problem.NotFound, ""), "%q", id)
 	}
 }
 

@@ -20,6 +20,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/api"
@@ -81,9 +83,8 @@ func (w *world) do(typ command.Type, action audit.Action, payload proto.Message)
 	if typ == command.Type_FOUND || typ == command.Type_SETUP {
 		c.Tenant = ""
 	}
-	if _, err := w.proposer().Propose(context.Background(), c, typ, payload, nil, proposal.Event(c, action, "session", "x")); err != nil {
-		w.t.Fatalf("%v: %v", typ, err)
-	}
+	_, err := w.proposer().Propose(context.Background(), c, typ, payload, nil, proposal.Event(c, action, "session", "x"))
+	require.NoError(w.t, err, "%v", typ)
 }
 
 func sum(s string) []byte {
@@ -186,9 +187,7 @@ func receive(t testing.TB, answer func(w http.ResponseWriter, r request)) *recei
 	r.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, in *http.Request) {
 		one := request{header: in.Header}
 		one.body, _ = io.ReadAll(in.Body)
-		if err := json.Unmarshal(one.body, &one); err != nil {
-			t.Errorf("%q: %v", one.body, err)
-		}
+		assert.NoError(t, json.Unmarshal(one.body, &one), "%q", one.body)
 		r.mu.Lock()
 		r.got = append(r.got, one)
 		r.mu.Unlock()

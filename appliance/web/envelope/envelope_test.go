@@ -6,6 +6,8 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/web/envelope"
 )
@@ -33,8 +35,9 @@ func FuzzOpen(f *testing.F) {
 	f.Add("selfie", sealed[:65])
 	f.Fuzz(func(t *testing.T, slot string, data []byte) {
 		content, err := seed.Open("ses_1", slot, data)
-		if !errors.Is(err, problem.New(problem.Malformed, "")) && (string(content) != "picture" || slot != "selfie") {
-			t.Errorf("%q, %v", content, err)
+		if !errors.Is(err, problem.New(problem.Malformed, "")) {
+			assert.Equal(t, "picture", string(content), "content")
+			assert.Equal(t, "selfie", slot, "slot")
 		}
 	})
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/web/rest"
@@ -40,9 +42,9 @@ func TestInternalErrorsShowOnlyAnID(t *testing.T) {
 		w := recorder{httptest.NewRecorder()}
 		g.ServeHTTP(w, httptest.NewRequest("GET", "/livez", nil))
 		body, request := w.Body.String(), w.Header().Get("X-Request-Id")
-		if w.Code != 500 || request == "" || !strings.Contains(body, request) {
-			t.Errorf("%s: %d %s", name, w.Code, body)
-		}
+		assert.Equal(t, 500, w.Code, "%s: Code", name)
+		assert.NotEmpty(t, request, "%s: request", name)
+		assert.Contains(t, body, request, name)
 		for _, secret := range []string{personal, "goroutine", ".go", "state.db", "bad page"} {
 			if strings.Contains(body, secret) {
 				t.Errorf("%s: the response shows %q: %s", name, secret, body)

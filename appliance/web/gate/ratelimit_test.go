@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/problem"
 )
 
@@ -19,9 +22,10 @@ func TestMeter(t *testing.T) {
 		}
 		release()
 	}
-	if _, err := m.acquire("a", now); !errors.As(err, &p) || p.Kind != problem.TooMany || p.After != 100*time.Millisecond {
-		t.Errorf("%+v", p)
-	}
+	_, err := m.acquire("a", now)
+	require.ErrorAs(t, err, &p)
+	assert.Equal(t, problem.TooMany, p.Kind, "Kind")
+	assert.Equal(t, 100*time.Millisecond, p.After, "After")
 	if _, err := m.acquire("b", now); err != nil {
 		t.Errorf("another client: %v", err)
 	}

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
@@ -179,9 +180,7 @@ func TestHiddenRequestIsNeverServed(t *testing.T) {
 		a, err := http.ReadResponse(in, nil)
 		check(t, err)
 		a.Body.Close()
-		if a.StatusCode != c.status {
-			t.Errorf("%s: %s", name, a.Status)
-		}
+		assert.Equal(t, c.status, a.StatusCode, "%s: StatusCode: %s", name, a.Status)
 		if second, err := http.ReadResponse(in, nil); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("%s: the connection stays open: %v, %v", name, second, err)
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 )
 
@@ -35,9 +37,9 @@ func TestLabelsAsSpreadsheetsSaveThem(t *testing.T) {
 		"\ufeffsep=;\r\n" + strings.NewReplacer(",", ";", "\n", ";;\r\n", "/", `\`).Replace(plainLabels) + ";;;\r\n",
 		"Our pictures\r\r" + strings.NewReplacer("ë", "\xeb", "\n", "\r", "file", " File Name", "sex", "Gender").Replace(plainLabels),
 	} {
-		if got, err := parseLabels([]byte(text)); err != nil || !slices.Equal(got, want) {
-			t.Errorf("%q: %v, %v", text, got, err)
-		}
+		got, err := parseLabels([]byte(text))
+		require.NoError(t, err, "%q", text)
+		assert.Equal(t, want, got, "%q: parseLabels", text)
 	}
 }
 
@@ -63,9 +65,11 @@ func TestReadMatchesLabelsWithFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, err := ReadDataset(t.Context(), dir, "")
-	if err != nil || len(s.Pictures) != 3 || s.Pictures[0].File != "B.JPG" || len(s.Skipped) != 1 || s.Skipped[0].File != "extra.jpg" {
-		t.Errorf("%+v, %v", s, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, s.Pictures, 3, "Pictures")
+	assert.Equal(t, "B.JPG", s.Pictures[0].File, "Pictures[0].File")
+	require.Len(t, s.Skipped, 1, "Skipped")
+	assert.Equal(t, "extra.jpg", s.Skipped[0].File, "Skipped[0].File")
 }
 
 func FuzzParseLabels(f *testing.F) {

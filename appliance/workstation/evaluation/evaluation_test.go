@@ -1,8 +1,6 @@
 package evaluation
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -10,6 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/engine"
 	"gatehouse/engine/calibrate"
@@ -87,18 +88,18 @@ func TestCalibrationHoldsOnOtherPeople(t *testing.T) {
 		t.Errorf("the calibrated pack: %v", err)
 	}
 	page, err := r.HTML()
-	if err != nil || bytes.Contains(page, []byte("<b>")) || !bytes.Contains(page, []byte("<title>&lt;b&gt;north</title>")) ||
-		!bytes.Contains(page, []byte("(DET)")) || bytes.Contains(page, []byte("NaN")) || bytes.Contains(page, []byte("ZgotmplZ")) {
-		t.Errorf("%v: %s", err, page)
-	}
+	require.NoError(t, err, "%s", page)
+	assert.NotContains(t, string(page), "<b>")
+	assert.Contains(t, string(page), "<title>&lt;b&gt;north</title>")
+	assert.Contains(t, string(page), "(DET)")
+	assert.NotContains(t, string(page), "NaN")
+	assert.NotContains(t, string(page), "ZgotmplZ")
 }
 
 func TestTheNumberOfPeopleInARefusalSuffices(t *testing.T) {
 	for _, calibrates := range []bool{false, true} {
 		err := checkEnoughPeople(samplesOf(syntheticPictures(20, 1), 0), calibrates)
-		if !errors.Is(err, calibrate.ErrData) {
-			t.Fatal(err)
-		}
+		require.ErrorIs(t, err, calibrate.ErrData)
 		var needed int
 		_, rest, _ := strings.Cut(err.Error(), "about ")
 		fmt.Sscan(rest, &needed)

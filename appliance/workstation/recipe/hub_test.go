@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func newClient(t *testing.T, handler http.HandlerFunc) (*Hub, *httptest.Server) {
@@ -32,9 +34,9 @@ func TestDownloadKeepsTheTokenFromOtherHosts(t *testing.T) {
 		}
 		http.Redirect(w, r, network.URL, http.StatusFound)
 	})
-	if b, err := c.Download(t.Context(), HubFile{"a/b", "onnx/m #1.onnx", "refs/pr/1"}, 100); string(b) != "model" || err != nil {
-		t.Errorf("%q, %v", b, err)
-	}
+	b, err := c.Download(t.Context(), HubFile{"a/b", "onnx/m #1.onnx", "refs/pr/1"}, 100)
+	assert.Equal(t, "model", string(b), "Download")
+	assert.NoError(t, err)
 }
 
 func TestFailuresNameTheRemedy(t *testing.T) {

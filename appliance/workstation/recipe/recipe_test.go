@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 
 	"gatehouse/engine/enginetest"
@@ -206,9 +208,9 @@ func TestRecipeOfTheManual(t *testing.T) {
 	}
 	_, text, _ := bytes.Cut(page, []byte("```yaml\n"))
 	text, _, _ = bytes.Cut(text, []byte("```"))
-	if r, err := Parse(text, &pack.Pack{}); err != nil || r.Models[0].Hub.String() != "fal/AuraFace-v1/glintr100.onnx@main" {
-		t.Errorf("%+v, %v", r, err)
-	}
+	r, err := Parse(text, &pack.Pack{})
+	require.NoError(t, err)
+	assert.Equal(t, "fal/AuraFace-v1/glintr100.onnx@main", r.Models[0].Hub.String(), "Models[0].Hub")
 }
 
 func FuzzParse(f *testing.F) {

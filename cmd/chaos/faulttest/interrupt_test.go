@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/cmd/chaos/faulttest"
@@ -41,7 +42,5 @@ func TestWhoSignsALog(t *testing.T) {
 			t.Errorf("%08x, and not %08x", got, c.want)
 		}
 	}
-	if got := faulttest.Signers([]byte("no note")); len(got) > 0 {
-		t.Errorf("%08x", got)
-	}
+	assert.Empty(t, faulttest.Signers([]byte("no note")), "Signers")
 }

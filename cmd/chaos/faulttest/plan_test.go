@@ -1,10 +1,12 @@
 package faulttest_test
 
 import (
-	"errors"
 	"reflect"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cmd/chaos/faulttest"
 	"gatehouse/cmd/chaos/testbed"
@@ -26,9 +28,7 @@ func rounds(t *testing.T, seed uint64, only string, able testbed.Abilities, n in
 func TestASeedGivesOnePlan(t *testing.T) {
 	n := 3 * len(faulttest.Names())
 	first := rounds(t, 7, "", nil, n)
-	if again := rounds(t, 7, "", nil, n); !reflect.DeepEqual(first, again) {
-		t.Errorf("%v\n%v", first, again)
-	}
+	assert.Equal(t, rounds(t, 7, "", nil, n), first, "first")
 	if other := rounds(t, 8, "", nil, n); reflect.DeepEqual(first, other) {
 		t.Error("another seed, and the same plan")
 	}
@@ -62,14 +62,16 @@ func TestEachNemesisComes(t *testing.T) {
 
 func TestFaultsAreInRange(t *testing.T) {
 	for _, r := range rounds(t, 3, "", nil, 500) {
-		if want := map[bool]int{true: 2, false: 1}[r.Nemesis == "two"]; len(r.Faults) != want {
-			t.Errorf("%+v", r)
-		}
+		assert.Len(t, r.Faults, map[bool]int{true: 2, false: 1}[r.Nemesis == "two"], "Faults: %+v", r)
 		for _, f := range r.Faults {
 			slow := f.Kind == faulttest.SlowLink || f.Kind == faulttest.SlowDisk
-			if f.For < 0 || f.For > 20*time.Second || f.After > 5*time.Second || slow != (f.Rate > 0) ||
-				(f.Kind == faulttest.ClockStep) != (f.Offset != 0) || f.Which > 0 && f.On != faulttest.Follower {
-				t.Errorf("%s: %+v", r.Nemesis, f)
+			assert.GreaterOrEqual(t, f.For, time.Duration(0), "%s: For", r.Nemesis)
+			assert.LessOrEqual(t, f.For, 20*time.Second, "%s: For", r.Nemesis)
+			assert.LessOrEqual(t, f.After, 5*time.Second, "%s: After", r.Nemesis)
+			assert.Equal(t, f.Rate > 0, slow, "%s: slow: %+v", r.Nemesis, f)
+			assert.Equal(t, f.Offset != 0, f.Kind == faulttest.ClockStep, "%s: Kind == faulttest.ClockStep: %+v", r.Nemesis, f)
+			if f.Which > 0 {
+				assert.Equal(t, faulttest.Follower, f.On, "%s: On: %+v", r.Nemesis, f)
 			}
 		}
 	}
@@ -95,8 +97,14 @@ func TestNodesDieAtEveryPoint(t *testing.T) {
 			act, known := needs[f.At]
 			follower := f.At == killpoint.StateKept || f.At == killpoint.StateDurable
 			leader := f.At == killpoint.RingStaged || f.At == killpoint.RingAgreed
-			if !known || f.During != act || f.Kind != faulttest.Kill || follower && f.On != faulttest.Follower || leader && f.On != faulttest.Leader {
-				t.Errorf("%+v", f)
+			require.True(t, known, "known")
+			assert.Equal(t, act, f.During, "During")
+			assert.Equal(t, faulttest.Kill, f.Kind, "Kind")
+			if follower {
+				assert.Equal(t, faulttest.Follower, f.On, "On: %+v", f)
+			}
+			if leader {
+				assert.Equal(t, faulttest.Leader, f.On, "On: %+v", f)
 			}
 		}
 	}
@@ -114,20 +122,14 @@ func TestWhatCannotBeHadIsLeftOut(t *testing.T) {
 	able := testbed.Abilities{testbed.Freeze: testbed.ErrAbsent}
 	for _, r := range rounds(t, 1, "", able, 50) {
 		for _, f := range r.Faults {
-			if f.Kind == faulttest.Freeze {
-				t.Errorf("%+v", r)
-			}
+			assert.NotEqual(t, faulttest.Freeze, f.Kind, "Kind: %+v", r)
 		}
 	}
-	if _, err := faulttest.NewPlan(1, "freeze-leader", able); !errors.Is(err, faulttest.ErrNemesis) {
-		t.Error(err)
-	}
-	if _, err := faulttest.NewPlan(1, "meteor", nil); !errors.Is(err, faulttest.ErrNemesis) {
-		t.Error(err)
-	}
+	_, err := faulttest.NewPlan(1, "freeze-leader", able)
+	assert.ErrorIs(t, err, faulttest.ErrNemesis)
+	_, err = faulttest.NewPlan(1, "meteor", nil)
+	assert.ErrorIs(t, err, faulttest.ErrNemesis)
 	for _, r := range rounds(t, 1, "power", nil, 5) {
-		if r.Nemesis != "power" {
-			t.Errorf("%+v", r)
-		}
+		assert.Equal(t, "power", r.Nemesis, "Nemesis: %+v", r)
 	}
 }

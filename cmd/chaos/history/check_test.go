@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cmd/chaos/history"
 )
 
@@ -124,9 +127,7 @@ func TestGoodHistories(t *testing.T) {
 			r, err := history.Check(t.Context(), h.ops, 10*time.Second, t.TempDir())
 			ok(t, err)
 			ok(t, r.Err())
-			if found := history.Twice(h.ops); len(found) > 0 {
-				t.Errorf("%v", found)
-			}
+			assert.Empty(t, history.Twice(h.ops), "found")
 		})
 	}
 }
@@ -178,9 +179,10 @@ func TestBrokenHistories(t *testing.T) {
 			r, err := history.Check(t.Context(), append(h.ops, good...), 10*time.Second, t.TempDir())
 			ok(t, err)
 			is(t, r.Err(), history.ErrIllegal)
-			if len(r.Illegal) != 1 || len(r.Undecided) != 0 || r.Illegal[0].Session != "key-1" || r.Sessions != 2 {
-				t.Fatalf("%+v", r)
-			}
+			require.Len(t, r.Illegal, 1, "Illegal")
+			require.Empty(t, r.Undecided, "Undecided")
+			require.Equal(t, "key-1", r.Illegal[0].Session, "Illegal[0].Session")
+			require.Equal(t, 2, r.Sessions, "Sessions")
 			page, err := os.ReadFile(r.Illegal[0].Picture)
 			if err != nil || !strings.Contains(string(page), "<html") || !strings.Contains(string(page), string(h.ops[len(h.ops)-1].Kind)) {
 				t.Errorf("the picture: %v", err)
@@ -201,9 +203,9 @@ func TestUndecided(t *testing.T) {
 		300*time.Millisecond, t.TempDir())
 	ok(t, err)
 	is(t, r.Err(), history.ErrUndecided)
-	if len(r.Illegal) != 0 || len(r.Undecided) != 2 || errors.Is(r.Err(), history.ErrIllegal) {
-		t.Errorf("%+v", r)
-	}
+	assert.Empty(t, r.Illegal, "Illegal")
+	assert.Len(t, r.Undecided, 2, "Undecided")
+	assert.NotErrorIs(t, r.Err(), history.ErrIllegal)
 }
 
 func ok(t *testing.T, err error) {

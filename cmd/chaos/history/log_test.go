@@ -13,6 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cmd/chaos/history"
 )
 
@@ -62,16 +65,15 @@ func TestLogIsReadBack(t *testing.T) {
 	count := map[history.Outcome]int{}
 	for _, o := range ops {
 		count[o.Outcome]++
-		if o.Return < o.Call || o.Call < began.UnixNano() || o.Return > time.Now().UnixNano() {
-			t.Errorf("%+v", o)
-		}
-		if (o.Error == "") != (o.Outcome == history.OK) || (o.Answer.Evidence == nil) != (o.Outcome != history.OK) {
-			t.Errorf("%+v", o)
-		}
+		assert.GreaterOrEqual(t, o.Return, o.Call, "Return")
+		assert.GreaterOrEqual(t, o.Call, began.UnixNano(), "Call")
+		assert.LessOrEqual(t, o.Return, time.Now().UnixNano(), "Return")
+		assert.Equal(t, o.Outcome == history.OK, o.Error == "", "Error == : %+v", o)
+		assert.Equal(t, o.Outcome != history.OK, o.Answer.Evidence == nil, "Answer.Evidence == nil: %+v", o)
 	}
-	if count[history.OK] != 68 || count[history.Unknown] != 69 || count[history.Failed] != 64 {
-		t.Error(count)
-	}
+	assert.Equal(t, 68, count[history.OK], "count[history.OK]")
+	assert.Equal(t, 69, count[history.Unknown], "count[history.Unknown]")
+	assert.Equal(t, 64, count[history.Failed], "count[history.Failed]")
 	if i := slices.IndexFunc(ops, func(o history.Op) bool { return o.Session == "open" }); i != 200 || ops[i].Outcome != history.Unknown {
 		t.Errorf("what ran at the end is not unknown: %+v", ops[200])
 	}
@@ -91,13 +93,13 @@ func TestParseRefuses(t *testing.T) {
 		"too long":               strings.Replace(good, "k", strings.Repeat("k", 1<<20), 1),
 	} {
 		ops, err := history.Parse(strings.NewReader(good + line))
-		if !errors.Is(err, history.ErrHistory) || ops != nil || !strings.Contains(err.Error(), "line 2") {
-			t.Errorf("%s: %v, %v", name, ops, err)
-		}
+		assert.ErrorIs(t, err, history.ErrHistory, name)
+		assert.Nil(t, ops, "%s: ops", name)
+		assert.ErrorContains(t, err, "line 2", name)
 	}
-	if ops, err := history.Parse(strings.NewReader(good + good)); err != nil || len(ops) != 2 {
-		t.Errorf("%v, %v", ops, err)
-	}
+	ops, err := history.Parse(strings.NewReader(good + good))
+	require.NoError(t, err)
+	assert.Len(t, ops, 2, "ops")
 }
 
 // Input is either refused or parsed into a history that can be checked.
@@ -118,8 +120,7 @@ func FuzzParse(f *testing.F) {
 		}
 		r, err := history.Check(t.Context(), ops, 100*time.Millisecond, t.TempDir())
 		ok(t, err)
-		if r.Operations != len(ops) || len(r.Illegal)+len(r.Undecided) > r.Sessions {
-			t.Errorf("%+v", r)
-		}
+		assert.Equal(t, len(ops), r.Operations, "Operations")
+		assert.LessOrEqual(t, len(r.Illegal)+len(r.Undecided), r.Sessions, "length of Illegal + length of Undecided")
 	})
 }

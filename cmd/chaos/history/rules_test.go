@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cmd/chaos/history"
 )
 
@@ -131,9 +133,10 @@ func TestUnavailable(t *testing.T) {
 	for _, s := range []int64{3, 1, 2, 10} {
 		g = append(g, history.Gap{From: begin, To: begin.Add(time.Duration(s) * time.Second)})
 	}
-	if g.At(0) != time.Second || g.At(0.5) != 3*time.Second || g.At(0.99) != 10*time.Second || g.At(1) != 10*time.Second {
-		t.Errorf("%v %v %v", g.At(0), g.At(0.5), g.At(1))
-	}
+	assert.Equal(t, time.Second, g.At(0), "At")
+	assert.Equal(t, 3*time.Second, g.At(0.5), "At")
+	assert.Equal(t, 10*time.Second, g.At(0.99), "At")
+	assert.Equal(t, 10*time.Second, g.At(1), "At")
 }
 
 func TestOneKeyHasOneSubject(t *testing.T) {
@@ -158,8 +161,6 @@ func TestIsBehind(t *testing.T) {
 		{"processing", "submitted", false}, {"submitted", "review", false}, {"approved", "erased", false},
 	} {
 		read := history.Op{Session: "k", Kind: history.Read, Outcome: history.OK, Answer: history.Answer{ID: "ses", State: c.acknowledged}}
-		if history.Acknowledged([]history.Op{read})["k"].IsBehind(c.listed) != c.behind {
-			t.Errorf("%+v", c)
-		}
+		assert.Equal(t, c.behind, history.Acknowledged([]history.Op{read})["k"].IsBehind(c.listed), "IsBehind: %+v", c)
 	}
 }

@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cmd/chaos/testbed"
 	"gatehouse/store/disk/killpoint"
 	"gatehouse/store/testwait"
@@ -117,9 +120,8 @@ func TestTimeline(t *testing.T) {
 		last = e.At
 		told = append(told, strings.TrimSpace(e.What+" "+e.Fault+" "+e.Where))
 	}
-	if len(told) != len(w.Timeline()) || !strings.HasPrefix(told[0], "open") {
-		t.Errorf("%q", told)
-	}
+	require.Len(t, told, len(w.Timeline()), "told")
+	assert.Regexp(t, `^open`, told[0])
 	for i, want := range []string{"start  m1", "begin full disk m1", "end full disk m1", "kill  m1", "exit  m1", "close"} {
 		if told[i+1] != want {
 			t.Errorf("%q, and not %q, in %q", told[i+1], want, told)
@@ -162,8 +164,7 @@ func TestBadValues(t *testing.T) {
 	w.p[0].Kill()
 	_, err = testbed.Open(t.Context(), testbed.Config{Dir: w.dir})
 	is(t, err, testbed.ErrConfig)
-	if _, err = w.m[0].Launch(exec.Command("/does/not/exist")); !errors.Is(err, os.ErrNotExist) {
-		t.Error(err)
-	}
+	_, err = w.m[0].Launch(exec.Command("/does/not/exist"))
+	assert.ErrorIs(t, err, os.ErrNotExist)
 	w.start(t, 0) // the failed start does not block this one
 }

@@ -13,6 +13,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cmd/chaos/testbed"
 	"gatehouse/store/testwait"
 )
@@ -145,9 +148,9 @@ func TestNotRoot(t *testing.T) {
 		c.Env = append(os.Environ(), role+"=nobody")
 		c.Dir = "/"
 		c.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
-		if out, err := c.CombinedOutput(); err != nil || string(out) != "true" {
-			t.Errorf("%s, %v", out, err)
-		}
+		out, err := c.CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		assert.Equal(t, "true", string(out), "CombinedOutput")
 		return
 	}
 	_, err := testbed.Open(t.Context(), testbed.Config{Dir: t.TempDir()})

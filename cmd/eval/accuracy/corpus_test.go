@@ -4,6 +4,9 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestLabels(t *testing.T) {
@@ -33,9 +36,9 @@ func TestTemplatesKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := readTemplates(file)
-	if err != nil || !slices.Equal(got.Names, want.Names) || !slices.Equal(got.Of(1), []float32{0, 1}) {
-		t.Errorf("%v, %v", got, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, want.Names, got.Names, "Names")
+	assert.Equal(t, []float32{0, 1}, got.Of(1), "Of")
 	broken := &templateSet{Names: []string{"a"}, Dim: 2, Vectors: []float32{1}}
 	if err := broken.Write(file); err != nil {
 		t.Fatal(err)

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
 )
@@ -31,9 +33,8 @@ func TestBordered(t *testing.T) {
 			p.Pix[3*(10*40+20)+c] = 255 - background
 		}
 		got := addBorder(p)
-		if got.Width != 44 || got.Height != 24 {
-			t.Fatalf("%d×%d", got.Width, got.Height)
-		}
+		require.Equal(t, 44, got.Width, "Width")
+		require.Equal(t, 24, got.Height, "Height")
 		want := bytes.Repeat([]byte{background}, len(got.Pix))
 		for c := range 3 {
 			want[3*(2*44+2)+c] = 255 - background

@@ -6,6 +6,9 @@ import (
 	"math"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/picture"
 )
 
@@ -42,15 +45,17 @@ func TestTilt(t *testing.T) {
 	// The block lies right of the centre; turned clockwise it goes down.
 	p := dot(201, 101, 160, 48)
 	got := tilt(p, 90)
-	if got.Width < 101 || got.Width > 102 || got.Height < 201 || got.Height > 202 {
-		t.Fatalf("%d×%d", got.Width, got.Height)
-	}
+	require.GreaterOrEqual(t, got.Width, 101, "Width")
+	require.LessOrEqual(t, got.Width, 102, "Width")
+	require.GreaterOrEqual(t, got.Height, 201, "Height")
+	require.LessOrEqual(t, got.Height, 202, "Height")
 	if x, y := centre(got); math.Abs(x-50) > 1.5 || math.Abs(y-162.5) > 1.5 {
 		t.Errorf("the block is at %.1f, %.1f", x, y)
 	}
-	if got := tilt(p, 45); got.Width != got.Height || got.Width < 213 || got.Width > 215 {
-		t.Errorf("45°: %d×%d", got.Width, got.Height)
-	}
+	got = tilt(p, 45)
+	assert.Equal(t, got.Height, got.Width, "45°: Width")
+	assert.GreaterOrEqual(t, got.Width, 213, "45°: Width")
+	assert.LessOrEqual(t, got.Width, 215, "45°: Width")
 }
 
 func TestFromSquare(t *testing.T) {
@@ -74,13 +79,9 @@ func TestDistortionsRepeat(t *testing.T) {
 	before := bytes.Clone(p.Pix)
 	for _, d := range distortions() {
 		a, err := d.Apply(context.Background(), p)
-		if err != nil {
-			t.Fatalf("%s: %v", d.Name, err)
-		}
+		require.NoError(t, err, d.Name)
 		b, err := d.Apply(context.Background(), p)
-		if err != nil {
-			t.Fatalf("%s: %v", d.Name, err)
-		}
+		require.NoError(t, err, d.Name)
 		if !bytes.Equal(a.Pix, b.Pix) {
 			t.Errorf("%s differs the second time", d.Name)
 		}

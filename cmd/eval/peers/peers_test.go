@@ -74,14 +74,14 @@ func TestLoad(t *testing.T) {
 		for range 2 {
 			var mark string
 			if err := said.Decode(&mark); err != nil || mark != "mark" {
-				t.Fatalf("%q, %v", mark, err)
+				t.Fatalf("read %q, %v; want the mark", mark, err)
 			}
 		}
 		if err := said.Decode(&r); err != nil {
 			t.Fatal(err)
 		}
 		if r.Writes == 0 || r.All <= r.Writes || r.Failed > 0 || r.P50 <= 0 || r.P99 < r.P50 || r.Seconds < 0.2 {
-			t.Errorf("%+v", r)
+			t.Errorf("result %+v; want writes without failures, and plausible times", r)
 		}
 	}
 	if err := in.Close(); err != nil {
@@ -95,7 +95,7 @@ func TestLoad(t *testing.T) {
 func TestUsage(t *testing.T) {
 	for _, args := range []string{"", "--endpoints http://127.0.0.1:1 --clients 0", "--endpoints http://127.0.0.1:1 --window 0s", "more"} {
 		if err := load(t.Context(), strings.Fields(args), nil, io.Discard); !errors.Is(err, errUsage) {
-			t.Errorf("%q: %v", args, err)
+			t.Errorf("%q: %v; want a usage error", args, err)
 		}
 	}
 }

@@ -2,6 +2,9 @@ package rig
 
 import (
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // Confinement to one core also applies to threads outside Go.
@@ -16,9 +19,9 @@ func TestConfine(t *testing.T) {
 }
 
 func TestRunReportsPeakMemoryAndFailure(t *testing.T) {
-	if u, err := Run(t.Context(), true, "sh", "-c", "i=0; while [ $i -lt 100000 ]; do i=$((i+1)); done"); err != nil || u.Peak <= 0 {
-		t.Errorf("%+v, %v", u, err)
-	}
+	u, err := Run(t.Context(), true, "sh", "-c", "i=0; while [ $i -lt 100000 ]; do i=$((i+1)); done")
+	require.NoError(t, err)
+	assert.Positive(t, u.Peak, "Peak")
 	if _, err := Run(t.Context(), false, "sh", "-c", "exit 3"); err == nil {
 		t.Error("exit code 3 was taken for success")
 	}

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/access"
 )
 
@@ -22,9 +24,9 @@ func TestWhyNothingWasInstalled(t *testing.T) {
 		{t.Context(), []string{"-c", "echo 404; exit 1"}, noPackage},
 		{t.Context(), []string{"-c", "true"}, ""},
 	} {
-		if why, err := install(c.ctx, t.TempDir(), "sh", c.args...); why != c.why || (err == nil) != (c.why == "") {
-			t.Errorf("%q: %q, %v", c.args, why, err)
-		}
+		why, err := install(c.ctx, t.TempDir(), "sh", c.args...)
+		assert.Equal(t, c.why, why, "%q: why", c.args)
+		assert.Equal(t, c.why == "", err == nil, "%q: whether install succeeds: %v", c.args, err)
 	}
 }
 

@@ -2,11 +2,12 @@ package service
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/diagnostics/loadtest"
 	"gatehouse/cmd/eval/figure"
@@ -54,9 +55,7 @@ func TestSpikeReportsItsWorstPhase(t *testing.T) {
 }
 
 func TestNothingToRun(t *testing.T) {
-	if err := Soak(t.Context(), &figure.Report{}, rig.Options{Duration: time.Second}); !errors.Is(err, figure.ErrUsage) {
-		t.Error(err)
-	}
+	assert.ErrorIs(t, Soak(t.Context(), &figure.Report{}, rig.Options{Duration: time.Second}), figure.ErrUsage)
 	prints(t, func(r *figure.Report) {
 		if err := Spike(t.Context(), r, rig.Options{Program: t.TempDir() + "/none"}); err != nil {
 			t.Error(err)

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cmd/eval/figure"
 )
 
@@ -109,9 +111,11 @@ func loadThree(t *testing.T, p replicatedStore) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Writes == 0 || r.All < r.Writes || r.Failed > 0 || r.P50 <= 0 || r.P99 < r.P50 {
-		t.Errorf("%+v", r)
-	}
+	assert.NotZero(t, r.Writes, "Writes")
+	assert.GreaterOrEqual(t, r.All, r.Writes, "All")
+	assert.LessOrEqual(t, r.Failed, 0, "Failed")
+	assert.Positive(t, r.P50, "P50")
+	assert.GreaterOrEqual(t, r.P99, r.P50, "P99")
 	if len(marks) != 2 || marks[1].cpu <= marks[0].cpu || marks[1].written < marks[0].written {
 		t.Errorf("the servers used %+v", marks)
 	}
@@ -132,9 +136,8 @@ func TestWithoutAMajorityNothingIsAcknowledged(t *testing.T) {
 	s.all[1].Close()
 	s.all[2].Close()
 	r, err := s.load(t.Context(), loading{2, 0, 200 * time.Millisecond}, func() error { return nil })
-	if r.All > 0 || r.Failed == 0 {
-		t.Errorf("%+v, %v", r, err)
-	}
+	assert.LessOrEqual(t, r.All, 0, "All: %v", err)
+	assert.NotZero(t, r.Failed, "Failed")
 }
 
 func TestANodeEndsWithItsInput(t *testing.T) {
@@ -154,9 +157,7 @@ func TestANodeEndsWithItsInput(t *testing.T) {
 
 func TestANodeWithoutAnOrder(t *testing.T) {
 	for _, in := range []string{"", "{", "{}"} {
-		if err := ServeNode(t.Context(), strings.NewReader(in), &bytes.Buffer{}); !errors.Is(err, figure.ErrUsage) {
-			t.Errorf("%q: %v", in, err)
-		}
+		assert.ErrorIs(t, ServeNode(t.Context(), strings.NewReader(in), &bytes.Buffer{}), figure.ErrUsage, "%q", in)
 	}
 }
 

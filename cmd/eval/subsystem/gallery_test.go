@@ -6,8 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/cmd/eval/figure"
 )
@@ -92,9 +93,8 @@ func TestChildThatFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = c.search(&faceSet{}, 0, 4, queryMode{batch: 2}, true)
-		if !errors.Is(err, errPeer) || !strings.Contains(err.Error(), k.says) {
-			t.Errorf("%s: %v", k.lines, err)
-		}
+		assert.ErrorIs(t, err, errPeer, k.lines)
+		assert.ErrorContains(t, err, k.says, k.lines)
 		c.Close()
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
@@ -46,9 +49,10 @@ func TestPackKeepsItsResultsInFP16(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = errors.Join(c.half.Warm(), c.addAligned(ctx, aligned), c.addPhotograph(ctx, photo), c.addDocument(ctx, passport.Image), c.half.Close())
-		if err != nil || min(c.templateCosine, c.pipelineCosine) < 0.999 || c.livenessShift > 0.02 || c.verdicts+c.mrzs != 0 {
-			t.Errorf("%s: %v, %+v", name, err, *c)
-		}
+		require.NoError(t, err, name)
+		assert.GreaterOrEqual(t, min(c.templateCosine, c.pipelineCosine), 0.999, "%s: min", name)
+		assert.LessOrEqual(t, c.livenessShift, 0.02, "%s: livenessShift", name)
+		assert.Zero(t, c.verdicts+c.mrzs, "%s: verdicts + mrzs", name)
 	}
 }
 

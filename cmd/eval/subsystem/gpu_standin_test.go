@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // providerSource stands for the provider. It links to one function of the stand-in's sources and to one that needs a
@@ -34,9 +36,8 @@ func TestTheLibrariesCountAndFail(t *testing.T) {
 	program := filepath.Join(linked, "caller")
 	cc := exec.Command("cc", "-o", program, "-x", "c", "-", "-x", "none", filepath.Join(linked, "libcudart.so.13"), "-ldl")
 	cc.Stdin = strings.NewReader(providerSource)
-	if out, err := cc.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := cc.CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	if err := buildStandIn(t.Context(), program, dir); err != nil {
 		t.Fatal(err)
 	}

@@ -4,15 +4,15 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestPagesAreCurrent(t *testing.T) {
 	const root = "../../.."
 	for name, write := range pages() {
 		want, err := render(root, write)
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.NoError(t, err, name)
 		if got, err := os.ReadFile(filepath.Join(root, "docs", "reference", name)); string(got) != want {
 			t.Errorf("%s is stale: run 'make references' (%v)", name, err)
 		}

@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cmd/internal/process"
 )
 
@@ -38,12 +41,14 @@ func script(t *testing.T, text string) *process.Process {
 
 func TestUsageOfARunningProcess(t *testing.T) {
 	p := script(t, "echo; kill -STOP $$")
-	if m, err := p.Memory(); err != nil || m.Anonymous <= 0 || m.Resident < m.Anonymous || m.Peak <= 0 {
-		t.Errorf("%+v, %v", m, err)
-	}
-	if used, err := p.CPU(); err != nil || used < 0 {
-		t.Errorf("%v, %v", used, err)
-	}
+	m, err := p.Memory()
+	require.NoError(t, err)
+	assert.Positive(t, m.Anonymous, "Anonymous")
+	assert.GreaterOrEqual(t, m.Resident, m.Anonymous, "Resident")
+	assert.Positive(t, m.Peak, "Peak")
+	used, err := p.CPU()
+	require.NoError(t, err)
+	assert.GreaterOrEqual(t, used, time.Duration(0), "used")
 	if p.Kill(); p.Runs() || p.Err() == nil {
 		t.Errorf("after the kill: %v", p.Err())
 	}
@@ -52,16 +57,15 @@ func TestUsageOfARunningProcess(t *testing.T) {
 func TestAProcessThatDoesNotStopIsKilled(t *testing.T) {
 	p := script(t, "trap '' TERM; echo first >&2; echo last >&2; echo; exec sleep 600")
 	err := p.StopWithin(time.Millisecond)
-	if !errors.Is(err, process.ErrRunning) || !strings.HasSuffix(err.Error(), ": last") || p.Runs() {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, err, process.ErrRunning)
+	assert.Regexp(t, `: last$`, err.Error())
+	assert.False(t, p.Runs(), "Runs")
 }
 
 func TestRun(t *testing.T) {
 	var n int
-	if err := process.Run(t.Context(), &n, "echo", "7"); err != nil || n != 7 {
-		t.Errorf("%d, %v", n, err)
-	}
+	require.NoError(t, process.Run(t.Context(), &n, "echo", "7"))
+	assert.Equal(t, 7, n, "result")
 	if err := process.Run(t.Context(), nil, "sh", "-c", "echo $((6*7)) >&2; exit 3"); err == nil || !strings.HasSuffix(err.Error(), "exit status 3: 42\n") {
 		t.Errorf("a failing command: %v", err)
 	}
@@ -74,7 +78,7 @@ func TestRun(t *testing.T) {
 
 func TestANodeThatDoesNotStart(t *testing.T) {
 	_, err := process.Program{Binary: "false", Data: filepath.Join(t.TempDir(), "data")}.Start(t.Context())
-	if exit := (*exec.ExitError)(nil); !errors.As(err, &exit) || exit.ExitCode() != 1 {
-		t.Errorf("%v", err)
-	}
+	exit := (*exec.ExitError)(nil)
+	require.ErrorAs(t, err, &exit)
+	assert.Equal(t, 1, exit.ExitCode(), "ExitCode")
 }

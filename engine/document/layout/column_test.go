@@ -3,6 +3,8 @@ package layout
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestCardsThroughACamera(t *testing.T) {
@@ -82,7 +84,7 @@ func TestCyrillicNamesUnderLatinCaptions(t *testing.T) {
 	for i := range lines {
 		lines[i].Text = strings.Trim(lines[i].Text, "_") // letters that the recogniser dropped
 	}
-	if r := newCatalogue(t).Read(lines, nil, today); r.Outcome != UnsupportedScript || r.Fields[Surname].Value != "" {
-		t.Errorf("%s: %v", r.Outcome, r.Fields)
-	}
+	r := newCatalogue(t).Read(lines, nil, today)
+	assert.Equal(t, UnsupportedScript, r.Outcome, "Outcome")
+	assert.Empty(t, r.Fields[Surname].Value, "%s: Fields[Surname].Value", r.Outcome)
 }

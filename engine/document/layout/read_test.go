@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 	"unicode/utf8"
+
+	"github.com/stretchr/testify/assert"
 )
 
 var today = time.Date(2026, 11, 24, 0, 0, 0, 0, time.UTC)
@@ -374,16 +376,15 @@ func TestLookAlikesAreNoNames(t *testing.T) {
 
 func TestValuesFoundByPositionAreUnsure(t *testing.T) {
 	r := newCatalogue(t).Read(linesOf("DRIVER LICENSE\nDL 1234567\nDOE\nJANE\n1 MAIN STREET\nDOVER, DE 19901"), nil, today)
-	if !r.Fields[Surname].Unsure || r.Fields[Number].Unsure {
-		t.Errorf("%+v", r.Fields)
-	}
+	assert.True(t, r.Fields[Surname].Unsure, "Fields[Surname].Unsure")
+	assert.False(t, r.Fields[Number].Unsure, "Fields[Number].Unsure")
 }
 
 func TestMaskLeavesNoFullNumber(t *testing.T) {
 	r := newCatalogue(t).Read(linesOf("Aadhaar\n9999 4105 7058"), nil, today)
-	if got := r.Mask("No. 9999 4105 7058"); got != "No. XXXX XXXX 7058" || r.Fields[Number].Printed != "XXXX XXXX 7058" {
-		t.Errorf("%q, %+v", got, r.Fields)
-	}
+	got := r.Mask("No. 9999 4105 7058")
+	assert.Equal(t, "No. XXXX XXXX 7058", got, "Mask")
+	assert.Equal(t, "XXXX XXXX 7058", r.Fields[Number].Printed, "Fields[Number].Printed")
 }
 
 // Two fields with one caption would make the result depend on the order of the lists.

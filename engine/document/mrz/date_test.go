@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/document/mrz"
 )
 
@@ -24,9 +27,9 @@ func TestUncertainBirths(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if f, err := mrz.Parse(mrz.TD3, lines, today); err != nil || f.Birth != want {
-			t.Errorf("%s: %+v, %v", raw, f.Birth, err)
-		}
+		f, err := mrz.Parse(mrz.TD3, lines, today)
+		require.NoError(t, err, raw)
+		assert.Equal(t, want, f.Birth, "%s: Birth", raw)
 	}
 }
 
@@ -56,9 +59,8 @@ func TestCardsWithoutEnd(t *testing.T) {
 		}
 		c.want.Raw = c.raw
 		f, err := mrz.Parse(c.format, lines, today)
-		if err != nil || f.Expiry != c.want {
-			t.Errorf("%s %s %s: %+v, %v", c.format, c.issuer, c.raw, f.Expiry, err)
-		}
+		require.NoError(t, err, "%s %s %s", c.format, c.issuer, c.raw)
+		assert.Equal(t, c.want, f.Expiry, "%s %s %s: Expiry", c.format, c.issuer, c.raw)
 		if (c.want.Unlimited || c.want.Uncertain || c.want.Absent) && f.Expiry.Before(today) {
 			t.Errorf("%s %s %s counts as expired", c.format, c.issuer, c.raw)
 		}
@@ -123,9 +125,9 @@ func TestUnreadLongNumber(t *testing.T) {
 func TestFrenchCardsAndOthers(t *testing.T) {
 	for first, want := range map[string]mrz.Format{"IDFRA": mrz.FRID, "IDFR?": mrz.FRID, "IDUTO": mrz.TD2, "I<FRA": mrz.TD2, "ACFRA": mrz.TD2} {
 		lines := []string{first + "BERTHIER" + strings.Repeat("<", 23), "8806923102858CORINNE<<<<<<<6512068F6"}
-		if f, err := mrz.Detect(lines); err != nil || f != want {
-			t.Errorf("%s: %q, %v", first, f, err)
-		}
+		f, err := mrz.Detect(lines)
+		require.NoError(t, err, first)
+		assert.Equal(t, want, f, "%s: Detect", first)
 	}
 }
 

@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/document/mrz"
 )
 
@@ -148,9 +151,11 @@ func TestCenturies(t *testing.T) {
 		{"000229", "280229", "2000-02-29", "2028-02-29"},
 	} {
 		f, err := mrz.Parse(mrz.TD3, line(c.birth, c.expiry), today)
-		if err != nil || f.Birth.ISO != c.wantBirth || f.Expiry.ISO != c.wantExpiry || !f.Birth.Possible || !f.Expiry.Possible {
-			t.Errorf("%s %s: %+v %+v %v", c.birth, c.expiry, f.Birth, f.Expiry, err)
-		}
+		require.NoError(t, err, "%s %s", c.birth, c.expiry)
+		assert.Equal(t, c.wantBirth, f.Birth.ISO, "%s %s: Birth.ISO", c.birth, c.expiry)
+		assert.Equal(t, c.wantExpiry, f.Expiry.ISO, "%s %s: Expiry.ISO", c.birth, c.expiry)
+		assert.True(t, f.Birth.Possible, "%s %s: Birth.Possible", c.birth, c.expiry)
+		assert.True(t, f.Expiry.Possible, "%s %s: Expiry.Possible", c.birth, c.expiry)
 	}
 	for _, impossible := range []string{"991301", "990431", "010229", "990132"} {
 		f, _ := mrz.Parse(mrz.TD3, line(impossible, impossible), today)
@@ -221,18 +226,17 @@ func TestCodesAreNotRepaired(t *testing.T) {
 	good := strings.Split(mrzSamples[0].lines, "\n")
 	lines := []string{good[0], strings.Replace(good[1], "UTO", "UTQ", 1)}
 	r := mrz.Evaluate(mrz.TD3, lines, certain(lines, map[[2]int]string{{1, 12}: "O"}), 0, nil)
-	if r.Lines[1] != lines[1] || len(r.Repairs) != 0 || !r.Valid || r.Trusted {
-		t.Errorf("%+v", r)
-	}
+	assert.Equal(t, lines[1], r.Lines[1], "Lines[1]")
+	assert.Empty(t, r.Repairs, "Repairs")
+	assert.True(t, r.Valid, "Valid")
+	assert.False(t, r.Trusted, "Trusted")
 }
 
 // A hidden character is never computed from the check digits, at any position.
 func TestHiddenIsNotInvented(t *testing.T) {
 	good := strings.Split(mrzSamples[0].lines, "\n")
 	whole := mrz.Evaluate(mrz.TD3, good, certain(good, nil), 0, nil)
-	if !whole.Trusted {
-		t.Fatalf("%+v", whole)
-	}
+	require.True(t, whole.Trusted, "whole.Trusted")
 	for i, line := range good {
 		for k := range line {
 			lines := slices.Clone(good)

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/document/mrz"
 )
 
@@ -32,9 +34,10 @@ func TestUnexpectedCharacters(t *testing.T) {
 		"a digit in the name":   {[]string{first, second, strings.Replace(third, "K", "3", 1)}, false},
 	} {
 		parse(t, mrz.TD1, c.lines...)
-		if r := mrz.Evaluate(mrz.TD1, c.lines, certain(c.lines, nil), 0, nil); !r.Valid || r.Unexpected != 1 || r.Trusted != c.trusted {
-			t.Errorf("%s: %+v", name, r)
-		}
+		r := mrz.Evaluate(mrz.TD1, c.lines, certain(c.lines, nil), 0, nil)
+		assert.True(t, r.Valid, "%s: Valid", name)
+		assert.Equal(t, 1, r.Unexpected, "%s: Unexpected", name)
+		assert.Equal(t, c.trusted, r.Trusted, "%s: Trusted", name)
 	}
 }
 
@@ -64,16 +67,15 @@ func TestSex(t *testing.T) {
 func TestRussianInternalPassport(t *testing.T) {
 	lines := []string{"PNRUSWERBA32VA<<7LI8<IL9INI3NA<<<<<<<<<<<<<<", "4511234569RUS8504124F<<<<<<<2120507770001<86"}
 	f := parse(t, mrz.RUIP, lines...)
-	if f.Surname != "SHCHERBACHEVA" || f.GivenNames != "IULIIA ILINICHNA" || f.Number != "4512123456" || f.Issued != "2012-05" || !f.Expiry.Absent {
-		t.Errorf("%+v", f)
-	}
-	if !allValid(mrz.RUIP, lines) {
-		t.Error(mrz.VerifyCheckDigits(mrz.RUIP, lines))
-	}
+	assert.Equal(t, "SHCHERBACHEVA", f.Surname, "Surname")
+	assert.Equal(t, "IULIIA ILINICHNA", f.GivenNames, "GivenNames")
+	assert.Equal(t, "4512123456", f.Number, "Number")
+	assert.Equal(t, "2012-05", f.Issued, "Issued")
+	assert.True(t, f.Expiry.Absent, "Expiry.Absent")
+	assert.True(t, allValid(mrz.RUIP, lines), "allValid")
 	// The travel passport has Latin letters already.
-	if f := parse(t, mrz.TD3, "P<RUSCHEKHOV<<ANTON<<<<<<<<<<<<<<<<<<<<<<<<<", "4511234569RUS8504124M3001019<<<<<<<<<<<<<<00"); f.Surname != "CHEKHOV" {
-		t.Errorf("%+v", f)
-	}
+	f = parse(t, mrz.TD3, "P<RUSCHEKHOV<<ANTON<<<<<<<<<<<<<<<<<<<<<<<<<", "4511234569RUS8504124M3001019<<<<<<<<<<<<<<00")
+	assert.Equal(t, "CHEKHOV", f.Surname, "Surname")
 }
 
 func TestFrenchExpiry(t *testing.T) {
@@ -104,9 +106,10 @@ func TestLicenceLine(t *testing.T) {
 		"D1NLD150949621115M2Z6KC47X2W71": {"5094962111", ""},
 		"D1FRA13AA000026181231MARTIN<<9": {"13AA00002", "2018-12-31"},
 	} {
-		if f := parse(t, mrz.IDL, line); f.Number != want[0] || f.Expiry.ISO != want[1] || !allValid(mrz.IDL, []string{line}) {
-			t.Errorf("%s: %+v", line, f)
-		}
+		f := parse(t, mrz.IDL, line)
+		assert.Equal(t, want[0], f.Number, "%s: Number", line)
+		assert.Equal(t, want[1], f.Expiry.ISO, "%s: Expiry.ISO", line)
+		assert.True(t, allValid(mrz.IDL, []string{line}), "%s: allValid", line)
 	}
 }
 

@@ -4,8 +4,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/onnx/onnxtest"
@@ -17,9 +18,8 @@ func TestOnlyTheSameWholeResultIsReused(t *testing.T) {
 	runs := func(model string, shape []int64, data ...float32) (ran bool) {
 		t.Helper()
 		got, err := onnxtest.Cache(dir).Outputs(model, shape, data, func() ([]onnx.Output, error) { ran = true; return want, nil })
-		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Fatalf("%v, %v", got, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, want, got, "Outputs")
 		return ran
 	}
 	row, column := []int64{1, 2}, []int64{2, 1}

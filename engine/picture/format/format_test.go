@@ -1,6 +1,10 @@
 package format
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
 
 func TestOf(t *testing.T) {
 	for head, want := range map[string]Format{
@@ -10,18 +14,20 @@ func TestOf(t *testing.T) {
 		"\x00\x00\x00\x20ftypavif\x00\x00\x00\x00": AVIF, "\x00\x00\x00\x0cjP  \r\n\x87\n": JP2, "\xff\x4f\xff\x51\x00": JP2, "%PDF-1.7\n": PDF,
 		"BMW X5 of 2024": "", "RIFF\x10\x00\x00\x00WAVE": "", "\xff\xd8": "", "GIF89a": "", "": "",
 	} {
-		if f, ok := Detect([]byte(head)); f != want || ok != (want != "") {
-			t.Errorf("%q: %q, %t", head, f, ok)
-		}
+		f, ok := Detect([]byte(head))
+		assert.Equal(t, want, f, "%q: Detect", head)
+		assert.Equal(t, want != "", ok, "%q: Detect", head)
 	}
 }
 
 func TestNames(t *testing.T) {
-	if s := Names(); s != "JPEG, PNG, WebP, TIFF, BMP, HEIC, AVIF, JPEG 2000 or PDF" {
-		t.Error(s)
-	}
-	if !IsSupported("image/png") || IsSupported("image/gif") || IsSupported("") || JPEG.MediaType() != "image/jpeg" ||
-		HEIC.MediaType() != "image/heic" || !HEIC.HasMediaType("image/heif") || HEIC.HasMediaType("image/jpeg") || Format("gif").MediaType() != "" {
-		t.Error(MediaTypes())
-	}
+	assert.Equal(t, "JPEG, PNG, WebP, TIFF, BMP, HEIC, AVIF, JPEG 2000 or PDF", Names(), "Names")
+	assert.True(t, IsSupported("image/png"), "IsSupported")
+	assert.False(t, IsSupported("image/gif"), "IsSupported")
+	assert.False(t, IsSupported(""), "IsSupported")
+	assert.Equal(t, "image/jpeg", JPEG.MediaType(), "MediaType")
+	assert.Equal(t, "image/heic", HEIC.MediaType(), "MediaType")
+	assert.True(t, HEIC.HasMediaType("image/heif"), "HasMediaType")
+	assert.False(t, HEIC.HasMediaType("image/jpeg"), "HasMediaType")
+	assert.Empty(t, Format("gif").MediaType(), "MediaType")
 }

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/picture/sandbox"
 )
 
@@ -60,9 +63,8 @@ func build(t *testing.T, source string) sandbox.Libraries {
 	library := filepath.Join(t.TempDir(), "library.so")
 	cc := exec.Command("gcc", "-shared", "-fPIC", "-w", "-x", "c", "-o", library, "-")
 	cc.Stdin = strings.NewReader(source)
-	if out, err := cc.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := cc.CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	return func(string) ([]byte, error) { return os.ReadFile(library) }
 }
 
@@ -102,9 +104,9 @@ func TestDecoderFails(t *testing.T) {
 		"much to say":   `for (int i = 0; i < 100; i++) write(2, "0123456789", 10); _exit(10);`,
 		"endless input": `for (char b[4096]; read(0, b, sizeof b) > 0;); _exit(0);`,
 	} {
-		if err := decode(t.Context(), build(t, start+does+"}")); !errors.Is(err, sandbox.ErrDamaged) || len(err.Error()) > 300 {
-			t.Errorf("%s: %v", name, err)
-		}
+		err := decode(t.Context(), build(t, start+does+"}"))
+		assert.ErrorIs(t, err, sandbox.ErrDamaged, name)
+		assert.LessOrEqual(t, len(err.Error()), 300, "%s: length of decode", name)
 	}
 	// A server without memory must not call the picture damaged. The library's constructor runs before the sandbox closes.
 	starve := `#include <sys/resource.h>
@@ -112,9 +114,7 @@ func TestDecoderFails(t *testing.T) {
 		__attribute__((constructor)) static void starve(void) { setrlimit(RLIMIT_DATA, &(struct rlimit){1, 1}); }`
 	for name, source := range map[string]string{"refused": strings.Replace(start, "*opj_create_decompress, ", "", 1) + "}\n" + starve,
 		"killed": start + "}\n#include <signal.h>\n__attribute__((constructor)) static void end(void) { raise(SIGKILL); }"} {
-		if err := decode(t.Context(), build(t, source)); !errors.Is(err, sandbox.ErrStarved) {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.ErrorIs(t, decode(t.Context(), build(t, source)), sandbox.ErrStarved, name)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()

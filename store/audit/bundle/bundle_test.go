@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
@@ -43,9 +45,9 @@ func TestSystemsOwnLog(t *testing.T) {
 	w := newWorld(t).grow(t, 9, 3, 4, 9)
 	for to := range w.system.size() + 1 {
 		v := good(t, write(t, w.system.export(t, 0, to)), w.options())
-		if v.SystemEnd != nil || v.End.Origin != systemLog || v.Leaves != to {
-			t.Fatalf("%+v", v)
-		}
+		require.Nil(t, v.SystemEnd, "SystemEnd")
+		require.Equal(t, systemLog, v.End.Origin, "End.Origin")
+		require.Equal(t, to, v.Leaves, "Leaves")
 	}
 }
 
@@ -58,9 +60,8 @@ func TestEmptyLog(t *testing.T) {
 	o := w.options()
 	o.Secret = w.secret
 	v := good(t, write(t, e), o)
-	if v.Leaves != 0 || v.To != 0 {
-		t.Fatalf("%+v", v)
-	}
+	require.Zero(t, v.Leaves, "Leaves")
+	require.Zero(t, v.To, "To")
 	// The verdict notes that there are no records or values.
 	for _, note := range []string{"the bundle has no records: the range is empty", "the bundle contains no disclosures, although you gave a key"} {
 		if !slices.Contains(v.Notes, note) {
@@ -85,13 +86,13 @@ func TestRemember(t *testing.T) {
 	}
 	h, _ := o.State.LastHead(tenantLog)
 	s, _ := o.State.LastHead(systemLog)
-	if h.Size != 40 || s.Size != w.system.size() || s.Root != w.system.root(t, s.Size) {
-		t.Fatalf("%+v, %+v", h, s)
-	}
+	require.EqualValues(t, 40, h.Size, "Size")
+	require.Equal(t, w.system.size(), s.Size, "Size")
+	require.Equal(t, w.system.root(t, s.Size), s.Root, "Root")
 	v := verify(t, write(t, w.export(t, 29, 40)), o)
-	if err := v.UpdateState(o.State, o.Now); v.Code != bundle.CodeStart || !errors.Is(err, bundle.ErrNotVerified) {
-		t.Fatalf("%d, %v", v.Code, err)
-	}
+	err := v.UpdateState(o.State, o.Now)
+	require.Equal(t, bundle.CodeStart, v.Code, "Code")
+	require.ErrorIs(t, err, bundle.ErrNotVerified)
 }
 
 func everything(t testing.TB, w *world, from, to int64) *bundle.Export {
@@ -141,9 +142,11 @@ func TestTar(t *testing.T) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if h.Mode != 0o644 || h.ModTime.Unix() != 0 || h.Uid != 0 || h.Uname != "" || h.Typeflag != tar.TypeReg {
-			t.Errorf("%+v", h)
-		}
+		assert.EqualValues(t, 0o644, h.Mode, "Mode")
+		assert.Zero(t, h.ModTime.Unix(), "Unix")
+		assert.Zero(t, h.Uid, "Uid")
+		assert.Empty(t, h.Uname, "Uname")
+		assert.EqualValues(t, tar.TypeReg, h.Typeflag, "Typeflag")
 		names = append(names, h.Name)
 	}
 	want := "bundle.json bundle.sig checkpoint-start checkpoint-end consistency range-start system/checkpoint-start system/checkpoint-end " +
@@ -173,13 +176,12 @@ func TestDisclosures(t *testing.T) {
 	for _, seq := range []int64{13, 17, 25} { // 21 was erased
 		want = append(want, openings(seq)[1].Value)
 	}
-	if !reflect.DeepEqual(seen, want) || v.Disclosed != 2*len(want) {
-		t.Errorf("%q, %d", seen, v.Disclosed)
-	}
+	assert.Equal(t, want, seen, "seen")
+	assert.Equal(t, 2*len(want), v.Disclosed, "Disclosed")
 	o.Secret, o.Opened = nil, nil
-	if v := good(t, b, o); v.Disclosed != 0 || len(v.Notes) != 3 {
-		t.Errorf("%d, %q", v.Disclosed, v.Notes)
-	}
+	v = good(t, b, o)
+	assert.Zero(t, v.Disclosed, "Disclosed")
+	assert.Len(t, v.Notes, 3, "Notes")
 }
 
 func TestKeysAsText(t *testing.T) {
@@ -190,23 +192,22 @@ func TestKeysAsText(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, err := bundle.ParseSecret(text + "\n")
-	if err != nil || s.Recipient().String() != w.secret.Recipient().String() {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, w.secret.Recipient().String(), s.Recipient().String(), "Recipient")
 	public := s.Recipient().String()
-	if r, err := bundle.ParseRecipient(public); err != nil || r.String() != public {
-		t.Fatal(err)
-	}
+	r, err := bundle.ParseRecipient(public)
+	require.NoError(t, err)
+	require.Equal(t, public, r.String(), "ParseRecipient")
 	for _, bad := range []string{"", text[:40], public, text + "AA==", strings.Replace(text, "secret-1", "secret-2", 1)} {
-		if _, err := bundle.ParseSecret(bad); !errors.Is(err, bundle.ErrKey) ||
-			bad != "" && strings.Contains(err.Error(), strings.TrimPrefix(text, "gatehouse-hpke-secret-1:")[:20]) {
-			t.Errorf("%.60q: %v", bad, err)
+		_, err := bundle.ParseSecret(bad)
+		assert.ErrorIs(t, err, bundle.ErrKey, "%.60q", bad)
+		if bad != "" {
+			assert.NotContains(t, err.Error(), strings.TrimPrefix(text, "gatehouse-hpke-secret-1:")[:20], "%.60q", bad)
 		}
 	}
 	for _, bad := range []string{"", text, public[:100], public + "A", strings.Repeat(public, 2)} {
-		if _, err := bundle.ParseRecipient(bad); !errors.Is(err, bundle.ErrKey) {
-			t.Errorf("%.60q: %v", bad, err)
-		}
+		_, err := bundle.ParseRecipient(bad)
+		assert.ErrorIs(t, err, bundle.ErrKey, "%.60q", bad)
 	}
 }
 
@@ -216,20 +217,16 @@ func TestStopped(t *testing.T) {
 	b := write(t, w.export(t, 0, 30))
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
-	if _, err := bundle.Verify(ctx, bytes.NewReader(b), w.options()); !errors.Is(err, context.Canceled) {
-		t.Error(err)
-	}
-	if _, err := w.export(t, 0, 30).Prepare(ctx); !errors.Is(err, context.Canceled) {
-		t.Error(err)
-	}
+	_, err := bundle.Verify(ctx, bytes.NewReader(b), w.options())
+	assert.ErrorIs(t, err, context.Canceled)
+	_, err = w.export(t, 0, 30).Prepare(ctx)
+	assert.ErrorIs(t, err, context.Canceled)
 	broken := io.MultiReader(bytes.NewReader(b[:len(b)/2]), errReader{})
-	if _, err := bundle.Verify(t.Context(), broken, w.options()); !errors.Is(err, errBroken) {
-		t.Error(err)
-	}
+	_, err = bundle.Verify(t.Context(), broken, w.options())
+	assert.ErrorIs(t, err, errBroken)
 	for _, o := range []bundle.Options{{Now: began}, {Policy: w.policy}} {
-		if _, err := bundle.Verify(t.Context(), bytes.NewReader(b), o); !errors.Is(err, bundle.ErrOptions) {
-			t.Error(err)
-		}
+		_, err := bundle.Verify(t.Context(), bytes.NewReader(b), o)
+		assert.ErrorIs(t, err, bundle.ErrOptions)
 	}
 }
 
@@ -296,9 +293,9 @@ func TestBeyond32Bits(t *testing.T) {
 	}
 	b := write(t, e)
 	o := bundle.Options{Policy: parsePolicy(t, l.vkey+"\n"), FirstUse: true, Now: began.AddDate(1, 0, 0)}
-	if v := good(t, b, o); v.To != before+20 || v.Leaves != 20 {
-		t.Errorf("%+v", v)
-	}
+	v := good(t, b, o)
+	assert.EqualValues(t, before+20, v.To, "To")
+	assert.EqualValues(t, 20, v.Leaves, "Leaves")
 	l.leaves[7] = encode(t, event(systemLog, before+9))
 	forged := edit(t, b, func(name string, body []byte) []byte {
 		if !strings.HasPrefix(name, "entries/") {
@@ -306,9 +303,9 @@ func TestBeyond32Bits(t *testing.T) {
 		}
 		return append(bytes.Join(l.leaves, []byte("\n")), '\n')
 	}, l)
-	if v := verify(t, forged, o); v.Code != bundle.CodeOrder || *v.Finding.Leaf != before+7 {
-		t.Errorf("%+v", v.Finding)
-	}
+	v = verify(t, forged, o)
+	assert.Equal(t, bundle.CodeOrder, v.Code, "Code")
+	assert.EqualValues(t, before+7, *v.Finding.Leaf, "Finding.Leaf")
 }
 
 // Segments end where seq is a multiple of 65,536, and each has its anchor.
@@ -325,19 +322,19 @@ func TestChunks(t *testing.T) {
 		if strings.HasPrefix(m.name, "entries/") {
 			entries = append(entries, m.name)
 		}
-		if m.name == "system/anchors.jsonl" && bytes.Count(m.body, []byte("\n")) != 4 {
-			t.Errorf("%s", m.body)
+		if m.name == "system/anchors.jsonl" {
+			assert.Equal(t, 4, bytes.Count(m.body, []byte("\n")), "count of []byte(\\n): %s", m.body)
 		}
 	}
-	if got := strings.Join(entries, " "); got != "entries/000000065000.jsonl entries/000000065536.jsonl entries/000000131072.jsonl" || v.Leaves != 74_000 {
-		t.Errorf("%s, %d", got, v.Leaves)
-	}
+	got := strings.Join(entries, " ")
+	assert.Equal(t, "entries/000000065000.jsonl entries/000000065536.jsonl entries/000000131072.jsonl", got, "entries")
+	assert.EqualValues(t, 74_000, v.Leaves, "Leaves")
 	// A chunk is withheld and omitted from the manifest.
 	b = write(t, w.export(t, 0, 139_000))
 	for first, name := range map[int64]string{0: "entries/000000000000.jsonl", 65_536: "entries/000000065536.jsonl"} {
 		forged := edit(t, b, only(name, func([]byte) []byte { return nil }), w.log)
-		if v := verify(t, forged, o); v.Code != bundle.CodeOrder || *v.Finding.Leaf != first {
-			t.Errorf("%+v", v.Finding)
-		}
+		v := verify(t, forged, o)
+		assert.Equal(t, bundle.CodeOrder, v.Code, "Code")
+		assert.Equal(t, first, *v.Finding.Leaf, "Finding.Leaf")
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/trust"
@@ -97,9 +100,9 @@ func TestALogThatLostWhatWasSeen(t *testing.T) {
 	for _, n := range []int64{0, 41, 43} {
 		v := a.given(t, b, bundle.CodeLoss,
 			"clu_a/ten_b/e1 had 52 events when you verified it on 2026-11-22, but this bundle states that it ended with 10: 42 are missing", accepting(n))
-		if v.Loss == nil || v.Loss.Seen != 52 || v.Loss.Kept != 10 {
-			t.Errorf("%+v", v.Loss)
-		}
+		require.NotNil(t, v.Loss, "Loss")
+		assert.EqualValues(t, 52, v.Loss.Seen, "Loss.Seen")
+		assert.EqualValues(t, 10, v.Loss.Kept, "Loss.Kept")
 	}
 	a.given(t, b, 0, "you accepted a loss: clu_a/ten_b/e1 had 52 events and kept 10", accepting(42))
 	a.given(t, write(t, third.export(t, 0, 9)), bundle.CodeLoss,
@@ -185,9 +188,7 @@ func TestClosedEpochs(t *testing.T) {
 
 	a := newAuditor(t, first, second) // in order
 	a.given(t, write(t, first.export(t, 0, 10)), 0, "")
-	if v := a.given(t, rest(first, 10, 20), 0, ""); !v.Closed {
-		t.Errorf("%+v", v)
-	}
+	assert.True(t, a.given(t, rest(first, 10, 20), 0, "").Closed, "Closed")
 	a.given(t, next, 0, "")
 	a.given(t, rest(first, 10, 20), bundle.CodeStart, "")
 

@@ -3,9 +3,10 @@ package bundle_test
 import (
 	"bytes"
 	"context"
-	"errors"
 	"io"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/bundle"
@@ -39,9 +40,9 @@ func TestExportRefuses(t *testing.T) {
 	} {
 		e := everything(t, w, 12, 29)
 		c.change(e)
-		if p, err := e.Prepare(t.Context()); p != nil || !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", name, err)
-		}
+		p, err := e.Prepare(t.Context())
+		assert.Nil(t, p, "%s: Prepare", name)
+		assert.ErrorIs(t, err, c.want, name)
 	}
 }
 
@@ -91,8 +92,8 @@ func TestWriteNoticesChanges(t *testing.T) {
 			t.Fatal(err)
 		}
 		var b bytes.Buffer
-		if err := p.Write(t.Context(), &b); !errors.Is(err, bundle.ErrLogChanged) || int64(b.Len()) >= p.Size() {
-			t.Errorf("%s: %v", name, err)
-		}
+		err = p.Write(t.Context(), &b)
+		assert.ErrorIs(t, err, bundle.ErrLogChanged, name)
+		assert.Less(t, int64(b.Len()), p.Size(), "%s: Buffer.Len", name)
 	}
 }

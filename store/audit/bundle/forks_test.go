@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
@@ -97,9 +98,7 @@ func TestForks(t *testing.T) {
 		}
 		return body
 	}, w.log)
-	if v := wants(t, forged, o, bundle.CodeFork, -1); !strings.Contains(v.Finding.Detail, "size 30") {
-		t.Errorf("%+v", v.Finding)
-	}
+	assert.Contains(t, wants(t, forged, o, bundle.CodeFork, -1).Finding.Detail, "size 30")
 
 	// A system's log that was rewritten.
 	forged = edit(t, b, only("system/checkpoint-start", func([]byte) []byte { return other.slice(t, 12, 29).Start }), w.log)
@@ -147,9 +146,8 @@ func TestAnchorsThatLie(t *testing.T) {
 			}
 			return body
 		}, w.log)
-		if v := verify(t, forged, w.options()); v.Code != bundle.CodeFork {
-			t.Errorf("%s: %d %+v", name, v.Code, v.Finding)
-		}
+		v := verify(t, forged, w.options())
+		assert.Equal(t, bundle.CodeFork, v.Code, "%s: Code", name)
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/audit/bundle"
 )
 
@@ -30,9 +32,8 @@ func FuzzVerify(f *testing.F) {
 	f.Add(b[:5000])
 	f.Add(pack(f, members(f, b)[:4]))
 	f.Fuzz(func(t *testing.T, forged []byte) {
-		if v := verify(t, forged, o); v.Good != bytes.Equal(forged, b) {
-			t.Fatalf("%+v", v)
-		}
+		v := verify(t, forged, o)
+		require.Equal(t, bytes.Equal(forged, b), v.Good, "Good")
 	})
 }
 
@@ -48,8 +49,9 @@ func FuzzMember(f *testing.F) {
 		changed := all[int(which)%len(all)].name
 		if changed == "bundle.json" {
 			forged := append([]part{{changed, body}, {"bundle.sig", seal(t, body, w.log)}}, all[2:]...)
-			if v := verify(t, pack(t, forged), o); v.Good && !bytes.Equal(body, all[0].body) {
-				t.Fatalf("%+v", v)
+			v := verify(t, pack(t, forged), o)
+			if v.Good {
+				require.Equal(t, string(all[0].body), string(body), "body")
 			}
 			return
 		}
@@ -89,12 +91,13 @@ func FuzzParseKeys(f *testing.F) {
 	f.Add(w.secret.Recipient().String())
 	f.Fuzz(func(t *testing.T, text string) {
 		if s, err := bundle.ParseSecret(text); err == nil {
-			if again, err := s.Text(); err != nil || again != string(bytes.TrimSpace([]byte(text))) {
-				t.Fatalf("%q, %v", again, err)
-			}
+			again, err := s.Text()
+			require.NoError(t, err)
+			require.Equal(t, string(bytes.TrimSpace([]byte(text))), again, "again")
 		}
-		if r, err := bundle.ParseRecipient(text); err == nil && r.String() != string(bytes.TrimSpace([]byte(text))) {
-			t.Fatalf("%q", r)
+		r, err := bundle.ParseRecipient(text)
+		if err == nil {
+			require.Equal(t, string(bytes.TrimSpace([]byte(text))), r.String(), "ParseRecipient")
 		}
 	})
 }
@@ -114,8 +117,11 @@ func FuzzNames(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, body string) {
 		v := verify(t, edit(t, b, only("names.jsonl", func([]byte) []byte { return []byte(body) }), w.log), w.options())
-		if body == signed && v.Names["cli_1"] != name || v.Good && len(v.Names) != strings.Count(body, "\n") {
-			t.Fatalf("%+v", v)
+		if body == signed {
+			require.Equal(t, name, v.Names["cli_1"], "Names[cli_1]")
+		}
+		if v.Good {
+			require.Len(t, v.Names, strings.Count(body, "\n"), "Names")
 		}
 	})
 }

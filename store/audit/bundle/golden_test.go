@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/audit/bundle"
 )
 
@@ -57,14 +59,13 @@ func TestGoldenFiles(t *testing.T) {
 	o := w.options()
 	o.Policy, o.Secret = parsePolicy(t, string(policy)), secret
 	v := good(t, first, o)
-	if v.Leaves != 20 || v.Erasures != 2 {
-		t.Errorf("%+v", v)
-	}
+	assert.EqualValues(t, 20, v.Leaves, "Leaves")
+	assert.EqualValues(t, 2, v.Erasures, "Erasures")
 	o.State = remembering(t)
 	if err := v.UpdateState(o.State, o.Now); err != nil {
 		t.Fatal(err)
 	}
-	if v := good(t, second, o); v.Leaves != 9 || v.Disclosed != 2 {
-		t.Errorf("%+v", v)
-	}
+	v = good(t, second, o)
+	assert.EqualValues(t, 9, v.Leaves, "Leaves")
+	assert.Equal(t, 2, v.Disclosed, "Disclosed")
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/bundle"
 )
@@ -29,9 +31,8 @@ func TestOrder(t *testing.T) {
 		"another log's":  {20, func(l [][]byte) [][]byte { l[8] = append(foreign, '\n'); return l }},
 	} {
 		v := verify(t, edit(t, b, lines(c.change), w.log), o)
-		if v.Code != bundle.CodeOrder || *v.Finding.Leaf != c.leaf {
-			t.Errorf("%s: %d %+v", name, v.Code, v.Finding)
-		}
+		assert.Equal(t, bundle.CodeOrder, v.Code, "%s: Code", name)
+		assert.Equal(t, c.leaf, *v.Finding.Leaf, "%s: Finding.Leaf", name)
 	}
 	forged := edit(t, b, only(entries12, func([]byte) []byte { return nil }), w.log)
 	wants(t, forged, o, bundle.CodeOrder, 12)
@@ -64,9 +65,7 @@ func TestAltered(t *testing.T) {
 		return lines(func(l [][]byte) [][]byte { l[i] = change(l[i]); return l })
 	}
 	v := wants(t, edit(t, b, at(4, replace("cli_1", "cli_2")), w.log), o, bundle.CodeAltered, -1)
-	if !strings.Contains(v.Finding.Detail, "records 12 to 19") {
-		t.Errorf("%+v", v.Finding)
-	}
+	assert.Contains(t, v.Finding.Detail, "records 12 to 19")
 	for name, change := range map[string]func([]byte) []byte{
 		"white space":  replace(`"id":`, `"id": `),
 		"order":        replace(`{"action":"session.create",`, `{"v":1,"action":"session.create",`),
@@ -76,9 +75,7 @@ func TestAltered(t *testing.T) {
 		"far too long": func([]byte) []byte { return append(bytes.Repeat([]byte("x"), 270_000), '\n') },
 	} {
 		v := verify(t, edit(t, b, at(4, change), w.log), o)
-		if v.Code != bundle.CodeAltered {
-			t.Errorf("%s: %d %+v", name, v.Code, v.Finding)
-		}
+		assert.Equal(t, bundle.CodeAltered, v.Code, "%s: Code", name)
 	}
 	wants(t, edit(t, b, only(entries12, func(b []byte) []byte { return b[:len(b)-1] }), w.log), o, bundle.CodeAltered, -1)
 	wants(t, edit(t, b, only("range-start", func(b []byte) []byte {
@@ -120,8 +117,10 @@ func TestTime(t *testing.T) {
 		o := w.options()
 		o.FirstUse = true
 		v := verify(t, write(t, w.export(t, c.from, 12)), o)
-		if code := map[bool]int{true: bundle.CodeTime}[c.leaf >= 0]; v.Code != code || code != 0 && *v.Finding.Leaf != c.leaf {
-			t.Errorf("%s: %d %+v", name, v.Code, v.Finding)
+		code := map[bool]int{true: bundle.CodeTime}[c.leaf >= 0]
+		assert.Equal(t, code, v.Code, "%s: Code", name)
+		if code != 0 {
+			assert.Equal(t, c.leaf, *v.Finding.Leaf, "%s: Finding.Leaf", name)
 		}
 	}
 }
@@ -149,9 +148,8 @@ func TestDisclosuresThatLie(t *testing.T) {
 		"empty":     func(b []byte) []byte { return b[:0] },
 		"algorithm": replace(`"kdf":1`, `"kdf":2`),
 	} {
-		if v := verify(t, edit(t, b, only(name, change), w.log), o); v.Code != bundle.CodeDisclosure {
-			t.Errorf("%s: %d %+v", what, v.Code, v.Finding)
-		}
+		v := verify(t, edit(t, b, only(name, change), w.log), o)
+		assert.Equal(t, bundle.CodeDisclosure, v.Code, "%s: Code", what)
 	}
 	// Correctly encrypted, but the operator made the values up.
 	lie := write(t, liar(t, w))

@@ -3,9 +3,10 @@ package bundle_test
 import (
 	"archive/zip"
 	"bytes"
-	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/bundle"
@@ -20,13 +21,10 @@ func TestPackedBundle(t *testing.T) {
 	if err == nil {
 		_, err = member.Write(write(t, w.export(t, 0, 5)))
 	}
-	if err != nil || z.Close() != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, z.Close())
 	v := newAuditor(t, w).given(t, b.Bytes(), bundle.CodeManifest, "packed with zip: unpack it first")
-	if strings.Contains(v.Finding.Meaning, "damaged") {
-		t.Error(v.Finding.Meaning)
-	}
+	assert.NotContains(t, v.Finding.Meaning, "damaged")
 }
 
 // The state file of an earlier epoch is the right one, and the gap in that epoch is told until it is closed.
@@ -78,8 +76,10 @@ func TestLinkedSubjectsOfAnErasure(t *testing.T) {
 	w.log.add(t, encode(t, l))
 	w.anchor(t)
 	v := newAuditor(t, w).given(t, write(t, w.export(t, 0, 1)), 0, "")
-	if all := v.LinkedErasures; v.Erasures != 1 || v.LinkedSubjects != 2 || len(all) != 1 || all[0].Subject != "sub_1" ||
-		!slices.Equal(all[0].Linked, []string{"sub_2", "sub_3"}) {
-		t.Errorf("%+v", v)
-	}
+	all := v.LinkedErasures
+	assert.EqualValues(t, 1, v.Erasures, "Erasures")
+	assert.EqualValues(t, 2, v.LinkedSubjects, "LinkedSubjects")
+	require.Len(t, all, 1, "LinkedErasures")
+	assert.Equal(t, "sub_1", all[0].Subject, "LinkedErasures[0].Subject")
+	assert.Equal(t, []string{"sub_2", "sub_3"}, all[0].Linked, "LinkedErasures[0].Linked")
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/audit/bundle"
 )
 
@@ -27,9 +29,8 @@ func TestActionsOfALaterRelease(t *testing.T) {
 		t.Errorf("%s is written otherwise: %v", file, err)
 	}
 	v := good(t, b, w.options())
-	if v.Unknown != 1 || !strings.Contains(strings.Join(v.Notes, "\n"), "session.foresee, event 3") {
-		t.Errorf("%+v", v)
-	}
+	assert.EqualValues(t, 1, v.Unknown, "Unknown")
+	assert.Contains(t, strings.Join(v.Notes, "\n"), "session.foresee, event 3")
 	// A malformed action is still refused.
 	for _, action := range []string{"session", "session.", "Session.foresee", "session.foresee2", "session foresee", strings.Repeat("a.", 64) + "a"} {
 		bad := edit(t, b, only("entries/000000000000.jsonl", replace("session.foresee", action)), w.log)

@@ -4,11 +4,11 @@ import (
 	"archive/tar"
 	"bytes"
 	"encoding/base64"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/store/audit"
@@ -227,9 +227,7 @@ func TestQuorum(t *testing.T) {
 		}, w.log)
 	}
 	v := good(t, cosigned(began.Add(time.Hour)), o)
-	if len(v.End.Cosigned) != 1 {
-		t.Errorf("%+v", v.End)
-	}
+	assert.Len(t, v.End.Cosigned, 1, "End.Cosigned")
 	wants(t, cosigned(began.Add(-time.Hour)), o, bundle.CodeTime, -1)
 }
 
@@ -253,9 +251,8 @@ func TestStart(t *testing.T) {
 	w, b, o := small(t)
 	s := w.slice(t, 12, 29)
 	o.State = remembering(t, w.log.checkpoint(t, 12), s.Start)
-	if v := good(t, b, o); !slices.Equal(v.Notes, []string{"6 of the 8 personal values in its records are disclosed: the others were erased or withheld"}) {
-		t.Errorf("%q", v.Notes)
-	}
+	v := good(t, b, o)
+	assert.Equal(t, []string{"6 of the 8 personal values in its records are disclosed: the others were erased or withheld"}, v.Notes, "Notes")
 	for _, m := range []*trust.AuditorState{
 		remembering(t, w.log.checkpoint(t, 11), s.Start), // a leaf is withheld
 		remembering(t, w.log.checkpoint(t, 13), s.Start),

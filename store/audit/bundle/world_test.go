@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -344,9 +345,7 @@ func verify(t testing.TB, b []byte, o bundle.Options) *bundle.Verdict {
 func good(t testing.TB, b []byte, o bundle.Options) *bundle.Verdict {
 	t.Helper()
 	v := verify(t, b, o)
-	if !v.Good {
-		t.Fatalf("%+v", *v.Finding)
-	}
+	require.True(t, v.Good, "Good: %+v", *v.Finding)
 	return v
 }
 

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/audit"
 )
 
@@ -28,9 +30,8 @@ func FuzzHeader(f *testing.F) {
 		if x.parseHeader(b, size, "clu_a/ten_a/e1", 0) != nil {
 			return
 		}
-		if x.leaves.count > MaxLeaves || x.offsets[buckets] != size {
-			t.Fatalf("%+v", x.leaves)
-		}
+		require.LessOrEqual(t, x.leaves.count, MaxLeaves, "leaves.count")
+		require.Equal(t, size, x.offsets[buckets], "offsets[buckets]")
 		for i := range buckets {
 			if n := x.offsets[i+1] - x.offsets[i]; n < 0 || n > maxBuckets {
 				t.Fatalf("bucket %d has %d bytes", i, n)
@@ -54,11 +55,13 @@ func FuzzBucket(f *testing.F) {
 		var term Term
 		copy(term[:], sought)
 		places, err := findTerm(bucket, term, 300)
-		if err != nil && places != nil || !slices.IsSorted(places) || len(places) != len(slices.Compact(slices.Clone(places))) {
-			t.Fatalf("%v, %v", places, err)
+		if err != nil {
+			require.Nil(t, places, "places")
 		}
-		if len(places) > 0 && places[len(places)-1] >= 300 {
-			t.Fatalf("%v", places)
+		require.True(t, slices.IsSorted(places), "places: %v", places)
+		require.Len(t, places, len(slices.Compact(slices.Clone(places))), "places")
+		if len(places) > 0 {
+			require.Less(t, places[len(places)-1], uint16(300), "places[len(places)-1]")
 		}
 	})
 }

@@ -14,6 +14,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/index"
 )
@@ -147,9 +150,7 @@ func TestTerms(t *testing.T) {
 		"all": {audit.Leaf{SubjectRef: "p", Actor: audit.Actor{ID: "a"}, Action: audit.NodeStart},
 			[]index.Term{index.NewTerm(index.Subject, "p"), index.NewTerm(index.Actor, "a"), index.NewTerm(index.Action, string(audit.NodeStart))}},
 	} {
-		if got := index.Terms(&c.leaf); !slices.Equal(got, c.want) {
-			t.Errorf("%s: %x", what, got)
-		}
+		assert.Equal(t, c.want, index.Terms(&c.leaf), "%s: Terms", what)
 	}
 	if index.NewTerm(index.Session, "x") == index.NewTerm(index.Object, "x") {
 		t.Error("two fields have the same term")
@@ -206,9 +207,7 @@ func TestOrder(t *testing.T) {
 	for what, err := range map[string]error{
 		"again": b.Add(14, leaf(14)), "a gap": b.Add(16, leaf(16)), "another log": b.Add(15, other),
 	} {
-		if !errors.Is(err, index.ErrOrder) {
-			t.Errorf("%s: %v", what, err)
-		}
+		assert.ErrorIs(t, err, index.ErrOrder, what)
 	}
 	if err := b.Add(15, leaf(15)); err != nil {
 		t.Error(err)
@@ -281,9 +280,8 @@ func TestDamage(t *testing.T) {
 		}
 		x, err := index.ReadFile(path, origin, 0)
 		if err != nil {
-			if !errors.Is(err, index.ErrDamaged) || !strings.Contains(err.Error(), path) {
-				t.Fatal(err)
-			}
+			require.ErrorIs(t, err, index.ErrDamaged)
+			require.ErrorContains(t, err, path)
 			return true
 		}
 		for term, want := range terms {

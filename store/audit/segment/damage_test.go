@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/testtier"
@@ -146,9 +147,7 @@ func TestTruncated(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.r = bytes.NewReader(whole[:len(whole)/2])
-	if err := f.verify(); !errors.Is(err, ErrDamaged) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, f.verify(), ErrDamaged)
 }
 
 // replaced puts packed in the place of a frame and makes the rest fit it.
@@ -247,12 +246,10 @@ func TestForged(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		err := verify(forged, id, dec)
 		runtime.ReadMemStats(&after)
-		if f.member == topTile && (err == nil || !strings.Contains(err.Error(), "the root of the segment")) {
-			t.Errorf("%s: %v", what, err)
+		if f.member == topTile {
+			assert.ErrorContains(t, err, "the root of the segment", what)
 		}
-		if !errors.Is(err, ErrDamaged) {
-			t.Errorf("%s: %v", what, err)
-		}
+		assert.ErrorIs(t, err, ErrDamaged, what)
 		if used := after.TotalAlloc - before.TotalAlloc; used > 6*maxPlain { // buffers, a decoder's
 			t.Errorf("%s: %d bytes were allocated", what, used)
 		}

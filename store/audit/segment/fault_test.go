@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
@@ -210,9 +211,7 @@ func TestFaults(t *testing.T) {
 		}
 		dir := t.TempDir()
 		err := writeSegment(&c.failing, filepath.Join(dir, "00000003.seg"), c.id, c.leaves)
-		if !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", what, err)
-		}
+		assert.ErrorIs(t, err, c.want, what)
 		names, err := os.ReadDir(dir)
 		if err != nil || (len(names) == 1) != c.stays || len(names) > 1 {
 			t.Errorf("%s: it left %v, %v", what, names, err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/tlog"
 )
 
@@ -20,8 +21,8 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := loadSegment(bytes.NewReader(b), int64(len(b)), "x", id, dec)
 		if err != nil {
-			if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrWrongSegment) {
-				t.Fatal(err)
+			if !errors.Is(err, ErrDamaged) {
+				require.ErrorIs(t, err, ErrWrongSegment)
 			}
 			return
 		}
@@ -31,23 +32,23 @@ func FuzzRead(f *testing.F) {
 		for _, i := range []int{0, 100, 255} {
 			if err := r.readEntries(i, &u, &tile, &s); err == nil {
 				for j := range width {
-					if !bytes.Equal(u.leaf(j), leaf) {
-						t.Fatalf("%q", u.leaf(j))
-					}
+					require.Equal(t, string(leaf), string(u.leaf(j)), "leaf")
 				}
 			} else if !errors.Is(err, ErrDamaged) {
 				t.Fatal(err)
 			}
-			if err := r.readHashes(i, &tile, &s); err == nil && tile.hashAt(0, 7) != hash || err != nil && !errors.Is(err, ErrDamaged) {
-				t.Fatal(err)
+			err := r.readHashes(i, &tile, &s)
+			if err == nil {
+				require.Equal(t, hash, tile.hashAt(0, 7), "hashAt")
+			}
+			if err != nil {
+				require.ErrorIs(t, err, ErrDamaged)
 			}
 		}
 		if err := r.verify(); err == nil && !bytes.Equal(b, whole) {
 			// Another way to compress the same tar: all of it must be the same.
 			for i := range width {
-				if r.readEntries(i, &u, &tile, &s) != nil {
-					t.Fatal(i)
-				}
+				require.NoError(t, r.readEntries(i, &u, &tile, &s))
 			}
 		}
 	})
@@ -75,8 +76,12 @@ func FuzzFrame(f *testing.F) {
 		var s buffers
 		var u entryBundle
 		var tile tileTree
-		if err := r.readEntries(0, &u, &tile, &s); err == nil && !bytes.Equal(u.leaf(9), leaf) || err != nil && !errors.Is(err, ErrDamaged) {
-			t.Fatal(err)
+		err := r.readEntries(0, &u, &tile, &s)
+		if err == nil {
+			require.Equal(t, string(leaf), string(u.leaf(9)), "leaf")
+		}
+		if err != nil {
+			require.ErrorIs(t, err, ErrDamaged)
 		}
 	})
 }
@@ -85,8 +90,9 @@ func FuzzHeader(f *testing.F) {
 	_, id := small()
 	f.Add(id.header())
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if is, ok := parseHeader(b); ok && !bytes.Equal(is.header(), b) {
-			t.Fatalf("%+v", is)
+		is, ok := parseHeader(b)
+		if ok {
+			require.Equal(t, string(b), string(is.header()), "header")
 		}
 	})
 }

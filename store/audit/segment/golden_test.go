@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 var update = flag.Bool("update", false, "write what a new format's golden files must hold; those of a published one stay as they are")
@@ -54,9 +56,9 @@ func TestGoldenTar(t *testing.T) {
 	if !bytes.HasPrefix(b.Bytes(), header) {
 		t.Error("the file does not begin with its header")
 	}
-	if is, ok := parseHeader(header); !ok || is != id {
-		t.Errorf("%+v", is)
-	}
+	is, ok := parseHeader(header)
+	require.True(t, ok, "parseHeader")
+	assert.Equal(t, id, is, "parseHeader")
 }
 
 // The golden file stays readable.

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -39,9 +40,11 @@ func unpack(t *testing.T, path, dir string) (names []string) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if h.Typeflag != tar.TypeReg || h.Mode != 0o644 || h.ModTime.Unix() != 0 || h.Uid != 0 || h.Format != tar.FormatUSTAR {
-			t.Errorf("%+v", h)
-		}
+		assert.EqualValues(t, tar.TypeReg, h.Typeflag, "Typeflag")
+		assert.EqualValues(t, 0o644, h.Mode, "Mode")
+		assert.Zero(t, h.ModTime.Unix(), "Unix")
+		assert.Zero(t, h.Uid, "Uid")
+		assert.Equal(t, tar.FormatUSTAR, h.Format, "Format")
 		names = append(names, h.Name)
 		b, err := io.ReadAll(r)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
@@ -97,9 +98,7 @@ func TestWhatCannotBe(t *testing.T) {
 		"a scan backwards":        s.Scan(origin, root, 0, 2, 1, none),
 		"a segment of no log":     s.Write("x", 0, root, g.source),
 	} {
-		if !errors.Is(err, segment.ErrSegment) {
-			t.Errorf("%s: %v", what, err)
-		}
+		assert.ErrorIs(t, err, segment.ErrSegment, what)
 	}
 	for what, err := range map[string]error{
 		"leaf":   second(s.Leaf(origin, root, segment.Leaves)),
@@ -164,9 +163,9 @@ func TestWriteKeepsAndReplaces(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.Close()
-	if err := s.Verify(origin, g.root(0), 0); !errors.Is(err, segment.ErrDamaged) || !strings.Contains(err.Error(), path) {
-		t.Errorf("%v", err)
-	}
+	err = s.Verify(origin, g.root(0), 0)
+	assert.ErrorIs(t, err, segment.ErrDamaged)
+	assert.ErrorContains(t, err, path)
 	put(t, s, 0)
 	if again, err := os.ReadFile(path); err != nil || !bytes.Equal(again, whole) {
 		t.Errorf("the file was not made again, %v", err)
@@ -176,9 +175,7 @@ func TestWriteKeepsAndReplaces(t *testing.T) {
 	}
 
 	// An intact file with another root is evidence, so it is kept.
-	if err := s.Write(origin, 0, g.root(1), unread); !errors.Is(err, segment.ErrWrongSegment) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, s.Write(origin, 0, g.root(1), unread), segment.ErrWrongSegment)
 	if again, err := os.ReadFile(path); err != nil || !bytes.Equal(again, whole) {
 		t.Errorf("it was overwritten, %v", err)
 	}
@@ -212,11 +209,11 @@ func TestForeign(t *testing.T) {
 		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o700), os.Link(path, to)); err != nil {
 			t.Fatal(err)
 		}
-		if err := b.Verify(at.origin, g.root(0), at.n); !errors.Is(err, segment.ErrWrongSegment) || !strings.Contains(err.Error(), "segment 0 of "+origin) {
-			t.Errorf("%s: %v", what, err)
-		}
-		if leaf, err := b.Leaf(at.origin, g.root(0), at.n<<segment.Height); !errors.Is(err, segment.ErrWrongSegment) || leaf != nil {
-			t.Errorf("%s: %v", what, err)
-		}
+		err = b.Verify(at.origin, g.root(0), at.n)
+		assert.ErrorIs(t, err, segment.ErrWrongSegment, what)
+		assert.ErrorContains(t, err, "segment 0 of "+origin, what)
+		leaf, err := b.Leaf(at.origin, g.root(0), at.n<<segment.Height)
+		assert.ErrorIs(t, err, segment.ErrWrongSegment, what)
+		assert.Nil(t, leaf, "%s: leaf", what)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
@@ -132,8 +133,8 @@ func TestParseEvidenceRefuses(t *testing.T) {
 		if text == good || text == same {
 			t.Fatalf("%s: nothing was changed", name)
 		}
-		if e, err := trust.ParseEvidence([]byte(text)); e != nil || !errors.Is(err, trust.ErrEvidence) {
-			t.Errorf("%s: %v", name, err)
-		}
+		e, err := trust.ParseEvidence([]byte(text))
+		assert.Nil(t, e, "%s: ParseEvidence", name)
+		assert.ErrorIs(t, err, trust.ErrEvidence, name)
 	}
 }

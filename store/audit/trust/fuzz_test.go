@@ -2,11 +2,12 @@ package trust_test
 
 import (
 	"bytes"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/trust"
@@ -29,17 +30,19 @@ func FuzzParsePolicy(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		p, err := trust.ParsePolicy(b)
 		if err != nil {
-			if p != nil || !errors.Is(err, trust.ErrPolicy) {
-				t.Fatalf("%v, %v", p, err)
-			}
+			require.Nil(t, p, "ParsePolicy")
+			require.ErrorIs(t, err, trust.ErrPolicy)
 			return
 		}
 		if again, err := trust.ParsePolicy([]byte(p.String())); err != nil || again.String() != p.String() {
 			t.Fatalf("%q is written as %q: %v", b, p, err)
 		}
 		v, err := p.Verify(note, log1)
-		if err == nil && len(v.Keys) == 0 || err != nil && !among(err, trust.ErrUnknownKey, trust.ErrQuorum) {
-			t.Fatalf("%+v, %v", v, err)
+		if err == nil {
+			require.NotEmpty(t, v.Keys, "Keys")
+		}
+		if err != nil {
+			require.True(t, among(err, trust.ErrUnknownKey, trust.ErrQuorum), "among: %v", err)
 		}
 	})
 }
@@ -55,9 +58,8 @@ func FuzzReadMemory(f *testing.F) {
 		}
 		m, err := trust.ReadState(path)
 		if err != nil {
-			if m != nil || !errors.Is(err, trust.ErrStateFile) {
-				t.Fatalf("%v, %v", m, err)
-			}
+			require.Nil(t, m, "ReadState")
+			require.ErrorIs(t, err, trust.ErrStateFile)
 			return
 		}
 		if err := m.Write(again); err != nil {
@@ -77,9 +79,8 @@ func FuzzParseEvidence(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		e, err := trust.ParseEvidence(b)
 		if err != nil {
-			if e != nil || !errors.Is(err, trust.ErrEvidence) {
-				t.Fatalf("%v, %v", e, err)
-			}
+			require.Nil(t, e, "ParseEvidence")
+			require.ErrorIs(t, err, trust.ErrEvidence)
 			return
 		}
 		if again := encoded(t, e); !bytes.Equal(again, b) {
@@ -107,9 +108,8 @@ func FuzzMerge(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte, one, two string) {
 		got, err := trust.Merge(b, one, two)
 		if err != nil {
-			if got != nil || !among(err, trust.ErrNote, trust.ErrSignatureLine) {
-				t.Fatalf("%q, %v", got, err)
-			}
+			require.Nil(t, got, "Merge")
+			require.True(t, among(err, trust.ErrNote, trust.ErrSignatureLine), "among: %v", err)
 			return
 		}
 		if i := bytes.LastIndex(b, []byte("\n\n")); !bytes.HasPrefix(got, b[:i+2]) {
@@ -130,14 +130,13 @@ func FuzzCosignatureLine(f *testing.F) {
 	f.Fuzz(func(t *testing.T, line string) {
 		name, _, at, err := trust.ParseCosignatureLine(line)
 		if err != nil {
-			if !errors.Is(err, trust.ErrSignatureLine) {
-				t.Fatal(err)
-			}
+			require.ErrorIs(t, err, trust.ErrSignatureLine)
 			return
 		}
-		if _, err := at.MarshalText(); err != nil || at.Unix() < 0 || !strings.HasPrefix(line, "— "+name+" ") {
-			t.Fatalf("%q, %v, %v", name, at, err)
-		}
+		_, err = at.MarshalText()
+		require.NoError(t, err)
+		require.GreaterOrEqual(t, at.Unix(), int64(0), "Unix")
+		require.True(t, strings.HasPrefix(line, "— "+name+" "), "start of line: %q", name)
 	})
 }
 
@@ -153,9 +152,8 @@ func FuzzVerify(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		v, err := p.Verify(b, log1)
 		if err != nil {
-			if v != nil || !among(err, audit.ErrCheckpoint, trust.ErrSignature, trust.ErrUnknownKey) {
-				t.Fatalf("%+v, %v", v, err)
-			}
+			require.Nil(t, v, "Verify")
+			require.True(t, among(err, audit.ErrCheckpoint, trust.ErrSignature, trust.ErrUnknownKey), "among: %v", err)
 			return
 		}
 		if v.Root != root(t, v.Size, h) || len(v.Keys) != 1 {

@@ -5,8 +5,10 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/audit/trust"
 )
@@ -59,9 +61,7 @@ func TestGoldenFiles(t *testing.T) {
 	}
 	golden(t, "state.json", state)
 	golden(t, "state2.json", epochs(t, h))
-	if again := read(t, filepath.Join("testdata", "state.json")); !reflect.DeepEqual(again, m) {
-		t.Errorf("%+v", again)
-	}
+	assert.Equal(t, m, read(t, filepath.Join("testdata", "state.json")), "again")
 	golden(t, "empty.json", emptyState(t))
 	read(t, filepath.Join("testdata", "empty.json"))
 
@@ -74,9 +74,9 @@ func TestGoldenFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if e, err := trust.ParseEvidence(b); err != nil || e.Check(p) != nil {
-			t.Errorf("%s: %v, %v", name, err, e.Check(p))
-		}
+		e, err := trust.ParseEvidence(b)
+		require.NoError(t, err, name)
+		assert.NoError(t, e.Check(p), name)
 	}
 }
 
@@ -95,9 +95,7 @@ func epochs(t *testing.T, h tree) []byte {
 	if err := m.Write(path); err != nil {
 		t.Fatal(err)
 	}
-	if again := read(t, path); !reflect.DeepEqual(again, m) {
-		t.Errorf("%+v", again)
-	}
+	assert.Equal(t, m, read(t, path), "again")
 	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

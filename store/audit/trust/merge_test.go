@@ -2,11 +2,13 @@ package trust_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/audit/trust"
 )
@@ -52,9 +54,9 @@ func TestMergeKeepsTheFirst(t *testing.T) {
 		w, _ := witness(t, fmt.Sprintf("w.example/%02d", i), fmt.Sprint(i))
 		early, late = cosigned(t, early, noon, w), cosigned(t, late, noon.Add(time.Hour), w)
 	}
-	if got, err := trust.Merge(early, lines(late)...); err != nil || !bytes.Equal(got, early) {
-		t.Errorf("%v\n%s", err, got)
-	}
+	got, err := trust.Merge(early, lines(late)...)
+	require.NoError(t, err, "%s", got)
+	assert.Equal(t, early, got, "Merge")
 }
 
 func TestMergeRefuses(t *testing.T) {
@@ -78,9 +80,9 @@ func TestMergeRefuses(t *testing.T) {
 		"more than a note has": {b, many, trust.ErrNote},
 		"larger than a note":   {b, []string{long, strings.Replace(long, "w", "x", 1)}, trust.ErrNote},
 	} {
-		if got, err := trust.Merge(c.b, c.lines...); got != nil || !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", name, err)
-		}
+		got, err := trust.Merge(c.b, c.lines...)
+		assert.Nil(t, got, "%s: Merge", name)
+		assert.ErrorIs(t, err, c.want, name)
 	}
 	if got, err := trust.Merge(b, many[:99]...); err != nil || bytes.Count(got, []byte("—")) != 100 {
 		t.Errorf("a hundred lines: %v", err)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/audit/trust"
 )
 
@@ -66,9 +68,10 @@ func TestBareKeyIsAPolicy(t *testing.T) {
 		}
 	}
 	for _, text := range []string{k + "\n" + vkey(t, log2, "a"), k + "\nquorum none", k + " https://log.example"} {
-		if p, err := trust.ParsePolicy([]byte(text)); p != nil || !errors.Is(err, trust.ErrPolicy) || !strings.Contains(err.Error(), "line 1") {
-			t.Errorf("%q: %v", text, err)
-		}
+		p, err := trust.ParsePolicy([]byte(text))
+		assert.Nil(t, p, "%q: ParsePolicy", text)
+		assert.ErrorIs(t, err, trust.ErrPolicy, "%q", text)
+		assert.ErrorContains(t, err, "line 1", "%q", text)
 	}
 }
 

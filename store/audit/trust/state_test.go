@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
@@ -58,9 +60,9 @@ func TestMemory(t *testing.T) {
 	if _, ok := m.LastHead(log2); ok {
 		t.Error("a log that was never seen is remembered")
 	}
-	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v", info.Mode(), err)
-	}
+	info, err := os.Stat(path)
+	require.NoError(t, err)
+	assert.EqualValues(t, 0o600, info.Mode().Perm(), "Perm")
 }
 
 func TestRememberRefuses(t *testing.T) {
@@ -85,9 +87,7 @@ func TestRememberRefuses(t *testing.T) {
 		"the note of other log":  {parsed(t, head(t, log2, 6, h, "a")), head(t, log1, 6, h, "a"), audit.ErrCheckpoint},
 		"no note":                {parsed(t, head(t, log1, 6, h, "a")), nil, audit.ErrCheckpoint},
 	} {
-		if err := m.SetHead(c.c, c.note, 0, noon.Add(time.Hour)); !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.ErrorIs(t, m.SetHead(c.c, c.note, 0, noon.Add(time.Hour)), c.want, name)
 		if got, _ := m.LastHead(log1); got != want {
 			t.Errorf("%s: remembered is %+v", name, got)
 		}
@@ -143,9 +143,10 @@ func TestReadMemoryRefuses(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if m, err := trust.ReadState(path); m != nil || !errors.Is(err, trust.ErrStateFile) || !strings.Contains(err.Error(), path) {
-			t.Errorf("%s: %v", name, err)
-		}
+		m, err := trust.ReadState(path)
+		assert.Nil(t, m, "%s: ReadState", name)
+		assert.ErrorIs(t, err, trust.ErrStateFile, name)
+		assert.ErrorContains(t, err, path, name)
 	}
 	for text, says := range map[string]string{
 		strings.Replace(good, `"format": 1`, `"format": 3, "new": true`, 1): "format 3",
@@ -179,9 +180,7 @@ func TestMemoryHasAnEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := m.Write(path); !errors.Is(err, trust.ErrStateFile) {
-		t.Errorf("%v", err)
-	}
+	assert.ErrorIs(t, m.Write(path), trust.ErrStateFile)
 	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a file that cannot be read again was written: %v", err)
 	}

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/trust"
 )
@@ -28,9 +31,10 @@ func TestVerifyTellsWhoSigned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.Origin != log1 || v.Size != 5 || v.Root != root(t, 5, grown(t, 5, honest)) || len(v.Signatures) != 4 {
-		t.Errorf("%+v", v.Checkpoint)
-	}
+	assert.Equal(t, log1, v.Origin, "Origin")
+	assert.EqualValues(t, 5, v.Size, "Size")
+	assert.Equal(t, root(t, 5, grown(t, 5, honest)), v.Root, "Root")
+	assert.Len(t, v.Signatures, 4, "Signatures")
 	if want := []string{id(vkey(t, log1, "a")), id(vkey(t, log1, "b"))}; !reflect.DeepEqual(v.Keys, want) {
 		t.Errorf("signed by %q", v.Keys)
 	}
@@ -136,10 +140,9 @@ func TestErrorSaysWhichLineIsMissing(t *testing.T) {
 	for pinned, asked := range map[string]string{log1: system1, system1: log1} {
 		p := policy(t, vkey(t, pinned, "a"))
 		_, err := p.Verify(head(t, asked, 3, h, "a"), asked)
-		if !errors.Is(err, trust.ErrUnknownKey) || !strings.Contains(err.Error(), "`log "+asked+"+…`") ||
-			!strings.Contains(err.Error(), "gatehouse audit trust") {
-			t.Errorf("%v", err)
-		}
+		assert.ErrorIs(t, err, trust.ErrUnknownKey)
+		assert.ErrorContains(t, err, "`log "+asked+"+…`")
+		assert.ErrorContains(t, err, "gatehouse audit trust")
 	}
 }
 
@@ -188,9 +191,10 @@ func TestVerifyNote(t *testing.T) {
 	const text = "gatehouse/bundle/1\nclu_a/ten_b/e1\n\nany text\n"
 	p := policy(t, "log "+vkey(t, log1, "a"), "log "+vkey(t, log2, "b"), "quorum none")
 	b := signed(t, text, log1, "a")
-	if got, keys, err := p.VerifyNote(b, log1, 7); err != nil || got != text || !reflect.DeepEqual(keys, []string{id(vkey(t, log1, "a"))}) {
-		t.Errorf("%q, %q, %v", got, keys, err)
-	}
+	got, keys, err := p.VerifyNote(b, log1, 7)
+	require.NoError(t, err)
+	assert.Equal(t, text, got, "VerifyNote")
+	assert.Equal(t, []string{id(vkey(t, log1, "a"))}, keys, "keys")
 	for name, c := range map[string]struct {
 		b    []byte
 		want error
@@ -203,9 +207,10 @@ func TestVerifyNote(t *testing.T) {
 		"another log's key":     {signed(t, text, log2, "b"), trust.ErrUnknownKey},
 		"signed as another log": {signed(t, text, log2, "a"), trust.ErrUnknownKey},
 	} {
-		if got, keys, err := p.VerifyNote(c.b, log1, 7); got != "" || keys != nil || !errors.Is(err, c.want) {
-			t.Errorf("%s: %q, %v", name, got, err)
-		}
+		got, keys, err := p.VerifyNote(c.b, log1, 7)
+		assert.Empty(t, got, "%s: VerifyNote", name)
+		assert.Nil(t, keys, "%s: keys", name)
+		assert.ErrorIs(t, err, c.want, name)
 	}
 }
 
@@ -217,12 +222,10 @@ func TestNamesOfUnknownKeysAreEscaped(t *testing.T) {
 	sig := strings.Fields(lines(b)[0])[2]
 	b = append(b, "— \u202egood\u009b2J "+sig+"\n— "+strings.Repeat("long", 500)+" "+sig+"\n"...)
 	v, err := p.Verify(b, log1)
-	if err != nil || len(v.Unknown) != 2 {
-		t.Fatalf("%+v, %v", v, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, v.Unknown, 2, "Unknown")
 	for _, name := range v.Unknown {
-		if strings.ContainsAny(name, "\u202e\u009b") || len(name) > 300 {
-			t.Errorf("%q", name)
-		}
+		assert.False(t, strings.ContainsAny(name, "\u202e\u009b"), "name: %q", name)
+		assert.LessOrEqual(t, len(name), 300, "length of name")
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	formats "github.com/transparency-dev/formats/note"
 	other "github.com/transparency-dev/formats/witness"
 	"golang.org/x/mod/sumdb/note"
@@ -25,9 +27,10 @@ func TestCosignatureLine(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{example, example + "\n"} {
 		name, hash, at, err := trust.ParseCosignatureLine(line)
-		if err != nil || name != "witness.example.com/w1" || hash != 0x8d66cf3f || at.Unix() != 1679315147 {
-			t.Errorf("%s, %08x, %v, %v", name, hash, at, err)
-		}
+		require.NoError(t, err, "%s", name)
+		assert.Equal(t, "witness.example.com/w1", name, "name")
+		assert.EqualValues(t, 0x8d66cf3f, hash, "hash")
+		assert.EqualValues(t, 1679315147, at.Unix(), "Unix")
 	}
 	plain := lines(head(t, log1, 3, grown(t, 3, honest), "a"))[0]
 	for _, line := range []string{
@@ -38,9 +41,8 @@ func TestCosignatureLine(t *testing.T) {
 		strings.Replace(example, "jWbPPwAAAAB", "jWbPP/8AAAB", 1), // an out-of-range time
 		"— w1 " + strings.Repeat("AAAA", 1<<15),
 	} {
-		if _, _, _, err := trust.ParseCosignatureLine(line); !errors.Is(err, trust.ErrSignatureLine) {
-			t.Errorf("%.100q: %v", line, err)
-		}
+		_, _, _, err := trust.ParseCosignatureLine(line)
+		assert.ErrorIs(t, err, trust.ErrSignatureLine, "%.100q", line)
 	}
 }
 
@@ -53,15 +55,14 @@ func TestOthersVerifyOurCosignature(t *testing.T) {
 	}
 	b := cosigned(t, head(t, log1, 3, grown(t, 3, honest), "a"), noon.Add(time.Millisecond), w)
 	n, err := note.Open(b, note.VerifierList(v))
-	if err != nil || len(n.Sigs) != 1 {
-		t.Fatalf("%+v, %v", n, err)
-	}
-	if at, err := formats.CoSigV1Timestamp(n.Sigs[0]); err != nil || !at.Equal(noon) {
-		t.Errorf("%v, %v", at, err)
-	}
-	if at, err := trust.VerifyCosignature(vkey, b); err != nil || at != noon {
-		t.Errorf("%v, %v", at, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, n.Sigs, 1, "Sigs")
+	at, err := formats.CoSigV1Timestamp(n.Sigs[0])
+	require.NoError(t, err)
+	assert.WithinDuration(t, noon, at, 0, "CoSigV1Timestamp")
+	at, err = trust.VerifyCosignature(vkey, b)
+	require.NoError(t, err)
+	assert.Equal(t, noon, at, "VerifyCosignature")
 }
 
 func TestWeVerifyCosignaturesOfOthers(t *testing.T) {
@@ -80,13 +81,12 @@ func TestWeVerifyCosignaturesOfOthers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if at, err := trust.VerifyCosignature(vkey, b); err != nil || at.Before(before) {
-		t.Errorf("%v, %v", at, err)
-	}
+	at, err := trust.VerifyCosignature(vkey, b)
+	require.NoError(t, err)
+	assert.False(t, at.Before(before), "VerifyCosignature.Before: %v", at)
 	w, err := trust.ParseWitness(skey)
-	if err != nil || w.Vkey() != vkey {
-		t.Errorf("%v, %v", w, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, vkey, w.Vkey(), "Vkey")
 }
 
 func TestCosignReplacesAnEarlierLine(t *testing.T) {
@@ -95,12 +95,13 @@ func TestCosignReplacesAnEarlierLine(t *testing.T) {
 	namesake, _ := witness(t, "w.example/1", "2")
 	b := head(t, log1, 3, grown(t, 3, honest), "a")
 	twice := cosigned(t, cosigned(t, b, noon, w, namesake), noon.Add(time.Hour), w)
-	if l := lines(twice); len(l) != 3 || l[0] != lines(b)[0] || !strings.HasPrefix(l[2], "— w.example/1 ") {
-		t.Errorf("%q", l)
-	}
-	if at, err := trust.VerifyCosignature(vkey, twice); err != nil || at != noon.Add(time.Hour) {
-		t.Errorf("%v, %v", at, err)
-	}
+	l := lines(twice)
+	require.Len(t, l, 3, "lines")
+	assert.Equal(t, lines(b)[0], l[0], "lines[0]")
+	assert.Regexp(t, `^— w\.example/1 `, l[2])
+	at, err := trust.VerifyCosignature(vkey, twice)
+	require.NoError(t, err)
+	assert.Equal(t, noon.Add(time.Hour), at, "VerifyCosignature")
 }
 
 func TestCosignRefuses(t *testing.T) {
@@ -149,18 +150,18 @@ func TestVerifyCosignatureRefuses(t *testing.T) {
 		"a signature's bit":     {vkey1, flip(good), trust.ErrSignature},
 		"signed without a time": {vkey1, []byte(strings.Replace(string(good), lines(good)[1], lines(good)[1][:len(lines(good)[1])-12], 1)), trust.ErrSignature},
 	} {
-		if at, err := trust.VerifyCosignature(c.vkey, c.b); !at.IsZero() || !errors.Is(err, c.want) {
-			t.Errorf("%s: %v, %v", name, at, err)
-		}
+		at, err := trust.VerifyCosignature(c.vkey, c.b)
+		assert.True(t, at.IsZero(), "%s: VerifyCosignature.IsZero: %v", name, at)
+		assert.ErrorIs(t, err, c.want, name)
 	}
 }
 
 func TestWitnessKeys(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"", "two words", "a+b", "line\n", "\u202e", "\xff", strings.Repeat("x", 256)} {
-		if skey, vkey, err := trust.NewWitness(name, strings.NewReader(strings.Repeat("s", 32))); skey+vkey != "" || !errors.Is(err, trust.ErrWitness) {
-			t.Errorf("%q: %v", name, err)
-		}
+		skey, vkey, err := trust.NewWitness(name, strings.NewReader(strings.Repeat("s", 32)))
+		assert.Empty(t, skey+vkey, "%q: skey + vkey", name)
+		assert.ErrorIs(t, err, trust.ErrWitness, "%q", name)
 	}
 	if _, _, err := trust.NewWitness("w", strings.NewReader("short")); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("too few random bytes: %v", err)
@@ -175,9 +176,10 @@ func TestWitnessKeys(t *testing.T) {
 		strings.Replace(good, "+w+", "+v+", 1), strings.Replace(good, "+B", "+A", 1),
 		strings.Replace(good, "+w+", "+w w+", 1),
 	} {
-		if w, err := trust.ParseWitness(skey); w != nil || !errors.Is(err, trust.ErrWitness) || strings.Contains(err.Error(), secret) {
-			t.Errorf("%q: %v", skey, err)
-		}
+		w, err := trust.ParseWitness(skey)
+		assert.Nil(t, w, "%q: ParseWitness", skey)
+		assert.ErrorIs(t, err, trust.ErrWitness, "%q", skey)
+		assert.NotContains(t, err.Error(), secret, "%q", skey)
 	}
 }
 

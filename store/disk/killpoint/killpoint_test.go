@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/disk/killpoint"
 )
 
@@ -17,9 +19,8 @@ func build(t *testing.T, flags ...string) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "walk")
 	c := exec.Command("go", append(append([]string{"build", "-o", binary}, flags...), "./testdata/walk")...)
-	if out, err := c.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := c.CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	return binary
 }
 

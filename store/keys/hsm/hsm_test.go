@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys/hsm"
 	"gatehouse/store/keys/hsm/hsmtest"
 	"gatehouse/store/testwait"
@@ -127,9 +129,8 @@ func TestHangingLibrary(t *testing.T) {
 
 	token.Config.Timeout = 300 * time.Millisecond
 	err := token.Client().GenerateKey(t.Context(), "key")
-	if want(t, err, hsm.ErrUnavailable); !strings.Contains(err.Error(), "did not answer") {
-		t.Fatal(err)
-	}
+	want(t, err, hsm.ErrUnavailable)
+	require.ErrorContains(t, err, "did not answer")
 	end()
 }
 

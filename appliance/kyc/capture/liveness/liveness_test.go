@@ -13,6 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/capture/liveness"
@@ -160,10 +163,13 @@ func TestPassAfterAFailure(t *testing.T) {
 	s.want(s.finish(st), liveness.Finished, 0)
 	s.want(s.start(), liveness.Finished, 0)
 	row, tries := s.row(), s.tries()
-	if !row.Challenge.Passed || row.Challenge.Running != nil || len(row.Evidence) != 5 || len(tries) != 2 ||
-		tries[0].Result != measurement.TryFailed || tries[1].Result != measurement.TryPassed || len(tries[1].Steps) < 5 {
-		t.Errorf("%v\n%+v", row, tries)
-	}
+	assert.True(t, row.Challenge.Passed, "row.Challenge.Passed")
+	assert.Nil(t, row.Challenge.Running, "row.Challenge.Running")
+	require.Len(t, row.Evidence, 5, "row.Evidence")
+	require.Len(t, tries, 2, "tries")
+	assert.Equal(t, measurement.TryFailed, tries[0].Result, "tries[0].Result")
+	assert.Equal(t, measurement.TryPassed, tries[1].Result, "tries[1].Result")
+	assert.GreaterOrEqual(t, len(tries[1].Steps), 5, "length of tries[1].Steps")
 	if _, err := s.Store.ReadEvidence(t.Context(), row, first[0]); err == nil {
 		t.Error("a frame of the earlier try is still stored")
 	}
@@ -176,12 +182,11 @@ func TestThreeFailuresEndLikeAPass(t *testing.T) {
 	s := newSandbox(t)
 	s.want(s.step(s.start(), s.good, span-time.Second), liveness.TryAgain, 2)
 	s.want(s.step(s.start(), s.good, 0), liveness.TryAgain, 1)
-	if st := s.step(s.start(), s.good, 0); !reflect.DeepEqual(st, &liveness.Status{State: liveness.Finished}) {
-		t.Errorf("%+v", st)
-	}
-	if row := s.row(); row.Challenge.Passed || !state.IsChallengeOver(row) || s.tries()[0].Findings[0] != measurement.FindingEarly {
-		t.Errorf("%v\n%+v", row, s.tries())
-	}
+	assert.Equal(t, &liveness.Status{State: liveness.Finished}, s.step(s.start(), s.good, 0), "step")
+	row := s.row()
+	assert.False(t, row.Challenge.Passed, "row.Challenge.Passed")
+	assert.True(t, state.IsChallengeOver(row), "IsChallengeOver: %v", row)
+	assert.Equal(t, measurement.FindingEarly, s.tries()[0].Findings[0], "tries[0].Findings[0]")
 }
 
 func TestInterruptionsAreFreeButLimited(t *testing.T) {
@@ -198,9 +203,10 @@ func TestInterruptionsAreFreeButLimited(t *testing.T) {
 	}
 	s.Advance(time.Minute)
 	s.want(s.start(), liveness.Finished, 0)
-	if tries := s.tries(); len(tries) != state.MaxChallengeDraws || tries[0].Findings[0] != measurement.FindingLate || s.row().Challenge.Failures > 0 {
-		t.Errorf("%+v", tries)
-	}
+	tries := s.tries()
+	require.Len(t, tries, state.MaxChallengeDraws, "tries")
+	assert.Equal(t, measurement.FindingLate, tries[0].Findings[0], "tries[0].Findings[0]")
+	assert.LessOrEqual(t, s.row().Challenge.Failures, uint32(0), "row.Challenge.Failures")
 }
 
 func TestAStepCountsOnce(t *testing.T) {
@@ -214,9 +220,9 @@ func TestAStepCountsOnce(t *testing.T) {
 	}
 	nodes.Wait()
 	s.must(errors.Join(errs...))
-	if !reflect.DeepEqual(answers[0], answers[1]) || !reflect.DeepEqual(answers[0], answers[2]) || answers[0].Step.Number != 2 {
-		t.Fatalf("%+v, %+v, %+v", answers[0], answers[1], answers[2])
-	}
+	require.Equal(t, answers[1], answers[0], "answers[0]")
+	require.Equal(t, answers[2], answers[0], "answers[0]")
+	require.Equal(t, 2, answers[0].Step.Number, "answers[0].Step.Number")
 	// Repeating a step must not restart the clock of the next.
 	s.Advance(liveness.MaxDelay)
 	_, err := s.send(r)
@@ -248,9 +254,9 @@ func TestBadStepsChangeNothing(t *testing.T) {
 	} {
 		r := record(st, s.good)
 		c.change(r)
-		if _, err := s.send(r); !errors.Is(err, c.want) || s.row().Revision != before {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := s.send(r)
+		assert.ErrorIs(t, err, c.want, name)
+		assert.Equal(t, before, s.row().Revision, "%s: row.Revision", name)
 	}
 	_, err := s.service().Status(t.Context(), kyctest.Caller(kyctest.Bank, "app"), s.session)
 	kyctest.WantProblem(t, err, problem.NotFound)
@@ -278,13 +284,13 @@ func TestObservationsEndWithTheSession(t *testing.T) {
 	_, err := s.send(record(st, s.good))
 	kyctest.WantProblem(t, err, problem.SessionExpired)
 	s.Do(command.Type_TICK, "", &command.Tick{})
-	if row := s.row(); row.State != state.Expired || row.Challenge.Running != nil {
-		t.Errorf("%v", row)
-	}
+	row := s.row()
+	assert.Equal(t, state.Expired, row.State, "row.State")
+	assert.Nil(t, row.Challenge.Running, "row.Challenge.Running")
 	s.Do(command.Type_ERASE_SUBJECT, s.caller.Tenant, &command.EraseSubject{Subject: s.subject})
-	if row := s.row(); row.Challenge != nil || row.Evidence != nil {
-		t.Errorf("%v", row)
-	}
+	row = s.row()
+	assert.Nil(t, row.Challenge, "row.Challenge")
+	assert.Nil(t, row.Evidence, "row.Evidence")
 	_, err = s.send(record(st, s.good))
 	kyctest.WantProblem(t, err, problem.SubjectErased)
 }
@@ -306,8 +312,6 @@ func TestCheckTiming(t *testing.T) {
 		{span, span + liveness.MaxDelay + time.Second, true, liveness.ErrLate},
 		{time.Minute, time.Minute, true, liveness.ErrLate},
 	} {
-		if got := liveness.CheckTiming(c.span, c.since, c.sameClock); !errors.Is(got, c.want) {
-			t.Errorf("%+v: %v", c, got)
-		}
+		assert.ErrorIs(t, liveness.CheckTiming(c.span, c.since, c.sameClock), c.want, "%+v", c)
 	}
 }

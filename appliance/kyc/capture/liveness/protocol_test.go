@@ -2,11 +2,13 @@ package liveness
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/base/problem"
 )
@@ -18,8 +20,12 @@ func FuzzReadManifest(f *testing.F) {
 	f.Add([]byte(`null`), []byte{})
 	f.Fuzz(func(t *testing.T, text, frame []byte) {
 		m, err := readManifest(text, slices.Repeat([][]byte{frame}, MinFrames))
-		if err != nil && !errors.As(err, new(*problem.Problem)) || err == nil && (len(m.Frames) != MinFrames || m.span() < 0) {
-			t.Errorf("%+v, %v", m, err)
+		if err != nil {
+			assert.ErrorAs(t, err, new(*problem.Problem))
+		}
+		if err == nil {
+			assert.Len(t, m.Frames, MinFrames, "Frames")
+			assert.GreaterOrEqual(t, m.span(), time.Duration(0), "span")
 		}
 	})
 }

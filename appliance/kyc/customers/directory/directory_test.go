@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/verification/records"
@@ -137,9 +139,9 @@ func TestReplacedStateIsIndexedAgain(t *testing.T) {
 	c := kyctest.New(t)
 	d := New(c.Store, describeNobody)
 	verify(t, c, "ANNA", "SPECIMEN", "X1")
-	if _, err := d.Search(t.Context(), kyctest.Bank, "anna", 1); err != nil || !holds(d, "anna") {
-		t.Fatal(err)
-	}
+	_, err := d.Search(t.Context(), kyctest.Bank, "anna", 1)
+	require.NoError(t, err)
+	require.True(t, holds(d, "anna"), "holds")
 	path := filepath.Join(c.Dir, "other.db")
 	empty, err := state.Open(path, true)
 	if err == nil {

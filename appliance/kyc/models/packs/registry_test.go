@@ -18,6 +18,9 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/models/packs"
@@ -65,9 +68,7 @@ func start(t *testing.T, c packs.Config) (_ *packs.Registry, stop func()) {
 func current(t *testing.T, r *packs.Registry) *packs.Set {
 	t.Helper()
 	set, err := r.Current()
-	if err != nil {
-		t.Fatal(err, r.Status())
-	}
+	require.NoError(t, err)
 	return set
 }
 
@@ -164,9 +165,10 @@ func TestUpgradedClusterKeepsItsPack(t *testing.T) {
 	c, config := configure(t)
 	r, _ := start(t, config)
 	earlier := config.Builtin[len(config.Builtin)-1]
-	if set := current(t, r); set.Active.Pack() != earlier || set.Row.Active.Name != "gatehouse-default-1" || len(r.Loaded()) != 1 {
-		t.Fatalf("%v", set.Row)
-	}
+	set := current(t, r)
+	require.Same(t, earlier, set.Active.Pack(), "Pack")
+	require.Equal(t, "gatehouse-default-1", set.Row.Active.Name, "set.Row.Active.Name")
+	require.Len(t, r.Loaded(), 1, "Loaded")
 	_, err := r.Builtin(t.Context(), "gatehouse-default-1")
 	wantProblem(t, err, problem.Exists, "already active")
 	_, err = r.Builtin(t.Context(), "default")
@@ -185,9 +187,10 @@ func TestUpgradedClusterKeepsItsPack(t *testing.T) {
 	c.Do(command.Type_IMPORT_PACK, "", &command.ImportPack{Pack: absent, Active: current(t, r).Row.Active})
 	own.Wake()
 	testwait.For(t, "the absent pack is reported", func() bool { return strings.Contains(own.Status().Other.Detail, "start it with --models") })
-	if set := current(t, own); set.Active.Pack() != earlier || set.Other != nil || !strings.Contains(own.Status().Warning, "--models is ignored") {
-		t.Errorf("%+v", own.Status())
-	}
+	set = current(t, own)
+	assert.Same(t, earlier, set.Active.Pack(), "Pack")
+	assert.Nil(t, set.Other, "set.Other")
+	assert.Contains(t, own.Status().Warning, "--models is ignored")
 }
 
 func TestImportedPack(t *testing.T) {
@@ -202,9 +205,9 @@ func TestImportedPack(t *testing.T) {
 	r.Wake()
 	testwait.Until(t, func() bool { return r.Status().Has(ref) }, func() string { return fmt.Sprint(r.Status()) })
 	set := current(t, r)
-	if set != current(t, r) || set.Other.Faces.Dimension() != 192 || ref.Name != "bank-1" {
-		t.Errorf("%v", set.Row)
-	}
+	assert.Same(t, current(t, r), set, "set")
+	assert.Equal(t, 192, set.Other.Faces.Dimension(), "Dimension")
+	assert.Equal(t, "bank-1", ref.Name, "ref.Name")
 	again, err := r.Store(t.Context(), bytes.NewReader(file), -1, nil)
 	if r.Discard(again); err != nil || !slices.Equal(again.Blobs, ref.Blobs) {
 		t.Errorf("a repeated import: %v, %v", again, err)
@@ -221,9 +224,8 @@ func TestImportedPack(t *testing.T) {
 	}
 	r, _ = start(t, config)
 	testwait.For(t, "a pack that killed the node is left alone", func() bool { return strings.Contains(r.Status().Other.Detail, "ended 2 times") })
-	if ready, why := r.Ready(); !ready {
-		t.Error(why)
-	}
+	ready, why := r.Ready()
+	assert.True(t, ready, "ready: %v", why)
 
 	c.Do(command.Type_CHANGE_MODELS, "", &command.ChangeModels{Step: state.StepRetire, Pack: set.Row.Other.Name, Revision: set.Row.Revision})
 	r.Wake()
@@ -262,7 +264,6 @@ func TestRetirementDuringALoadIsNoError(t *testing.T) {
 	close(retired)
 	r.Wake()
 	<-done
-	if stop(); strings.Contains(log.String(), "ERROR") {
-		t.Error(log.String())
-	}
+	stop()
+	assert.NotContains(t, log.String(), "ERROR")
 }

@@ -4,11 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/pack"
 )
 
 func TestDraftIsAdvisedOnce(t *testing.T) {
-	if r := reject(&pack.DraftError{}); strings.Count(r.Reason+r.Advice, "models eval") != 1 {
-		t.Errorf("%+v", r)
-	}
+	r := reject(&pack.DraftError{})
+	assert.Equal(t, 1, strings.Count(r.Reason+r.Advice, "models eval"), "count of models eval")
 }

@@ -1,9 +1,10 @@
 package ruleset_test
 
 import (
-	"errors"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 )
@@ -40,9 +41,9 @@ func TestImpossibleAttributesAreRefused(t *testing.T) {
 		`age == "18"`:                   "no matching overload",
 		`failed("DEU")`:                 "unknown signal",
 	} {
-		if _, err := ruleset.Compile([]byte(document(when))); !errors.Is(err, ruleset.ErrRules) || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: %v", when, err)
-		}
+		_, err := ruleset.Compile([]byte(document(when)))
+		assert.ErrorIs(t, err, ruleset.ErrRules, when)
+		assert.ErrorContains(t, err, says, when)
 	}
 }
 
@@ -85,8 +86,6 @@ cases:
 	for wrong, says := range map[string]string{"age: 40": `case "a child" is accepted`, "age: -1": "age must be 0 to 130",
 		"nationality: Austria": "three letters"} {
 		_, _, err := ruleset.Check(t.Context(), []byte(strings.Replace(set, "age: 12", wrong, 1)), thresholds(), ruleset.Admission{})
-		if err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: %v", wrong, err)
-		}
+		assert.ErrorContains(t, err, says, wrong)
 	}
 }

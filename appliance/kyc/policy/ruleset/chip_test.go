@@ -3,6 +3,8 @@ package ruleset_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 )
@@ -12,9 +14,9 @@ func TestChipRulesHoldBesideAnySet(t *testing.T) {
 		for signal, code := range map[string]string{ruleset.ChipAuthentic: "chip.invalid", ruleset.ChipOriginal: "chip.copy",
 			ruleset.ChipData: "chip.other_document", ruleset.ChipPortrait: "chip.other_person", ruleset.ChipRequired: "chip.required"} {
 			d := decided(t, rules, failing(signal))
-			if reasons(d) != "review "+code || ruleset.RevealsSuspicion(d.Reasons[0].Signal) == (signal == ruleset.ChipRequired) {
-				t.Errorf("%s, %s: %+v", name, signal, d.Reasons)
-			}
+			assert.Equal(t, "review "+code, reasons(d), "%s, %s: reasons", name, signal)
+			assert.NotEqual(t, signal == ruleset.ChipRequired, ruleset.RevealsSuspicion(d.Reasons[0].Signal),
+				"%s, %s: RevealsSuspicion: %+v", name, signal, d.Reasons)
 		}
 		for status, want := range map[engine.Status]string{engine.Passed: "review chip.not_compared", engine.Unavailable: ""} {
 			if got := reasons(decided(t, rules, append(failing(), engine.Signal{Name: ruleset.ChipAuthentic, Status: status}))); got != want {
@@ -35,8 +37,6 @@ func TestChipRequirementFollowsThePolicy(t *testing.T) {
 	}{{"AUT", engine.Passed, ""}, {"AUT", engine.Unavailable, "review chip.required"}, {"DEU", engine.Unavailable, ""}} {
 		past := append(failing(ruleset.ChipRequired), engine.Signal{Name: ruleset.Chip, Status: c.chip})
 		now := p.Reevaluate(past, ruleset.Attributes{Age: &adult, DocumentType: "passport", Issuer: c.issuer})
-		if got := reasons(decided(t, p.Rules, now)); got != c.want {
-			t.Errorf("%+v: %q", c, got)
-		}
+		assert.Equal(t, c.want, reasons(decided(t, p.Rules, now)), "%+v: reasons", c)
 	}
 }

@@ -1,11 +1,12 @@
 package ruleset_test
 
 import (
-	"errors"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
@@ -16,23 +17,21 @@ func TestClassFollowsFromOutcome(t *testing.T) {
 	plain := document("true")
 	for outcome, want := range map[string]ruleset.Class{"review": ruleset.NeedsReview, "rejected": ruleset.Reject} {
 		r := decided(t, compiled(t, strings.Replace(plain, `"review","reason":"code"`, `"`+outcome+`","reason":"code"`, 1)), nil).Reasons[0]
-		if r.Class != want || r.Customer == "" || r.Text != "text" {
-			t.Errorf("%s: %+v", outcome, r)
-		}
+		assert.Equal(t, want, r.Class, "%s: Class", outcome)
+		assert.NotEmpty(t, r.Customer, "%s: Customer", outcome)
+		assert.Equal(t, "text", r.Text, "%s: Text", outcome)
 	}
 	r := decided(t, compiled(t, strings.Replace(plain, `"text":"text"`, `"text":"text","class":"retake","customer":"Again, please."`, 1)), nil).Reasons[0]
-	if r.Class != ruleset.Retake || r.Customer != "Again, please." {
-		t.Errorf("%+v", r)
-	}
+	assert.Equal(t, ruleset.Retake, r.Class, "Class")
+	assert.Equal(t, "Again, please.", r.Customer, "Customer")
 }
 
 func TestRefusedClasses(t *testing.T) {
 	for name, member := range map[string]string{"unknown": `"class":"maybe"`, "no with a review": `"class":"no"`,
 		"long text": `"customer":"` + strings.Repeat("a", 501) + `"`} {
 		d := strings.Replace(document("true"), `"text":"text"`, `"text":"text",`+member, 1)
-		if _, err := ruleset.Compile([]byte(d)); !errors.Is(err, ruleset.ErrRules) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := ruleset.Compile([]byte(d))
+		assert.ErrorIs(t, err, ruleset.ErrRules, name)
 	}
 }
 
@@ -100,9 +99,7 @@ func TestNothingIsClaimedOfPoorPictures(t *testing.T) {
 		var codes []string
 		for _, r := range decided(t, standard(t), s).Reasons {
 			codes = append(codes, r.Code)
-			if r.Class != ruleset.Retake {
-				t.Errorf("%s: %+v", c.name, r)
-			}
+			assert.Equal(t, ruleset.Retake, r.Class, "%s: Class: %+v", c.name, r)
 		}
 		if !slices.Equal(codes, c.want) {
 			t.Errorf("%s: %v, want %v", c.name, codes, c.want)

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 )
@@ -55,9 +58,8 @@ func TestVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if two := compiled(t, string(b)).Version(); one != two || !strings.HasPrefix(one, "mine/3 sha256:") {
-		t.Errorf("%s\n%s", one, two)
-	}
+	assert.Equal(t, compiled(t, string(b)).Version(), one, "one")
+	assert.Regexp(t, `^mine/3 sha256:`, one)
 	if other := compiled(t, document(`failed("face.match")`)).Version(); other == one {
 		t.Error("other rules, the same version")
 	}
@@ -93,8 +95,10 @@ func TestConditions(t *testing.T) {
 		`passed("selfie.liveness") ? score < 10.0 : score < 1000.0`: false,
 	} {
 		d := decided(t, compiled(t, document(when)), given)
-		if got := d.Reasons[0].Rule == "r1"; got != holds || got && d.Reasons[0].Code != "code" {
-			t.Errorf("%s: %+v", when, d.Reasons)
+		got := d.Reasons[0].Rule == "r1"
+		assert.Equal(t, holds, got, "%s: result", when)
+		if got {
+			assert.Equal(t, "code", d.Reasons[0].Code, "%s: Reasons[0].Code", when)
 		}
 	}
 }
@@ -142,9 +146,10 @@ func TestRefusedConditions(t *testing.T) {
 		"function of another thing": {`passed(score)`, "overload"},
 	} {
 		_, err := ruleset.Compile([]byte(document(`passed("face.match")`, c.when)))
-		if !errors.Is(err, ruleset.ErrRules) || !strings.Contains(err.Error(), `"r2"`) || !strings.Contains(err.Error(), c.says) || len(err.Error()) > 500 {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.ErrorIs(t, err, ruleset.ErrRules, name)
+		assert.ErrorContains(t, err, `"r2"`, name)
+		assert.ErrorContains(t, err, c.says, name)
+		assert.LessOrEqual(t, len(err.Error()), 500, "%s: length of Compile", name)
 	}
 }
 
@@ -207,9 +212,10 @@ func TestRefusedDocuments(t *testing.T) {
 		"unknown member of a band":    {band(`{"form":0,"outcome":"review","reason":"low","text":"low"}`), `"from"`},
 	} {
 		r, err := ruleset.Compile([]byte(c.document))
-		if r != nil || !errors.Is(err, ruleset.ErrRules) || !strings.Contains(err.Error(), c.says) || len(err.Error()) > 500 {
-			t.Errorf("%s: %v", name, err)
-		}
+		assert.Nil(t, r, "%s: Compile", name)
+		assert.ErrorIs(t, err, ruleset.ErrRules, name)
+		assert.ErrorContains(t, err, c.says, name)
+		assert.LessOrEqual(t, len(err.Error()), 500, "%s: length of Compile", name)
 	}
 }
 
@@ -234,25 +240,26 @@ func repeated(condition string, n int) string {
 
 func TestCost(t *testing.T) {
 	for name, d := range map[string]string{"endless": document("true", endless), "many together": repeated(loop, 100)} {
-		if r, err := ruleset.Compile([]byte(d)); r != nil || !errors.Is(err, ruleset.ErrCost) || errors.Is(err, ruleset.ErrRules) ||
-			!strings.Contains(err.Error(), `rule "r`) {
-			t.Errorf("%s: %v", name, err)
-		}
+		r, err := ruleset.Compile([]byte(d))
+		assert.Nil(t, r, "%s: Compile", name)
+		assert.ErrorIs(t, err, ruleset.ErrCost, name)
+		assert.NotErrorIs(t, err, ruleset.ErrRules, name)
+		assert.ErrorContains(t, err, `rule "r`, name)
 	}
 	all := manySignals()
 	rules := compiled(t, document(loop))
-	if d, err := rules.Decide(context.Background(), all); !errors.Is(err, ruleset.ErrCost) || d.Outcome != "" || !strings.Contains(err.Error(), `"r1"`) {
-		t.Errorf("%+v, %v", d, err)
-	}
+	d, err := rules.Decide(context.Background(), all)
+	assert.ErrorIs(t, err, ruleset.ErrCost)
+	assert.Empty(t, d.Outcome, "Outcome")
+	assert.ErrorContains(t, err, `"r1"`)
 	if d := decided(t, rules, all[:100]); d.Reasons[0].Rule != "r1" {
 		t.Errorf("after one that was stopped: %+v", d)
 	}
 	// Each rule alone is within the limit, all together are not.
 	some := all[:500]
 	decided(t, rules, some)
-	if d, err := compiled(t, repeated(loop, 20)).Decide(context.Background(), some); !errors.Is(err, ruleset.ErrCost) {
-		t.Errorf("%+v, %v", d, err)
-	}
+	d, err = compiled(t, repeated(loop, 20)).Decide(context.Background(), some)
+	assert.ErrorIs(t, err, ruleset.ErrCost, "%+v", d)
 }
 
 // What the cost limit allows at most.
@@ -283,14 +290,16 @@ func FuzzCompile(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := ruleset.Compile(b)
 		if err != nil {
-			if r != nil || !errors.Is(err, ruleset.ErrRules) && !errors.Is(err, ruleset.ErrCost) {
-				t.Fatalf("%v, %v", r, err)
+			require.Nil(t, r, "Compile")
+			if !errors.Is(err, ruleset.ErrRules) {
+				require.ErrorIs(t, err, ruleset.ErrCost)
 			}
 			return
 		}
-		if d, err := r.Decide(context.Background(), nil); err != nil || d.Outcome == ruleset.Accepted || len(d.Reasons) == 0 {
-			t.Fatalf("%+v, %v", d, err)
-		}
+		d, err := r.Decide(context.Background(), nil)
+		require.NoError(t, err)
+		require.NotEqual(t, ruleset.Accepted, d.Outcome, "Outcome")
+		require.NotEmpty(t, d.Reasons, "Reasons")
 		if _, err := r.Decide(context.Background(), signals(nil)); err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 )
@@ -33,9 +36,9 @@ func TestConnectorsInRules(t *testing.T) {
 	// The settings have lost "credit", and have gained "registry" after the connectors were asked.
 	p := ruleset.Policy{Rules: r, Connectors: []string{"registry"}}
 	all := p.WithConnectorAnswers(nil, []engine.Signal{{Name: "connector.credit", Status: engine.Passed}}, "")
-	if len(all) != 2 || all[0].Status != engine.Unavailable || all[1].Status != engine.Unavailable {
-		t.Errorf("%+v", all)
-	}
+	require.Len(t, all, 2, "WithConnectorAnswers")
+	assert.Equal(t, engine.Unavailable, all[0].Status, "WithConnectorAnswers[0].Status: %+v", all)
+	assert.Equal(t, engine.Unavailable, all[1].Status, "WithConnectorAnswers[1].Status: %+v", all)
 }
 
 // The manual's rules pass their own cases, and an answer without a score is explained.
@@ -54,7 +57,7 @@ func TestConnectorManual(t *testing.T) {
 	}
 	d, err := r.Decide(t.Context(), []engine.Signal{{Name: "connector.credit", Status: engine.Passed}, {Name: "connector.registry", Status: engine.Failed}})
 	got := fmt.Sprint(d.Reasons)
-	if err != nil || !strings.Contains(got, "the score of the connector credit, which gave none") || strings.Contains(d.Reasons[0].Customer, "picture") {
-		t.Errorf("%s, %v", got, err)
-	}
+	require.NoError(t, err, "%s", got)
+	assert.Contains(t, got, "the score of the connector credit, which gave none")
+	assert.NotContains(t, d.Reasons[0].Customer, "picture")
 }

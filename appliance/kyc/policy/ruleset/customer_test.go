@@ -6,6 +6,9 @@ import (
 	"regexp"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 )
 
@@ -15,9 +18,7 @@ func texts(t *testing.T, language string) map[string]string {
 		t.Fatal(err)
 	}
 	var all map[string]string
-	if err := json.Unmarshal(b, &all); err != nil {
-		t.Fatalf("%s: %v", language, err)
-	}
+	require.NoError(t, json.Unmarshal(b, &all), language)
 	return all
 }
 
@@ -78,9 +79,7 @@ func TestNothingIsSuspected(t *testing.T) {
 	suspicion := regexp.MustCompile(`(?i)attack|fraud|fake|betrug|fälsch|angriff|verdacht|fraude|faux|suspe|soupçon|falso|احتيال|مزور|اشتباه`)
 	for _, l := range []string{"en", "de", "fr", "es", "ar"} {
 		for code, text := range texts(t, l) {
-			if suspicion.MatchString(text) {
-				t.Errorf("%s, %s: %q", l, code, text)
-			}
+			assert.NotRegexp(t, suspicion, text, "%s, %s", l, code)
 		}
 	}
 }

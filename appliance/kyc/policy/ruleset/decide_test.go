@@ -3,11 +3,13 @@ package ruleset_test
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"math"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
@@ -96,9 +98,8 @@ func TestDecide(t *testing.T) {
 			if c.first == "" && len(d.Reasons) != 0 || c.first != "" && d.Reasons[0].Signal != c.first {
 				t.Errorf("reasons %+v, want %s first", d.Reasons, c.first)
 			}
-			if d.Reasons == nil || d.RuleSet.String() != rules.Version() {
-				t.Errorf("%+v", d)
-			}
+			require.NotNil(t, d.Reasons, "Reasons")
+			assert.Equal(t, rules.Version(), d.RuleSet.String(), "RuleSet")
 		})
 	}
 }
@@ -109,9 +110,11 @@ func TestNoMissingSignalPasses(t *testing.T) {
 	for _, n := range needed {
 		for _, status := range []engine.Status{"", engine.Unavailable, engine.Failed, "PASSED"} {
 			d := decided(t, rules, signals(map[string]engine.Status{n: status}))
-			if d.Outcome == ruleset.Accepted || len(d.Reasons) == 0 || d.Reasons[0].Text == "" || d.Reasons[0].Rule == "" || d.Reasons[0].Code == "" {
-				t.Errorf("%s %q: %+v", n, status, d)
-			}
+			assert.NotEqual(t, ruleset.Accepted, d.Outcome, "%s %q: Outcome", n, status)
+			require.NotEmpty(t, d.Reasons, "%s %q: Reasons", n, status)
+			assert.NotEmpty(t, d.Reasons[0].Text, "%s %q: Reasons[0].Text", n, status)
+			assert.NotEmpty(t, d.Reasons[0].Rule, "%s %q: Reasons[0].Rule", n, status)
+			assert.NotEmpty(t, d.Reasons[0].Code, "%s %q: Reasons[0].Code", n, status)
 		}
 		s := signals(nil)
 		i := slices.IndexFunc(s, func(s engine.Signal) bool { return s.Name == n })
@@ -134,9 +137,11 @@ func TestNoMissingSignalPasses(t *testing.T) {
 	}
 	for name, s := range map[string][]engine.Signal{"nothing": nil, "all unavailable": signals(all)} {
 		d := decided(t, rules, s)
-		if d.Outcome != ruleset.Review || len(d.Reasons) == 0 || d.Reasons[0].Signal != ruleset.MRZ || d.Score != nil || d.Weights != nil {
-			t.Errorf("%s: %+v", name, d)
-		}
+		assert.Equal(t, ruleset.Review, d.Outcome, "%s: Outcome", name)
+		require.NotEmpty(t, d.Reasons, "%s: Reasons", name)
+		assert.Equal(t, ruleset.MRZ, d.Reasons[0].Signal, "%s: Reasons[0].Signal", name)
+		assert.Nil(t, d.Score, "%s: Score", name)
+		assert.Nil(t, d.Weights, "%s: Weights", name)
 	}
 }
 
@@ -160,17 +165,16 @@ func TestReasonAsJSON(t *testing.T) {
 	b, err := json.Marshal(d.Reasons)
 	want := `[{"rule":"document.unexpired.failed","code":"document.expired","signal":"document.unexpired","outcome":"rejected","class":"no",` +
 		`"text":"the document has expired","customer":"This document has expired. Please use a valid one."}]`
-	if err != nil || string(b) != want {
-		t.Errorf("%s, %v", b, err)
-	}
+	require.NoError(t, err, "%s", b)
+	assert.Equal(t, want, string(b), "Marshal")
 }
 
 func TestCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if d, err := standard(t).Decide(ctx, signals(nil)); !errors.Is(err, context.Canceled) || d.Outcome != "" {
-		t.Errorf("%+v, %v", d, err)
-	}
+	d, err := standard(t).Decide(ctx, signals(nil))
+	assert.ErrorIs(t, err, context.Canceled)
+	assert.Empty(t, d.Outcome, "Outcome")
 }
 
 func BenchmarkDecide(b *testing.B) {

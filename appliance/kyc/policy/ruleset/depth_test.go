@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 )
 
@@ -13,7 +15,6 @@ func TestDeepConditionHasNoPosition(t *testing.T) {
 	when := strings.Repeat("(", 200) + "true" + strings.Repeat(")", 200)
 	_, err := ruleset.Compile(fmt.Appendf(nil,
 		`{"format":1,"name":"n","version":"1","extends":"default","rules":[{"id":"deep","when":%q,"outcome":"review","reason":"deep","text":"t"}]}`, when))
-	if err == nil || !strings.Contains(err.Error(), "invalid condition: expression recursion limit") || strings.Contains(err.Error(), "line -1") {
-		t.Error(err)
-	}
+	assert.ErrorContains(t, err, "invalid condition: expression recursion limit")
+	assert.NotContains(t, err.Error(), "line -1")
 }

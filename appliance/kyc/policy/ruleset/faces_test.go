@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 )
@@ -16,9 +18,7 @@ func TestUnusableSelfieGetsOnlyItsOwnRetake(t *testing.T) {
 			all = append([]engine.Signal{{Name: ruleset.VisibilitySignals()[i], Status: engine.Failed}}, slices.DeleteFunc(all, func(s engine.Signal) bool {
 				return s.Name == ruleset.VisibilitySignals()[i]
 			})...)
-			if got := reasons(decided(t, rules, all)); got != "retake selfie."+code {
-				t.Errorf("%s: %s", name, got)
-			}
+			assert.Equal(t, "retake selfie."+code, reasons(decided(t, rules, all)), "%s: reasons", name)
 		}
 	}
 }

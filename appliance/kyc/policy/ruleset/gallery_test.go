@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 )
@@ -15,9 +18,10 @@ func TestBlockedFaceIsEscalated(t *testing.T) {
 		escalate bool
 	}{ruleset.NotListed: {"blocklist.face", true}, ruleset.Unique: {"duplicate.face", false}} {
 		d := decided(t, standard(t), signals(map[string]engine.Status{name: engine.Failed}))
-		if len(d.Reasons) != 1 || d.Reasons[0].Code != want.code || d.Reasons[0].Escalate != want.escalate || d.Outcome != ruleset.Review {
-			t.Errorf("%s: %+v", name, d)
-		}
+		require.Len(t, d.Reasons, 1, "%s: Reasons", name)
+		assert.Equal(t, want.code, d.Reasons[0].Code, "%s: Reasons[0].Code", name)
+		assert.Equal(t, want.escalate, d.Reasons[0].Escalate, "%s: Reasons[0].Escalate", name)
+		assert.Equal(t, ruleset.Review, d.Outcome, "%s: Outcome", name)
 	}
 }
 

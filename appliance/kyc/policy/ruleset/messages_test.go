@@ -2,8 +2,9 @@ package ruleset_test
 
 import (
 	"fmt"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 )
@@ -16,8 +17,7 @@ func TestMistakesAreInPlainWords(t *testing.T) {
 		{"age < 21 21", "young", "unexpected '21'"},
 		{"age < 21", "", "the text is missing"},
 	} {
-		if _, err := ruleset.Compile(fmt.Appendf(nil, set, c.when, c.text)); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%q, %q: %v", c.when, c.text, err)
-		}
+		_, err := ruleset.Compile(fmt.Appendf(nil, set, c.when, c.text))
+		assert.ErrorContains(t, err, c.want, "%q, %q", c.when, c.text)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 )
@@ -29,9 +31,8 @@ func TestJudge(t *testing.T) {
 		"of another model, by rate":  {own, measured("older", 0.3), engine.Failed},
 		"of another model, as it is": {standard, measured("older", 0.3), engine.Passed},
 	} {
-		if got := c.policy.Reevaluate(c.signals, ruleset.Attributes{})[0]; got.Status != c.want {
-			t.Errorf("%s: %+v", name, got)
-		}
+		got := c.policy.Reevaluate(c.signals, ruleset.Attributes{})[0]
+		assert.Equal(t, c.want, got.Status, "%s: Status: %+v", name, got)
 	}
 	poor := []engine.Signal{{Name: ruleset.Match, Status: engine.Unavailable}}
 	if got := own.Reevaluate(poor, ruleset.Attributes{})[0]; got.Status != engine.Unavailable || got.Threshold != nil {
@@ -61,8 +62,10 @@ func TestTaken(t *testing.T) {
 	p := &ruleset.Policy{Rules: standard(t), Admission: ruleset.Admission{Accepts: func(kind, issuer string) bool { return kind == "passport" }}}
 	for kind, want := range map[string]ruleset.Outcome{"passport": ruleset.Accepted, "visa": ruleset.Review} {
 		d := decided(t, p.Rules, p.Reevaluate(signals(nil), holder(30, kind)))
-		if d.Outcome != want || want == ruleset.Review && (d.Reasons[0].Code != "document.not_taken" || d.Reasons[0].Class != ruleset.Retake) {
-			t.Errorf("%s: %+v", kind, d)
+		assert.Equal(t, want, d.Outcome, "%s: Outcome", kind)
+		if want == ruleset.Review {
+			assert.Equal(t, "document.not_taken", d.Reasons[0].Code, "%s: Reasons[0].Code", kind)
+			assert.Equal(t, ruleset.Retake, d.Reasons[0].Class, "%s: Reasons[0].Class", kind)
 		}
 	}
 	if n := len(p.Reevaluate(signals(nil), ruleset.Attributes{})); n != len(signals(nil)) {
@@ -74,10 +77,10 @@ func TestTaken(t *testing.T) {
 func TestUrgent(t *testing.T) {
 	r := standard(t).WithUrgency(ruleset.Urgency{Reasons: map[string]ruleset.ReasonTriage{"duplicate": {Priority: 1, Second: true},
 		"blocklist.face": {Priority: 3}}})
-	if d := decided(t, r, signals(map[string]engine.Status{ruleset.Unique: engine.Failed})); !d.Triage.Second || d.Triage.Priority != 1 {
-		t.Errorf("%+v", d.Triage)
-	}
-	if d := decided(t, r, signals(map[string]engine.Status{ruleset.NotListed: engine.Failed})); !d.Triage.Second || d.Triage.Priority != 3 {
-		t.Errorf("%+v", d.Triage)
-	}
+	d := decided(t, r, signals(map[string]engine.Status{ruleset.Unique: engine.Failed}))
+	assert.True(t, d.Triage.Second, "Triage.Second")
+	assert.Equal(t, 1, d.Triage.Priority, "Triage.Priority")
+	d = decided(t, r, signals(map[string]engine.Status{ruleset.NotListed: engine.Failed}))
+	assert.True(t, d.Triage.Second, "Triage.Second")
+	assert.Equal(t, 3, d.Triage.Priority, "Triage.Priority")
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 )
@@ -41,15 +43,14 @@ func TestMinimumPresence(t *testing.T) {
 			{ruleset.MinimumPresence{Web: "attended"}, web, challenge, ""},
 			{ruleset.MinimumPresence{App: "challenge"}, web, nil, ""},
 		} {
-			if got := reasons(decided(t, rules, c.minimum.Apply(withPresence(c.passed...), c.from))); got != c.want {
-				t.Errorf("%s, %+v: %q", name, c, got)
-			}
+			got := reasons(decided(t, rules, c.minimum.Apply(withPresence(c.passed...), c.from)))
+			assert.Equal(t, c.want, got, "%s, %+v: reasons", name, c)
 		}
 		for signal, code := range map[string]string{ruleset.Challenge: "challenge_failed", ruleset.ChallengePerson: "other_person"} {
 			signals := append(withPresence(), engine.Signal{Name: signal, Status: engine.Failed})
-			if got := reasons(decided(t, rules, signals)); got != "review presence."+code || !ruleset.RevealsSuspicion(signal) {
-				t.Errorf("%s, %s: %q", name, signal, got)
-			}
+			got := reasons(decided(t, rules, signals))
+			assert.Equal(t, "review presence."+code, got, "%s, %s: reasons", name, signal)
+			assert.True(t, ruleset.RevealsSuspicion(signal), "%s, %s: RevealsSuspicion", name, signal)
 		}
 	}
 }

@@ -1,10 +1,9 @@
 package ruleset
 
 import (
-	"errors"
-	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 const riskHead = "format: 1\nname: bank\nversion: '1'\nextends: default\nrisk:\n"
@@ -30,13 +29,13 @@ func TestRisk(t *testing.T) {
 		{RiskFacts{Metadata: private, Branch: "north"}, LowRisk, nil},
 		{RiskFacts{Metadata: private, PEP: true}, HighRisk, []string{"politically exposed person", "product"}},
 	} {
-		if rating, why := risk.Rate(c.facts); rating != c.rating || !slices.Equal(why, c.why) {
-			t.Errorf("%+v: %s %q", c.facts, rating, why)
-		}
+		rating, why := risk.Rate(c.facts)
+		assert.Equal(t, c.rating, rating, "%+v: rating", c.facts)
+		assert.Equal(t, c.why, why, "%+v: why", c.facts)
 	}
-	if risk.Months(HighRisk) != 6 || risk.Months(LowRisk) != 60 || len(risk.Sum()) == 0 {
-		t.Errorf("%+v", risk)
-	}
+	assert.Equal(t, 6, risk.Months(HighRisk), "Months")
+	assert.Equal(t, 60, risk.Months(LowRisk), "Months")
+	assert.NotEmpty(t, risk.Sum(), "Sum")
 }
 
 func TestRiskMistakes(t *testing.T) {
@@ -48,8 +47,8 @@ func TestRiskMistakes(t *testing.T) {
 		`  review_months: {high: 0}`:                                       "1 to 120 months",
 		`  review_months: {low: 6}`:                                        "less often",
 	} {
-		if _, err := Compile([]byte(riskHead + section)); !errors.Is(err, ErrRules) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", section, err)
-		}
+		_, err := Compile([]byte(riskHead + section))
+		assert.ErrorIs(t, err, ErrRules, section)
+		assert.ErrorContains(t, err, want, section)
 	}
 }

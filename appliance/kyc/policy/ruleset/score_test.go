@@ -2,8 +2,10 @@ package ruleset_test
 
 import (
 	"math"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
@@ -37,18 +39,16 @@ func TestPartOfScore(t *testing.T) {
 		}
 		switch {
 		case c.want >= 85:
-			if !strings.HasPrefix(d.Reasons[0].Rule, "duty.") { // the band accepts; a bank may not
-				t.Errorf("%g: %+v", *d.Score, d)
-			}
+			assert.Regexp(t, `^duty\.`, d.Reasons[0].Rule, "%g", *d.Score) // the band accepts; a bank may not
 		case c.want >= 50:
-			if d.Outcome != ruleset.Review || d.Reasons[0] != (ruleset.Reason{Rule: "otherwise", Code: "score.doubtful",
-				Outcome: ruleset.Review, Class: ruleset.NeedsReview, Text: "doubtful", Customer: "We need a little longer to look at your pictures."}) {
-				t.Errorf("%g: %+v", *d.Score, d)
-			}
+			assert.Equal(t, ruleset.Review, d.Outcome, "%g: Outcome", *d.Score)
+			assert.Equal(t, ruleset.Reason{Rule: "otherwise", Code: "score.doubtful",
+				Outcome: ruleset.Review, Class: ruleset.NeedsReview, Text: "doubtful", Customer: "We need a little longer to look at your pictures."},
+				d.Reasons[0], "%g: Reasons[0]", *d.Score)
 		default:
-			if d.Outcome != ruleset.Review || d.Reasons[0].Code != "score.low" || !d.Reasons[0].Escalate {
-				t.Errorf("%g: %+v", *d.Score, d)
-			}
+			assert.Equal(t, ruleset.Review, d.Outcome, "%g: Outcome", *d.Score)
+			assert.Equal(t, "score.low", d.Reasons[0].Code, "%g: Reasons[0].Code", *d.Score)
+			assert.True(t, d.Reasons[0].Escalate, "%g: Reasons[0].Escalate", *d.Score)
 		}
 	}
 }
@@ -57,9 +57,9 @@ func TestPartOfScore(t *testing.T) {
 func TestFailedInSpiteOfItsValue(t *testing.T) {
 	s := []engine.Signal{valued(ruleset.NoAttack, 0.3, 0.66), valued(ruleset.Liveness, 0.5, 0.66)}
 	s[1].Status = engine.Failed
-	if d := decided(t, compiled(t, bands), s); d.Score == nil || *d.Score != 50 {
-		t.Errorf("%+v", d)
-	}
+	d := decided(t, compiled(t, bands), s)
+	require.NotNil(t, d.Score, "Score")
+	assert.Equal(t, 50.0, *d.Score, "Score")
 }
 
 // Weights 25, 20 and 15, renormalised over what was measured.
@@ -122,9 +122,10 @@ func TestNoScore(t *testing.T) {
 		"threshold no number": {valued(ruleset.NoAttack, 0.3, 0.9),
 			{Name: ruleset.Liveness, Value: number(1), Threshold: number(math.NaN()), Status: engine.Passed}},
 	} {
-		if d := decided(t, rules, s); d.Outcome != ruleset.Review || d.Score != nil || d.Reasons[0].Code != "score.unavailable" {
-			t.Errorf("%s: %+v", name, d)
-		}
+		d := decided(t, rules, s)
+		assert.Equal(t, ruleset.Review, d.Outcome, "%s: Outcome", name)
+		assert.Nil(t, d.Score, "%s: Score", name)
+		assert.Equal(t, "score.unavailable", d.Reasons[0].Code, "%s: Reasons[0].Code", name)
 	}
 }
 
@@ -141,7 +142,8 @@ func TestJustAboveEveryThreshold(t *testing.T) {
 			}
 		}
 	}
-	if d := decided(t, standard(t), s); d.Outcome != ruleset.Accepted || d.Score == nil || *d.Score < 85 {
-		t.Errorf("%+v", d)
-	}
+	d := decided(t, standard(t), s)
+	assert.Equal(t, ruleset.Accepted, d.Outcome, "Outcome")
+	require.NotNil(t, d.Score, "Score")
+	assert.GreaterOrEqual(t, *d.Score, 85.0, "Score")
 }

@@ -3,6 +3,9 @@ package ruleset_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 )
@@ -29,9 +32,10 @@ func TestCategorySetsReasonAndPriority(t *testing.T) {
 		{[]string{ruleset.PEP, ruleset.Sanctions}, ruleset.HitReason, 1},
 		{[]string{ruleset.OwnList}, ruleset.HitReason, 1},
 	} {
-		if d := decided(t, standard, alertSignals(c.failed...)); len(d.Reasons) != 1 || d.Reasons[0].Code != c.reason || d.Triage.Priority != c.priority {
-			t.Errorf("%v: %+v", c.failed, d)
-		}
+		d := decided(t, standard, alertSignals(c.failed...))
+		require.Len(t, d.Reasons, 1, "%v: Reasons", c.failed)
+		assert.Equal(t, c.reason, d.Reasons[0].Code, "%v: Reasons[0].Code", c.failed)
+		assert.Equal(t, c.priority, d.Triage.Priority, "%v: Triage.Priority", c.failed)
 		if d := decided(t, silent, alertSignals(c.failed...)); d.Outcome != ruleset.Review || !d.Triage.Escalate || d.Triage.Priority != c.priority {
 			t.Errorf("%v, with a set that has no rule for it: %+v", c.failed, d)
 		}

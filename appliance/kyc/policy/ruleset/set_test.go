@@ -1,9 +1,11 @@
 package ruleset_test
 
 import (
-	"errors"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/policy/ruleset"
@@ -66,9 +68,9 @@ func TestExtendedSet(t *testing.T) {
 		{map[string]engine.Status{ruleset.Match: engine.Failed}, "face.match.failed"},
 		{map[string]engine.Status{ruleset.Unexpired: engine.Failed}, "document.unexpired.failed"}, // the default set's
 	} {
-		if d := decided(t, r, signals(c.change)); d.Outcome != ruleset.Rejected || d.Reasons[0].Rule != c.rule {
-			t.Errorf("%v: %+v", c.change, d)
-		}
+		d := decided(t, r, signals(c.change))
+		assert.Equal(t, ruleset.Rejected, d.Outcome, "%v: Outcome", c.change)
+		assert.Equal(t, c.rule, d.Reasons[0].Rule, "%v: Reasons[0].Rule", c.change)
 	}
 }
 
@@ -82,17 +84,19 @@ func TestMandatoryRules(t *testing.T) {
 		"screening": {"screening.no_hit.failed", "whom a screening list could mean"},
 	} {
 		document := strings.Replace(bankSet, "document.century.failed]", c.without+"]", 1)
-		if _, _, err := ruleset.Check(t.Context(), []byte(document), thresholds(), ruleset.Admission{}); !errors.Is(err, ruleset.ErrRules) ||
-			!strings.Contains(err.Error(), "cannot be switched off") || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, _, err := ruleset.Check(t.Context(), []byte(document), thresholds(), ruleset.Admission{})
+		assert.ErrorIs(t, err, ruleset.ErrRules, name)
+		assert.ErrorContains(t, err, "cannot be switched off", name)
+		assert.ErrorContains(t, err, c.says, name)
 	}
 	// Nor can a set that is already active, such as one from an earlier release.
 	nothing := compiled(t, bands)
 	for _, signal := range []string{ruleset.MRZ, ruleset.Unexpired, ruleset.Liveness, ruleset.NoAttack, ruleset.PossibleFace, ruleset.NotListed} {
 		d := decided(t, nothing, signals(map[string]engine.Status{signal: engine.Failed}))
-		if d.Outcome == ruleset.Accepted || signal == ruleset.NotListed && !(d.Triage.Escalate && d.Triage.Second) {
-			t.Errorf("%s: %+v", signal, d)
+		assert.NotEqual(t, ruleset.Accepted, d.Outcome, "%s: Outcome", signal)
+		if signal == ruleset.NotListed {
+			assert.True(t, d.Triage.Escalate, "%s: Triage.Escalate", signal)
+			assert.True(t, d.Triage.Second, "%s: Triage.Second", signal)
 		}
 	}
 	hit := append(signals(nil), engine.Signal{Name: ruleset.NoHit, Status: engine.Failed})
@@ -114,9 +118,8 @@ func TestAllMistakesAtOnce(t *testing.T) {
 		"[document.century.failed]", "[document.century]", "face.match: 0.45", "face.mat: 0.45").Replace(bankSet)
 	_, _, err := ruleset.Check(t.Context(), []byte(document), thresholds(), ruleset.Admission{})
 	var all strictyaml.Mistakes
-	if !errors.As(err, &all) || len(all) != 3 {
-		t.Fatalf("%v", err)
-	}
+	require.ErrorAs(t, err, &all)
+	require.Len(t, all, 3, "Mistakes")
 	for i, want := range []struct {
 		line int
 		says string
@@ -126,8 +129,9 @@ func TestAllMistakesAtOnce(t *testing.T) {
 		}
 	}
 	document = strings.NewReplacer("[document.century.failed]", "[document.century]", "outcome: accepted}", "outcome: review}").Replace(bankSet)
-	if _, _, err = ruleset.Check(t.Context(), []byte(document), thresholds(), ruleset.Admission{}); !errors.As(err, &all) ||
-		len(all) != 2 || all[0].Line != 6 || !strings.Contains(all[1].Text, `case "all is well" is accepted, not review`) {
-		t.Errorf("%v", all)
-	}
+	_, _, err = ruleset.Check(t.Context(), []byte(document), thresholds(), ruleset.Admission{})
+	require.ErrorAs(t, err, &all)
+	require.Len(t, all, 2, "Mistakes")
+	assert.Equal(t, 6, all[0].Line, "Mistakes[0].Line")
+	assert.Contains(t, all[1].Text, `case "all is well" is accepted, not review`)
 }

@@ -3,6 +3,8 @@ package ruleset_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 )
@@ -13,8 +15,9 @@ func TestUnscreenedIsNeverAccepted(t *testing.T) {
 	for note, want := range map[string]ruleset.Outcome{ruleset.NoName: ruleset.Review, ruleset.ListsUnloaded: ruleset.Review,
 		"the list is old": ruleset.Accepted} {
 		d := decided(t, lenient, append(signals(nil), engine.Signal{Name: ruleset.NoHit, Status: engine.Unavailable, Note: note}))
-		if d.Outcome != want || want == ruleset.Review && d.Reasons[0].Code != "screening.not_searched" {
-			t.Errorf("%s: %+v", note, d)
+		assert.Equal(t, want, d.Outcome, "%s: Outcome", note)
+		if want == ruleset.Review {
+			assert.Equal(t, "screening.not_searched", d.Reasons[0].Code, "%s: Reasons[0].Code", note)
 		}
 	}
 }

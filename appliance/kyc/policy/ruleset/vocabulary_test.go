@@ -3,8 +3,9 @@ package ruleset_test
 import (
 	"bytes"
 	"fmt"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/policy/ruleset"
@@ -15,9 +16,8 @@ func TestErrorsSayWhatCanBeUsed(t *testing.T) {
 		`agee < 18`: `did you mean "age"?`, `income > 5`: `can use passed("signal"), failed("signal")`, `age < "18"`: "compare age, score",
 	} {
 		const set = "{format: 1, name: a, version: b, extends: default, rules: [{id: x, when: '%s', outcome: review, reason: x, text: x}]}"
-		if _, err := ruleset.Compile(fmt.Appendf(nil, set, condition)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", condition, err)
-		}
+		_, err := ruleset.Compile(fmt.Appendf(nil, set, condition))
+		assert.ErrorContains(t, err, want, condition)
 	}
 	for _, s := range ruleset.SignalTerms([]string{"registry"}) {
 		if s.Meaning == "" || s.Values == "" {

@@ -16,6 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
@@ -179,9 +182,9 @@ func TestFilesAsPublished(t *testing.T) {
 			"\n\ndn: c=IT\ncertificateRevocationList;binary:: " + foreign,
 	} {
 		s, err := Load(t.Context(), files([]byte(file), b.de.CSCA.Raw), nil, b.Now())
-		if err != nil || len(s.Trust().CSCAs.CSCAs) != 2 || (len(s.Notes) == 1) != (name == "LDIF") {
-			t.Errorf("%s: %v, %+v", name, err, s)
-		}
+		require.NoError(t, err, name)
+		assert.Len(t, s.Trust().CSCAs.CSCAs, 2, "%s: Trust.CSCAs.CSCAs", name)
+		assert.Equal(t, name == "LDIF", len(s.Notes) == 1, "%s: length of Notes == 1: %+v", name, s)
 	}
 }
 

@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
@@ -94,9 +97,8 @@ func (b *bank) screen(text string, monitor bool) (rows []map[string]string) {
 	b.must(b.run(text, monitor, &out))
 	text, marked := strings.CutPrefix(out.String(), "\ufeff")
 	lines, err := csv.NewReader(strings.NewReader(text)).ReadAll()
-	if err != nil || !marked {
-		b.t.Fatalf("%v: %q", err, out.String())
-	}
+	require.NoError(b.t, err)
+	require.True(b.t, marked, "marked")
 	for _, line := range lines[1:] {
 		row := map[string]string{}
 		for i, cell := range line {
@@ -385,9 +387,9 @@ func TestPartsOfARowAreScreened(t *testing.T) {
 	for _, text := range []string{"Anna Berg and Viktor Kolobanov,1990-02-03,", "Viktor & Anna Kolobanov,,", "Viktor Kolobanov (deceased),,",
 		"Estate of Viktor Kolobanov,,", "Anna Berg c/o Viktor Kolobanov,,", "Viktor Kolobanov,1900-01-01,", "Viktor Kolobanov,1970-01-01,",
 		"Anna Berg,,Zanzibar Quartz Shipping Ltd"} {
-		if row := b.screen("name,dob,company\n"+text+"\n", false)[0]; row["result"] != "alert" || row["note"] == "" {
-			t.Errorf("%s: %v", text, row)
-		}
+		row := b.screen("name,dob,company\n"+text+"\n", false)[0]
+		assert.Equal(t, "alert", row["result"], "%s: row[result]", text)
+		assert.NotEmpty(t, row["note"], "%s: row[note]", text)
 	}
 	rows := b.screen("name,branch\nOtto Lindqvist and Annelie Barkhuizen,Ulm\n", true)
 	b.wantText(rows[0], "file_note", `column "branch" was ignored`)

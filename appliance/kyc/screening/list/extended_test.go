@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/screening/list"
 )
 
@@ -35,7 +38,7 @@ func TestExtendedGolden(t *testing.T) {
 	for _, name := range extendedSamples() {
 		l, err := list.Read(t.Context(), edited(t, name))
 		if err != nil || !l.Extended {
-			t.Errorf("%s: %+v, %v", name, l, err)
+			t.Errorf("%s: %+v, %v; want an extended list", name, l, err)
 			continue
 		}
 		got := fmt.Appendf(nil, "%s %s %q\n", l.Format, l.Published.Format(time.DateOnly), l.UnreadAt)
@@ -56,9 +59,9 @@ func TestExtendedGolden(t *testing.T) {
 
 func TestEarlierFormatsAreNotExtended(t *testing.T) {
 	for format, names := range formats() {
-		if l, err := list.Read(t.Context(), files(names...)...); err != nil || l.Extended {
-			t.Errorf("%s: %+v, %v", format, l, err)
-		}
+		l, err := list.Read(t.Context(), files(names...)...)
+		require.NoError(t, err, "%s", format)
+		assert.False(t, l.Extended, "%s: Extended", format)
 	}
 }
 
@@ -148,9 +151,10 @@ func fuzzImporter(f *testing.F, name string) {
 			return
 		}
 		for _, e := range l.Entries {
-			if e.ID == "" || e.Kind == "" || len(e.Names) == 0 || e.Sum == [32]byte{} {
-				t.Errorf("%+v", e)
-			}
+			assert.NotEmpty(t, e.ID, "ID")
+			assert.NotEmpty(t, e.Kind, "Kind")
+			require.NotEmpty(t, e.Names, "Names")
+			assert.NotEqual(t, [32]byte{}, e.Sum, "Sum")
 		}
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/text/encoding/unicode"
 
 	"gatehouse/appliance/kyc/screening/list"
@@ -54,7 +55,7 @@ func TestGolden(t *testing.T) {
 	for format, names := range formats() {
 		l, err := list.Read(t.Context(), files(names...)...)
 		if err != nil || l.Format != format {
-			t.Errorf("%s: %v", format, err)
+			t.Errorf("want a list in the format %s: %v", format, err)
 			continue
 		}
 		got := fmt.Appendf(nil, "%s %q\n", l.Published.Format(time.DateOnly), l.UnreadAt)
@@ -209,9 +210,8 @@ func TestRefused(t *testing.T) {
 func TestCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := list.Read(ctx, files("un.xml")...); !errors.Is(err, context.Canceled) {
-		t.Error(err)
-	}
+	_, err := list.Read(ctx, files("un.xml")...)
+	assert.ErrorIs(t, err, context.Canceled)
 }
 
 // Any input either parses as a list or is refused.
@@ -227,9 +227,9 @@ func FuzzRead(f *testing.F) {
 			return
 		}
 		for _, e := range l.Entries {
-			if e.ID == "" || e.Kind == "" || len(e.Names) == 0 {
-				t.Errorf("%+v", e)
-			}
+			assert.NotEmpty(t, e.ID, "ID")
+			assert.NotEmpty(t, e.Kind, "Kind")
+			assert.NotEmpty(t, e.Names, "Names")
 		}
 	})
 }

@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/screening/list"
 )
 
@@ -23,9 +26,9 @@ func readMapped(t testing.TB, content, columns string) (*list.List, error) {
 func TestMapped(t *testing.T) {
 	const row = "Jürgen Müller,1974-08-12,Spanish,Fraud\n"
 	want, err := readMapped(t, "name,birth_date,nationalities,reason\nJürgen Müller,1974-08-12,ES,Fraud\n", "")
-	if err != nil || want.Entries[0].Remarks != "Reason: Fraud" || !want.Mapped {
-		t.Fatalf("%+v, %v", want, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, "Reason: Fraud", want.Entries[0].Remarks, "want.Entries[0].Remarks")
+	require.True(t, want.Mapped, "want.Mapped")
 	for content, columns := range map[string]string{
 		"Name,Date of birth,Nationality,Comment\n" + row:                             "",
 		"Watch list\nLFD,NM,DT,NAT,WHY\n1," + row:                                    "NM=name&dt=birth_date&nat=nationalities&why=reason",
@@ -34,9 +37,9 @@ func TestMapped(t *testing.T) {
 		workbookOf(t, "", "<row>"+textCells("NM", "DOB", "NAT", "Notes")+"</row><row>"+textCells("Jürgen Müller", "1974-08-12", "Spanish", "Fraud")+
 			"</row>"): "nm=name&nat=nationalities",
 	} {
-		if got, err := readMapped(t, content, columns); err != nil || !equal(got.Entries, want.Entries) {
-			t.Errorf("%.60q: %+v, %v", content, got, err)
-		}
+		got, err := readMapped(t, content, columns)
+		require.NoError(t, err, "%.60q", content)
+		assert.True(t, equal(got.Entries, want.Entries), "%.60q: equal: %+v", content, got)
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 
@@ -97,12 +99,12 @@ func TestOwnAsPeopleSaveIt(t *testing.T) {
 	} {
 		got, err := list.Read(t.Context(), text("a", []byte(c.saved)))
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("reading %s: %v", name, err)
 			continue
 		}
-		if err := got.Check(importDay()); err != nil || !got.Extended || !equal(got.Entries, entries(t, text("a", []byte(c.standard)))) {
-			t.Errorf("%s: %v: %+v", name, err, got)
-		}
+		require.NoError(t, got.Check(importDay()), name)
+		assert.True(t, got.Extended, "%s: Extended", name)
+		assert.True(t, equal(got.Entries, entries(t, text("a", []byte(c.standard)))), "%s: equal: %+v", name, got)
 	}
 }
 
@@ -111,10 +113,11 @@ func TestOwnReading(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := l.Reading; r.Encoding != "Windows-1252" || r.DateOrder != list.MonthFirst || r.First[0].ID != "9" ||
-		fmt.Sprint(r.Columns) != "[{nr id} {typ type} {name name} {prüfer } {dob birth_date}]" {
-		t.Errorf("%+v", r)
-	}
+	r := l.Reading
+	assert.Equal(t, "Windows-1252", r.Encoding, "Encoding")
+	assert.Equal(t, list.MonthFirst, r.DateOrder, "DateOrder")
+	assert.Equal(t, "9", r.First[0].ID, "First[0].ID")
+	assert.Equal(t, "[{nr id} {typ type} {name name} {prüfer } {dob birth_date}]", fmt.Sprint(r.Columns), "Columns")
 }
 
 // What 0.3.0 accepted still loads as it is, but an import names the row.
@@ -138,7 +141,7 @@ func TestOwnFindings(t *testing.T) {
 	} {
 		l, err := list.Read(t.Context(), text("a.csv", []byte("id,type,name,aliases,birth_date,documents\n1,Person,"+row+"\n")))
 		if err != nil || l.Extended {
-			t.Errorf("%s: %v, %+v", row, err, l)
+			t.Errorf("%s: %v, %+v; want a list that is not extended", row, err, l)
 			continue
 		}
 		err = l.Check(importDay())
@@ -209,9 +212,10 @@ func TestOwnWithUKHeaders(t *testing.T) {
 	for _, content := range []string{"Unique ID,Type,Name\np-1,person,Anna\n", "Group ID,Type,Name\np-1,person,Anna\n",
 		"Group ID,Reference,Type,Name\n7,p-1,person,Anna\n", "id,type,name,Unique ID\np-1,person,Anna,7\n"} {
 		l, err := list.Read(t.Context(), text("a.csv", []byte(content)))
-		if err != nil || l.Format != list.Own || !l.Extended || l.Entries[0].ID != "p-1" {
-			t.Errorf("%q: %+v, %v", content, l, err)
-		}
+		require.NoError(t, err, "%q", content)
+		assert.Equal(t, list.Own, l.Format, "%q: Format", content)
+		assert.True(t, l.Extended, "%q: Extended", content)
+		assert.Equal(t, "p-1", l.Entries[0].ID, "%q: Entries[0].ID", content)
 	}
 }
 
@@ -230,9 +234,8 @@ func TestOwnCodePages(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := l.Check(importDay()); (err != nil) != garbled {
-				t.Errorf("%s: %v", name, err)
-			}
+			err = l.Check(importDay())
+			assert.Equal(t, garbled, err != nil, "%s: whether Check fails: %v", name, err)
 		}
 	}
 }
@@ -246,7 +249,5 @@ func TestOwnNotes(t *testing.T) {
 	const want = `placeholders that count as empty: 2, the first in line 3 ("none" in the column "aka")
 cells whose lines count as separate values: 1, the first in line 4 ("D\nE" in the column "aka")
 entries that have already expired, and raise no alerts: 2, the first in line 3 (valid until 2026-11-30)`
-	if got := strings.Join(l.Reading.Notes(importDay()), "\n"); got != want {
-		t.Error(got)
-	}
+	assert.Equal(t, want, strings.Join(l.Reading.Notes(importDay()), "\n"), "Notes")
 }

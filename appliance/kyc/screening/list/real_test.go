@@ -7,6 +7,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/screening/list"
 )
 
@@ -83,13 +86,12 @@ func TestRealOFACFormatsAgree(t *testing.T) {
 // The one target of the SECO excerpt is de-listed. If it were not, it would have four spellings and a date.
 func TestRealSECO(t *testing.T) {
 	b := realFile(t, "ch-seco-2026-abridged.xml")
-	if _, err := list.Read(t.Context(), text("seco", b)); err == nil || err.Error() != "seco: the file has only de-listed targets" {
-		t.Error(err)
-	}
+	_, err := list.Read(t.Context(), text("seco", b))
+	require.Error(t, err)
+	assert.Equal(t, "seco: the file has only de-listed targets", err.Error(), "Read")
 	l, err := list.Read(t.Context(), text("seco", bytes.ReplaceAll(b, []byte("de-listed"), []byte("listed"))))
-	if err != nil || count(l) != (counts{1, 1, 4, 1, 0}) {
-		t.Errorf("%+v, %v", l, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, counts{1, 1, 4, 1, 0}, count(l), "count")
 }
 
 // Each of OFAC's formats yields the 34 bank codes of the consolidated list, and remarks.

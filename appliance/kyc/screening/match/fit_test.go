@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 )
@@ -113,9 +115,9 @@ func TestCommonName(t *testing.T) {
 	}
 	q := match.Query{Names: []string{"Muhammad Ali"}}
 	h := searchAlone(t, q, all...)
-	if h.Alerts(match.Alert) || !h.Fits || h.Parts[len(h.Parts)-1].Listed != "muhammad 1501, ali 1501" {
-		t.Errorf("%+v", h)
-	}
+	assert.False(t, h.Alerts(match.Alert), "Alerts: %+v", h)
+	assert.True(t, h.Fits, "Fits")
+	assert.Equal(t, "muhammad 1501, ali 1501", h.Parts[len(h.Parts)-1].Listed, "Parts[len(h.Parts)-1].Listed")
 	if q.Births = born(1970, 3, 4); searchAlone(t, q, all...).Score < match.Alert {
 		t.Error("no alert with the date of birth")
 	}
@@ -166,7 +168,5 @@ func TestLabelledNumbers(t *testing.T) {
 
 func TestWeakAliasHidesNoAlert(t *testing.T) {
 	h := searchAlone(t, match.Query{Names: []string{"Hassan Aweys"}}, person("1", nil, "AWEYS, Hassan Dahir", "~Hassan Aweys"))
-	if !h.Alerts(match.Alert) {
-		t.Errorf("%+v", h)
-	}
+	assert.True(t, h.Alerts(match.Alert), "Alerts: %+v", h)
 }

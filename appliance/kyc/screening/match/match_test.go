@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/screening/synthetic"
@@ -175,9 +178,8 @@ func TestEveryNodeAnswersAlike(t *testing.T) {
 			t.Fatal(err)
 		}
 		other, err := y.Search(t.Context(), q)
-		if err != nil || !reflect.DeepEqual(of, other) {
-			t.Fatalf("%s: %+v, %+v, %v", e.Names[0].Text, of, other, err)
-		}
+		require.NoError(t, err, e.Names[0].Text)
+		require.Equal(t, other, of, "%s: Search", e.Names[0].Text)
 		found += len(of)
 	}
 	if found < 300 {
@@ -205,9 +207,8 @@ func TestDocument(t *testing.T) {
 	e.Documents = []list.Document{{Kind: "Passport", Number: "AB 123-456"}, {Number: "12"}}
 	ix := index(t, e)
 	for number, want := range map[string]string{"ab123456": "1", "12": "", "AB123457": ""} {
-		if got := alerts(t, ix, match.Query{Names: []string{"Zdeněk Nováček"}, Documents: []string{number}}); got != want {
-			t.Errorf("%s: %q", number, got)
-		}
+		got := alerts(t, ix, match.Query{Names: []string{"Zdeněk Nováček"}, Documents: []string{number}})
+		assert.Equal(t, want, got, "%s: alerts", number)
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/screening/list"
 )
 
@@ -26,9 +28,8 @@ func TestLargeSubindex(t *testing.T) {
 	}
 	q := Query{Names: []string{"Anna Eriksson"}}
 	all, err := ix.Search(t.Context(), q)
-	if err != nil || len(all) != 3 {
-		t.Fatalf("%+v, %v", all, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, all, 3, "Search")
 	if got, err := w.Search(t.Context(), q); err != nil || !reflect.DeepEqual(got, all[2:]) {
 		t.Errorf("%+v, %v; want %+v", got, err, all[2:])
 	}

@@ -1,8 +1,10 @@
 package synthetic_test
 
 import (
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/screening/synthetic"
 )
@@ -19,12 +21,10 @@ func TestTheSameSeed(t *testing.T) {
 	cultures, names := map[string]bool{}, map[string]bool{}
 	for range 2000 {
 		p, q := a.Person(), b.Person()
-		if !reflect.DeepEqual(p, q) {
-			t.Fatalf("%+v, %+v", p, q)
-		}
-		if p.Name() == "" || p.Nationality == "" || p.Birth.Year == 0 {
-			t.Errorf("%+v", p)
-		}
+		require.Equal(t, q, p, "Person")
+		assert.NotEmpty(t, p.Name(), "Name")
+		assert.NotEmpty(t, p.Nationality, "Nationality")
+		assert.NotZero(t, p.Birth.Year, "Birth.Year")
 		cultures[p.Culture], names[p.Name()] = true, true
 	}
 	if len(cultures) != 12 || len(names) < 1800 {

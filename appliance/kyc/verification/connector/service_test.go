@@ -17,6 +17,8 @@ import (
 	"time"
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/problem"
@@ -175,9 +177,9 @@ func TestASilentService(t *testing.T) {
 	c, d := kyctest.Caller(kyctest.Bank, "admin"), b.definition("/")
 	d.TimeoutSeconds = 1
 	got, err := b.Test(ctx, c, d, nil, nil)
-	if err != nil || got.Signal.Status != engine.Unavailable || !strings.Contains(got.Failure.Error(), "did not answer within 1s") {
-		t.Errorf("%+v, %v", got, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, engine.Unavailable, got.Signal.Status, "Signal.Status: %+v", got)
+	assert.ErrorContains(t, got.Failure, "did not answer within 1s")
 	if _, err := b.Ask(ctx, c, b.Session(b.session), []connector.Definition{b.definition("/stop")}, anna(), nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("when the node stops: %v", err)
 	}
@@ -229,9 +231,9 @@ func TestWhenNothingIsSent(t *testing.T) {
 	b.IsCopy = func() bool { return true }
 	all["trial restore"] = b.ask(d, "", anna())
 	for why, s := range all {
-		if s.Status != engine.Unavailable || !strings.Contains(s.Note, why) || len(b.got("/")) > 0 {
-			t.Errorf("%s: %+v", why, s)
-		}
+		assert.Equal(t, engine.Unavailable, s.Status, "%s: Status: %+v", why, s)
+		assert.Contains(t, s.Note, why)
+		assert.Empty(t, b.got("/"), "%s: got", why)
 	}
 }
 
@@ -259,8 +261,10 @@ func TestCheck(t *testing.T) {
 		change(&all[1])
 		d := &strictyaml.Document{}
 		connector.Check(d, all, egress.Sender{}.CheckAddress)
-		if err := d.Err(); (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {
-			t.Errorf("%q: %v", says, err)
+		err := d.Err()
+		assert.Equal(t, says == "", err == nil, "%q: whether Err succeeds: %v", says, err)
+		if err != nil {
+			assert.ErrorContains(t, err, says)
 		}
 	}
 }

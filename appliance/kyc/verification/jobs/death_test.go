@@ -2,7 +2,6 @@ package jobs_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -10,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/verification/jobs"
 )
@@ -85,8 +86,9 @@ func TestPoison(t *testing.T) {
 		c.Env = append(os.Environ(), dirOf+"="+dir, workOf+"="+strings.Join(work, " "))
 		out, err := c.Output()
 		var exit *exec.ExitError
-		if err != nil && (!errors.As(err, &exit) || exit.ExitCode() != deadly) {
-			t.Fatalf("%v: %s", err, out)
+		if err != nil {
+			require.ErrorAs(t, err, &exit, "%s", out)
+			require.Equal(t, deadly, exit.ExitCode(), "ExitCode")
 		}
 		died, err := p.InterruptedSessions()
 		if err != nil {

@@ -12,6 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/verification/jobs"
 )
 
@@ -123,15 +126,15 @@ func TestBounded(t *testing.T) {
 	b.next(t)
 	b.next(t)
 	b.idle(t, "beside as many as there are workers")
-	if s := b.Stats(); s.Running != 2 || s.Waiting != 3 || s.Workers != 2 {
-		t.Errorf("%+v", s)
-	}
+	s := b.Stats()
+	assert.Equal(t, 2, s.Running, "Running")
+	assert.Equal(t, 3, s.Waiting, "Waiting")
+	assert.Equal(t, 2, s.Workers, "Workers")
 	if !b.Full("", false) || b.Full("", true) {
 		t.Error("three wait, and the queue of three is not full, or batch is")
 	}
-	if _, err := b.Reserve("", false); !errors.Is(err, jobs.ErrFull) {
-		t.Error(err)
-	}
+	_, err := b.Reserve("", false)
+	assert.ErrorIs(t, err, jobs.ErrFull)
 	var give []func()
 	for range 3 {
 		release, err := b.Reserve("", true)
@@ -160,9 +163,7 @@ func TestRetryAfterGrows(t *testing.T) {
 	b := start(t, 1, 1000)
 	b.Pause()
 	last := b.RetryAfter(false)
-	if last < time.Second {
-		t.Errorf("%v", last)
-	}
+	assert.GreaterOrEqual(t, last, time.Second, "last")
 	for n := range 300 {
 		b.Add(job(n))
 		if now := b.RetryAfter(false); now < last {
@@ -216,9 +217,9 @@ func later(t *testing.T) {
 	b.Pause()
 	b.answer <- fmt.Errorf("%w: sealed", jobs.ErrLater)
 	b.idle(t, "while the pool is paused")
-	if s := b.Stats(); s.Waiting != 2 || s.Done != 0 {
-		t.Errorf("%+v", s)
-	}
+	s := b.Stats()
+	assert.Equal(t, 2, s.Waiting, "Waiting")
+	assert.Zero(t, s.Done, "Done")
 	b.Resume()
 	if j := b.next(t); j.Session != "ses_0" {
 		t.Errorf("%s, the first was put back", j.Session)
@@ -227,9 +228,7 @@ func later(t *testing.T) {
 	b.Pause()
 	b.Resume()
 	b.answer <- jobs.ErrLater
-	if j := b.next(t); j.Session != "ses_0" {
-		t.Errorf("%s", j.Session)
-	}
+	assert.Equal(t, "ses_0", b.next(t).Session, "Session")
 	b.answer <- nil
 	b.next(t)
 	b.answer <- nil
@@ -258,9 +257,8 @@ func aside(t *testing.T) {
 	}
 	b.answer <- nil
 	b.idle(t, "twice")
-	if len(b.failed) != 0 || b.Stats().Done != 2 {
-		t.Errorf("%+v", b.Stats())
-	}
+	assert.Empty(t, b.failed, "failed")
+	assert.EqualValues(t, 2, b.Stats().Done, "Stats.Done")
 }
 
 // When one of two attempts at a session ends, the other is still tracked: its crash is counted, and a suspect
@@ -276,13 +274,13 @@ func twoAttempts(t *testing.T) {
 	b.answer <- nil
 	b.Add(jobs.Job{Session: "ses_9", Suspect: true})
 	b.idle(t, "beside another")
-	if died, err := b.InterruptedSessions(); err != nil || !died["ses_0"] || !b.Running("ses_0") || b.Stats().Running != 1 {
-		t.Errorf("%v, %v; %+v", died, err, b.Stats())
-	}
+	died, err := b.InterruptedSessions()
+	require.NoError(t, err)
+	assert.True(t, died["ses_0"], "died[ses_0]: %v", died)
+	assert.True(t, b.Running("ses_0"), "Running")
+	assert.Equal(t, 1, b.Stats().Running, "Stats.Running")
 	b.answer <- nil
-	if j := b.next(t); j.Session != "ses_9" {
-		t.Errorf("%s", j.Session)
-	}
+	assert.Equal(t, "ses_9", b.next(t).Session, "Session")
 	b.answer <- nil
 }
 
@@ -294,9 +292,7 @@ func TestFailed(t *testing.T) {
 	b.answer <- errors.New("broken")
 	select {
 	case j := <-b.failed:
-		if j.Session != "ses_0" {
-			t.Errorf("%+v", j)
-		}
+		assert.Equal(t, "ses_0", j.Session, "Session")
 	case <-time.After(5 * time.Minute):
 		t.Fatal("nobody was told")
 	}
@@ -343,9 +339,10 @@ func TestUnderWayUntilItIsSettled(t *testing.T) {
 		}
 	}
 	for range 2 {
-		if found, err := b.InterruptedSessions(); err != nil || len(found) != 1 || !found["ses_1"] {
-			t.Errorf("%v %v", found, err)
-		}
+		found, err := b.InterruptedSessions()
+		require.NoError(t, err)
+		require.Len(t, found, 1, "found")
+		assert.True(t, found["ses_1"], "found[ses_1]: %v", found)
 	}
 	if err := b.ClearMarker("ses_1"); err != nil {
 		t.Error(err)
@@ -389,9 +386,7 @@ func TestTenantsInTurn(t *testing.T) {
 			close(b.end(started[i-1]))
 		}
 	}
-	if served["few"] != 4 {
-		t.Errorf("%v", served)
-	}
+	assert.Equal(t, 4, served["few"], "served[few]")
 	for range 4 {
 		b.next(t)
 		b.answer <- nil

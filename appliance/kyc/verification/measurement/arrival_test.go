@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
@@ -35,9 +38,9 @@ func TestDocumentOnArrival(t *testing.T) {
 			side = measurement.DocumentBack
 		}
 		a, err := v.CheckDocument(t.Context(), measurement.Evidence{Document: c.front, DocumentBack: c.back, DocumentID: c.name}, side)
-		if err != nil || (a.Retake != "") != c.retake || a.OneSided != c.oneSided {
-			t.Errorf("%s: %+v, %v", c.name, a, err)
-		}
+		require.NoError(t, err, c.name)
+		assert.Equal(t, c.retake, a.Retake != "", "%s: Retake != : %+v", c.name, a)
+		assert.Equal(t, c.oneSided, a.OneSided, "%s: OneSided", c.name)
 	}
 }
 

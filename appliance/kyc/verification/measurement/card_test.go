@@ -4,6 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
@@ -21,17 +24,16 @@ func TestLicenceGoesToReviewWithItsFields(t *testing.T) {
 	}
 	r := verified(t, v, measurement.Evidence{Document: jpeg(t, scaled(s.Image, 1400)), Selfie: photo(t, "obama2"),
 		Expected: measurement.ExpectedIdentity{Name: s.Fields.GivenNames + " " + s.Fields.Surname, Birth: s.Fields.Birth.ISO}})
-	if r.Decision != ruleset.Review || !slices.Equal(reasons(r), []string{ruleset.MachineReadable}) || r.Reasons[0].Class != ruleset.NeedsReview {
-		t.Errorf("%s: %+v", r.Decision, r.Reasons)
-	}
+	assert.Equal(t, ruleset.Review, r.Decision, "Decision")
+	assert.Equal(t, []string{ruleset.MachineReadable}, reasons(r), "%s: reasons", r.Decision)
+	assert.Equal(t, ruleset.NeedsReview, r.Reasons[0].Class, "%s: Reasons[0].Class", r.Decision)
 	if f := r.Document.Fields["number"]; f.Value != s.Fields.Number || !slices.Equal(f.Sources, []document.Source{document.FromPrint}) || r.Document.Trusted {
 		t.Errorf("number: %+v", f)
 	}
 	for _, name := range []string{ruleset.ExpectedName, ruleset.ExpectedBirth, ruleset.MinimumAge, ruleset.Unexpired, ruleset.NotPhotocopy,
 		ruleset.NotScreen, ruleset.Match} {
-		if got := signal(t, r, name); got.Status != engine.Passed {
-			t.Errorf("%+v", got)
-		}
+		got := signal(t, r, name)
+		assert.Equal(t, engine.Passed, got.Status, "Status: %+v", got)
 	}
 	if !slices.Contains(r.Assurance.Waived, measurement.SpecimenCheck) || !slices.Contains(r.Holder.Names, "EMEKA ZOLTOWSKA") {
 		t.Errorf("waived: %v; screened: %q", r.Assurance.Waived, r.Holder.Names)
@@ -41,7 +43,7 @@ func TestLicenceGoesToReviewWithItsFields(t *testing.T) {
 func TestPassportWithoutItsMRZIsRetaken(t *testing.T) {
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	r := verified(t, v, measurement.Evidence{Document: jpeg(t, cut(passport(t).Picture, 0, 0, 1, 0.72)), Selfie: photo(t, "obama2")})
-	if len(r.Reasons) != 1 || r.Reasons[0].Code != "document.unread" || r.Reasons[0].Class != ruleset.Retake {
-		t.Errorf("%+v", r.Reasons)
-	}
+	require.Len(t, r.Reasons, 1, "Reasons")
+	assert.Equal(t, "document.unread", r.Reasons[0].Code, "Reasons[0].Code")
+	assert.Equal(t, ruleset.Retake, r.Reasons[0].Class, "Reasons[0].Class")
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
@@ -108,9 +110,8 @@ func TestChipsThatProveNothing(t *testing.T) {
 		if r.Decision == ruleset.Rejected || codes(r) != c.code || !strings.Contains(r.Assurance.String(), c.assurance) {
 			t.Errorf("%s: %s for %q, %s, %+v", c.name, r.Decision, codes(r), r.Assurance, r.Chip)
 		}
-		if failed := signal(t, r, ruleset.Chip).Status == engine.Failed; failed != strings.HasPrefix(c.code, "chip.") {
-			t.Errorf("%s: %+v", c.name, signal(t, r, ruleset.Chip))
-		}
+		failed := signal(t, r, ruleset.Chip).Status == engine.Failed
+		assert.Equal(t, strings.HasPrefix(c.code, "chip."), failed, "%s: failed", c.name)
 		if used := slices.Contains(r.Holder.Names, "ИВАН ИЛЬИЧ ИВАНОВ"); used != (r.Chip.Status == chip.Authentic) {
 			t.Errorf("%s: screened %q", c.name, r.Holder.Names)
 		}

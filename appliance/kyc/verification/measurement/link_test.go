@@ -4,6 +4,8 @@ import (
 	"math"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/document/mrz"
@@ -63,9 +65,7 @@ func TestDocumentInAnyPosition(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			in.Selfie = photo(t, "obama2")
-			if r := verified(t, v, in); r.Decision != ruleset.Accepted {
-				t.Errorf("%s: %+v; %+v", r.Decision, r.Reasons, signal(t, r, ruleset.Single))
-			}
+			assert.Equal(t, ruleset.Accepted, verified(t, v, in).Decision, "Decision")
 		})
 	}
 }

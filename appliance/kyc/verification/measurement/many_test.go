@@ -3,11 +3,12 @@ package measurement_test
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"strconv"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
@@ -99,9 +100,7 @@ func TestCancelled(t *testing.T) {
 	want := essence(t, verified(t, v, in))
 	enginetest.Stops(t, func(ctx context.Context) error {
 		r, err := v.Verify(ctx, in)
-		if (r == nil) == (err == nil) {
-			t.Errorf("%v, %v", r, err)
-		}
+		assert.NotEqual(t, err == nil, r == nil, "Verify == nil: %v, %v", r, err)
 		return err
 	})
 	if got := essence(t, verified(t, v, in)); got != want {
@@ -131,9 +130,10 @@ func TestCancelledBehindBusyWorkers(t *testing.T) {
 		wg.Go(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), 30*time.Millisecond)
 			defer cancel()
-			if r, err := v.Verify(ctx, in); r != nil || !errors.Is(err, context.DeadlineExceeded) { // else it waits for ever
-				t.Errorf("%v, %v", r, err)
-			}
+			// else it waits for ever
+			r, err := v.Verify(ctx, in)
+			assert.Nil(t, r, "Verify")
+			assert.ErrorIs(t, err, context.DeadlineExceeded)
 		})
 	}
 	wg.Wait()

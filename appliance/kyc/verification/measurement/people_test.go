@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
@@ -51,9 +53,9 @@ func TestTwoDocuments(t *testing.T) {
 		for _, who := range []string{"obama2", "biden"} {
 			t.Run(name+", "+who, func(t *testing.T) {
 				r := verified(t, v, measurement.Evidence{Document: jpeg(t, scan), Selfie: photo(t, who)})
-				if r.Decision == ruleset.Accepted || signal(t, r, ruleset.Single).Status != engine.Failed || !slices.Contains(reasons(r), ruleset.Single) {
-					t.Errorf("%s: %+v", r.Decision, r.Reasons)
-				}
+				assert.NotEqual(t, ruleset.Accepted, r.Decision, "Decision")
+				assert.Equal(t, engine.Failed, signal(t, r, ruleset.Single).Status, "%s: signal.Status: %+v", r.Decision, r.Reasons)
+				assert.Contains(t, reasons(r), ruleset.Single, "%s", r.Decision)
 			})
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 )
@@ -45,8 +47,8 @@ func TestHolderQueryWithUnconfirmedAccents(t *testing.T) {
 		if got := HolderQuery(d).Names; !slices.Equal(got, c.want) {
 			t.Errorf("%q, want %q", got, c.want)
 		}
-		if p := printedFields(d); p[0].AccentsUnconfirmed || p[1] != (PrintedField{"given_names", Confirmed, c.inMRZ, c.read, true}) {
-			t.Errorf("%+v", p)
-		}
+		p := printedFields(d)
+		assert.False(t, p[0].AccentsUnconfirmed, "printedFields[0].AccentsUnconfirmed")
+		assert.Equal(t, PrintedField{"given_names", Confirmed, c.inMRZ, c.read, true}, p[1], "printedFields[1]")
 	}
 }

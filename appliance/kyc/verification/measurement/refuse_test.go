@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
@@ -56,8 +59,10 @@ func TestNotAccepted(t *testing.T) {
 				t.Fatalf("%s because of %v, want %s because of %v", r.Decision, got, c.want, c.reasons)
 			}
 			for _, name := range c.also {
-				if s := signal(t, r, name); s.Status == engine.Passed || s.Status == engine.Unavailable && s.Value != nil {
-					t.Errorf("%+v", s)
+				s := signal(t, r, name)
+				assert.NotEqual(t, engine.Passed, s.Status, "Status: %+v", s)
+				if s.Status == engine.Unavailable {
+					assert.Nil(t, s.Value, "Value")
 				}
 			}
 			for _, stage := range []string{"document", "portrait", "face"} {
@@ -116,9 +121,11 @@ func TestUnreadable(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			r, err := v.Verify(context.Background(), c.in)
 			var refused *measurement.InputError
-			if r != nil || !errors.As(err, &refused) || refused.Input != c.input || refused.Index != c.index || !errors.Is(err, c.want) {
-				t.Errorf("%v, %#v", r, err)
-			}
+			assert.Nil(t, r, "Verify")
+			require.ErrorAs(t, err, &refused)
+			assert.Equal(t, c.input, refused.Input, "refused.Input")
+			assert.Equal(t, c.index, refused.Index, "refused.Index")
+			assert.ErrorIs(t, err, c.want)
 		})
 	}
 }

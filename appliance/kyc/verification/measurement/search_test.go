@@ -2,11 +2,12 @@ package measurement_test
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
@@ -100,12 +101,15 @@ func TestDecideWithSearchResult(t *testing.T) {
 				codes = append(codes, reason.Code)
 			}
 			unique, listed := signal(t, r, ruleset.Unique), signal(t, r, ruleset.NotListed)
-			if unique.Status != c.unique || listed.Status != c.listed || r.Decision != c.outcome || !slices.Equal(codes, c.reasons) ||
-				r.Likeness != c.search || r.Rules != rules(t).Version() {
-				t.Errorf("%s %v, %s, %s", r.Decision, codes, unique.Status, listed.Status)
-			}
-			if c.unique != missing && (*unique.Value != c.persons || !strings.Contains(unique.Note, "compared with 12 faces")) {
-				t.Errorf("%+v", unique)
+			assert.Equal(t, c.unique, unique.Status, "unique.Status")
+			assert.Equal(t, c.listed, listed.Status, "listed.Status")
+			assert.Equal(t, c.outcome, r.Decision, "Decision")
+			assert.Equal(t, c.reasons, codes, "codes")
+			assert.Same(t, c.search, r.Likeness, "Likeness")
+			assert.Equal(t, rules(t).Version(), r.Rules, "Rules")
+			if c.unique != missing {
+				assert.Equal(t, c.persons, *unique.Value, "unique.Value")
+				assert.Contains(t, unique.Note, "compared with 12 faces")
 			}
 			if c.unique == failed && (unique.FMR == nil || *unique.FMR != one.FMR) {
 				t.Errorf("the FMR is not the most similar one's: %+v", unique)
@@ -122,9 +126,8 @@ func TestDecideWithSearchResult(t *testing.T) {
 	l := nobody()
 	l.Subjects.Beyond = true
 	r, err := m.Decide(t.Context(), l)
-	if err != nil || !strings.Contains(signal(t, r, ruleset.Unique).Note, "above what the calibration measured") {
-		t.Errorf("%+v, %v", signal(t, r, ruleset.Unique), err)
-	}
+	require.NoError(t, err)
+	assert.Contains(t, signal(t, r, ruleset.Unique).Note, "above what the calibration measured")
 }
 
 // Without a face there is no search, and without a gallery there is no search result.
@@ -138,9 +141,9 @@ func TestNothingToAskFor(t *testing.T) {
 		t.Fatalf("asked %v: %+v, %v", asked, m, err)
 	}
 	r, err := m.Decide(t.Context(), nil)
-	if err != nil || signal(t, r, ruleset.Unique).Status != engine.Unavailable || r.Decision != ruleset.Review {
-		t.Errorf("%+v, %v", r, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, engine.Unavailable, signal(t, r, ruleset.Unique).Status, "signal.Status: %+v", r)
+	assert.Equal(t, ruleset.Review, r.Decision, "Decision")
 	in.Selfie = photo(t, "obama2")
 	if r = verified(t, v, in); slices.ContainsFunc(r.Signals, func(s engine.Signal) bool {
 		return s.Name == ruleset.Unique || s.Name == ruleset.NotListed
@@ -157,9 +160,9 @@ func TestStoppedRunsFreeTheirPlaces(t *testing.T) {
 	for range e.Workers() + 3 {
 		run := started(t, v, in)
 		run.Stop()
-		if m, err := run.Wait(); !errors.Is(err, context.Canceled) || m != nil {
-			t.Errorf("%+v, %v", m, err)
-		}
+		m, err := run.Wait()
+		assert.ErrorIs(t, err, context.Canceled)
+		assert.Nil(t, m, "Wait")
 	}
 }
 

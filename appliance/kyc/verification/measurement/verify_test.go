@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
@@ -151,14 +154,14 @@ func TestSamePersonIsAccepted(t *testing.T) {
 	e := enginetest.Cached(t)
 	r := verified(t, measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver(),
 		measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2")})
-	if r.Decision != ruleset.Accepted || len(r.Reasons) != 0 || r.Reasons == nil {
-		t.Fatalf("%s: %+v", r.Decision, r.Reasons)
-	}
+	require.Equal(t, ruleset.Accepted, r.Decision, "Decision")
+	require.Empty(t, r.Reasons, "%s: Reasons", r.Decision)
+	require.NotNil(t, r.Reasons, "%s: Reasons", r.Decision)
 	for _, name := range []string{ruleset.MRZ, ruleset.MRZValid, ruleset.MRZTrusted, ruleset.Dates, ruleset.Unexpired, ruleset.Portrait, ruleset.SelfieFace,
 		ruleset.SingleFace, ruleset.EyeDistance, ruleset.NoAttack, ruleset.Liveness, ruleset.PossibleFace, ruleset.Match} {
-		if s := signal(t, r, name); s.Status != engine.Passed || s.Value == nil {
-			t.Errorf("%+v", s)
-		}
+		s := signal(t, r, name)
+		assert.Equal(t, engine.Passed, s.Status, "Status: %+v", s)
+		assert.NotNil(t, s.Value, "Value")
 	}
 	if slices.ContainsFunc(r.Signals, func(s engine.Signal) bool { return s.Name == ruleset.SamePerson }) {
 		t.Error("frames were judged where none were given")
@@ -281,9 +284,7 @@ func TestBackCarriesTheMRZ(t *testing.T) {
 	if r.Document.MRZ == nil || !slices.Equal(r.Document.MRZ.Lines, back.lines) || r.Document.MRZ.Format != mrz.TD1 {
 		t.Errorf("the MRZ is %+v, want %v", r.Document.MRZ, back.lines)
 	}
-	if r.Decision != ruleset.Accepted {
-		t.Errorf("%s: %+v", r.Decision, r.Reasons)
-	}
+	assert.Equal(t, ruleset.Accepted, r.Decision, "Decision")
 	in = measurement.Evidence{Document: front.jpeg, DocumentBack: jpeg(t, picture.New(300, 200)), Selfie: photo(t, "obama2")}
 	if r = verified(t, v, in); r.Document.MRZ == nil || !slices.Equal(r.Document.MRZ.Lines, front.lines) {
 		t.Errorf("an empty back hides the front's MRZ: %+v", r.Document.MRZ)

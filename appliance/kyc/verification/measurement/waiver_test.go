@@ -3,6 +3,8 @@ package measurement
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 )
@@ -16,9 +18,9 @@ func TestOnlyTheSpecimenCheckIsWaived(t *testing.T) {
 		t.Fatal("nothing was waived")
 	}
 	for _, s := range signals {
-		if want := s.Name == ruleset.NotSpecimen || s.Name == ruleset.NotSampleName; (s.Status == engine.Passed) != want || (s.Note != "") != want {
-			t.Errorf("%+v", s)
-		}
+		want := s.Name == ruleset.NotSpecimen || s.Name == ruleset.NotSampleName
+		assert.Equal(t, want, s.Status == engine.Passed, "Status == engine.Passed: %+v", s)
+		assert.Equal(t, want, s.Note != "", "Note != : %+v", s)
 	}
 	if waiveSpecimen([]engine.Signal{{Name: ruleset.NotSpecimen, Status: engine.Passed}}) {
 		t.Error("a check that passed counts as waived")

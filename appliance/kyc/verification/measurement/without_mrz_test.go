@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"
@@ -96,9 +99,10 @@ func TestReasonsWithoutMRZ(t *testing.T) {
 
 func TestHolderWithoutMRZ(t *testing.T) {
 	d := printedCard(document.DrivingLicence)
-	if q := HolderQuery(d); !slices.Equal(q.Names, []string{"ANNA MÜLLER"}) || len(q.Births) != 1 || !slices.Equal(q.Documents, []string{"B072RRE2I55"}) {
-		t.Errorf("%+v", q)
-	}
+	q := HolderQuery(d)
+	assert.Equal(t, []string{"ANNA MÜLLER"}, q.Names, "Names")
+	require.Len(t, q.Births, 1, "Births")
+	assert.Equal(t, []string{"B072RRE2I55"}, q.Documents, "Documents")
 	if q := HolderQuery(printedCard(document.IdentityCard, "number", "XXXXXXXX1234")); q.Documents != nil {
 		t.Errorf("a masked number is screened: %+v", q)
 	}
@@ -123,9 +127,9 @@ func TestEverySourceIsScreened(t *testing.T) {
 		Values: map[string]string{"surname": "WHITFIELD", "given_names": "NOLAN", "birth": "1975-03-09", "nationality": "USA"}})
 	d.AlsoPrinted = []document.Holder{{Surname: "SUKARNO"}}
 	stored, err := json.Marshal(d)
-	if d = nil; err != nil || json.Unmarshal(stored, &d) != nil {
-		t.Fatalf("%s: %v", stored, err)
-	}
+	d = nil
+	require.NoError(t, err, "%s", stored)
+	require.NoError(t, json.Unmarshal(stored, &d), "%s", stored)
 	var got []string
 	for _, q := range slices.Insert(OtherHolderQueries(d), 0, HolderQuery(d)) {
 		got = append(got, fmt.Sprint(q.Names, q.Births, q.Nationalities))
@@ -148,8 +152,7 @@ func TestDoubtfulNameIsNotScreened(t *testing.T) {
 		{layout.Found, "SUKARNO", "", 1},
 	} {
 		d := printedCard(document.DrivingLicence, "surname", c.surname, "given_names", c.given)
-		if d.Outcome = c.outcome; len(HolderQuery(d).Names) != c.names {
-			t.Errorf("%+v: %q", c, HolderQuery(d).Names)
-		}
+		d.Outcome = c.outcome
+		assert.Len(t, HolderQuery(d).Names, c.names, "%+v: HolderQuery.Names", c)
 	}
 }

@@ -1,11 +1,12 @@
 package statistics_test
 
 import (
-	"errors"
 	"math"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -26,9 +27,9 @@ func TestEstimate(t *testing.T) {
 			t.Errorf("%+v, want an amount of %v", p, want)
 		}
 	}
-	if !near(e.Total, 100) || !near(e.PerVerification, 0.1) || *e.Comparison != 1.2 {
-		t.Errorf("%+v", e)
-	}
+	assert.True(t, near(e.Total, 100), "near: %+v", e)
+	assert.True(t, near(e.PerVerification, 0.1), "near: %+v", e)
+	assert.Equal(t, 1.2, *e.Comparison, "Comparison")
 	tariff.PricePerCheck = 0
 	if e := tariff.Estimate(statistics.Usage{}); e.PerVerification != 0 || e.Parts[0].Share != 0 || e.Comparison != nil {
 		t.Errorf("without usage: %+v", e)
@@ -37,15 +38,15 @@ func TestEstimate(t *testing.T) {
 
 func TestParsePrice(t *testing.T) {
 	for text, want := range map[string]float64{"45": 45, " 0,45 ": 0.45, ",5": 0.5, "0,023": 0.023, "1.125": 1.125, "1250,500": 1250.5, "12,50": 12.5} {
-		if got, err := statistics.ParsePrice(text); err != nil || got != want {
-			t.Errorf("%q: %v, %v", text, got, err)
-		}
+		got, err := statistics.ParsePrice(text)
+		assert.Nil(t, err, "%q: ParsePrice", text)
+		assert.Equal(t, want, got, "%q: ParsePrice", text)
 	}
 	for text, want := range map[string]string{"1,200": "write 1200 or 1.2", "150.000": "write 150000 or 150", "1.200,50": "thousands separators",
 		"€4": "currency sign", "": "a number", "-1": "a number", "NaN": "a number", "1e3": "a number"} {
-		if _, err := statistics.ParsePrice(text); err == nil || !strings.Contains(err.Detail, want) {
-			t.Errorf("%q: %v", text, err)
-		}
+		_, err := statistics.ParsePrice(text)
+		require.NotNil(t, err, "%q: ParsePrice", text)
+		assert.Contains(t, err.Detail, want, "%q", text)
 	}
 }
 
@@ -81,13 +82,13 @@ func TestSetTariff(t *testing.T) {
 		bad := example()
 		spoil(&bad)
 		var p *problem.Problem
-		if _, err := s.SetTariff(t.Context(), admin, bad); !errors.As(err, &p) || p.Field != field {
-			t.Errorf("%s: %v", field, err)
-		}
+		_, err := s.SetTariff(t.Context(), admin, bad)
+		require.ErrorAs(t, err, &p, field)
+		assert.Equal(t, field, p.Field, "Field")
 	}
-	if got, err := s.Tariff(t.Context(), admin); err != nil || *got != example() {
-		t.Errorf("%+v, %v", got, err)
-	}
-	_, err := statistics.NewCosts(kyctest.NewAt(t, 4).Store).SetTariff(t.Context(), admin, example())
+	got, err := s.Tariff(t.Context(), admin)
+	require.NoError(t, err)
+	assert.Equal(t, example(), *got, "Tariff")
+	_, err = statistics.NewCosts(kyctest.NewAt(t, 4).Store).SetTariff(t.Context(), admin, example())
 	kyctest.WantProblem(t, err, problem.ClusterState)
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/ops/auditlog/auditor"
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/trust"
@@ -35,13 +37,12 @@ func TestAfterARecovery(t *testing.T) {
 		}
 		return out
 	}
-	if out := verify("seen.ekab", "policy", 0); !out.Good {
-		t.Fatal(out.Finding)
-	}
+	out := verify("seen.ekab", "policy", 0)
+	require.True(t, out.Good, "verify.Good: %v", out.Finding)
 	if out := verify("next.ekab", "policy", 0); out.Code != bundle.CodeUnknownKey || !strings.Contains(out.Next, "a later epoch") {
 		t.Errorf("with the earlier policy: code %d, %s", out.Code, out.Next)
 	}
-	out := verify("next.ekab", "policy-after", 0)
+	out = verify("next.ekab", "policy-after", 0)
 	if out.Code != bundle.CodeLoss {
 		t.Fatalf("code %d: %q", out.Code, out.Notes)
 	}

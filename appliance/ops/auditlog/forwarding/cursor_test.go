@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/store/testwait"
 )
@@ -23,9 +26,9 @@ func golden(t testing.TB) []byte {
 // A cursor's name and format are stable, because later releases read them.
 func TestCursorFormat(t *testing.T) {
 	t.Parallel()
-	if b, err := forwarding.ReencodeCursor(golden(t), goldenSink); err != nil || string(b) != string(golden(t)) {
-		t.Errorf("%s, %v", b, err)
-	}
+	b, err := forwarding.ReencodeCursor(golden(t), goldenSink)
+	require.NoError(t, err, "%s", b)
+	assert.Equal(t, string(golden(t)), string(b), "ReencodeCursor")
 	l := newLogs()
 	path := filepath.Join(t.TempDir(), "e")
 	h := newHarness(t, l, "file://"+path)

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testwait"
 )
 
@@ -52,9 +55,9 @@ func TestFileHasEveryEvent(t *testing.T) {
 	}
 	same(t, system, of(lines(t, path), system), h.logs.want(system))
 	same(t, tenant, of(lines(t, path), tenant), h.logs.want(tenant))
-	if info, err := os.Stat(path); err != nil || info.Mode().Perm()&0o007 != 0 {
-		t.Errorf("%v %v", info.Mode(), err)
-	}
+	info, err := os.Stat(path)
+	require.NoError(t, err)
+	assert.Zero(t, info.Mode().Perm()&0o007, "Perm & 0o007")
 }
 
 func TestFileIsRotated(t *testing.T) {
@@ -185,15 +188,14 @@ func TestDamagedLeaf(t *testing.T) {
 	h.begin()
 	h.sent(3)
 	got := lines(t, path)
-	if len(got) != 3 {
-		t.Fatalf("%q", got)
-	}
+	require.Len(t, got, 3, "lines")
 	var e struct {
 		Log     string
 		Seq     int64
 		Damaged []byte
 	}
-	if err := json.Unmarshal([]byte(got[1]), &e); err != nil || string(e.Damaged) != damaged || e.Seq != 1 || e.Log != cluster+"/ten_a/e1" {
-		t.Errorf("%s: %v", got[1], err)
-	}
+	require.NoError(t, json.Unmarshal([]byte(got[1]), &e), got[1])
+	assert.Equal(t, damaged, string(e.Damaged), "%s: Damaged", got[1])
+	assert.EqualValues(t, 1, e.Seq, "%s: Seq", got[1])
+	assert.Equal(t, cluster+"/ten_a/e1", e.Log, "%s: Log", got[1])
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/store/audit"
 )
@@ -87,9 +89,9 @@ func FuzzFrame(f *testing.F) {
 	f.Add(strings.Repeat("h", 300), strings.Repeat("n", 300), strings.Repeat("]", 300), []byte("\ufeff{\xff\n}"))
 	f.Fuzz(func(t *testing.T, host, node, version string, leaf []byte) {
 		m := parseFrame(t, forwarding.Frame(host, node, version, "c/t/e1", 5, leaf, 1))
-		if m.facility != 13 || m.app != "gatehouse" || m.data["meta"]["sequenceId"] != "1" {
-			t.Fatalf("%+v", m)
-		}
+		require.Equal(t, 13, m.facility, "facility")
+		require.Equal(t, "gatehouse", m.app, "app")
+		require.Equal(t, "1", m.data["meta"]["sequenceId"], "data[meta][sequenceId]")
 		if m.msg == string(leaf) {
 			if !json.Valid(leaf) || !utf8.Valid(leaf) || bytes.ContainsAny(leaf, "\n\r\x00") || leaf[0] != '{' {
 				t.Fatalf("%q was sent as it is", leaf)

@@ -215,7 +215,7 @@ func (r *receiver) events(log string) []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.bad != nil {
-		r.t.Fatal(r.bad)
+		r.t.Fatalf("the receiver got a bad message: %v", r.bad)
 	}
 	return append([]string(nil), r.got[log]...)
 }

@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/store/audit"
 	"gatehouse/store/testwait"
@@ -41,9 +44,11 @@ func TestSyslogCarriesEveryEvent(t *testing.T) {
 	defer r.mu.Unlock()
 	seen := 0
 	for i, m := range r.all {
-		if m.facility != 13 || m.host != "node1.example" || m.app != "gatehouse" || m.process != "nod_1" || m.id != "session.create" {
-			t.Fatalf("%+v", m)
-		}
+		require.Equal(t, 13, m.facility, "facility")
+		require.Equal(t, "node1.example", m.host, "host")
+		require.Equal(t, "gatehouse", m.app, "app")
+		require.Equal(t, "nod_1", m.process, "process")
+		require.Equal(t, "session.create", m.id, "id")
 		if m.data["origin"]["software"] != "gatehouse" || m.data["origin"]["swVersion"] != "1.2.3" ||
 			m.data["meta"]["sequenceId"] != strconv.Itoa(i+1) || len(m.data) != 2 {
 			t.Fatalf("message %d: %v", i+1, m.data)
@@ -157,9 +162,8 @@ func TestResend(t *testing.T) {
 		}
 	}
 	for _, of := range []forwarding.Range{{Log: "ten_none"}, {Sink: "other"}} {
-		if _, err := f.Resend(t.Context(), of); !errors.Is(err, forwarding.ErrRange) {
-			t.Errorf("%+v: %v", of, err)
-		}
+		_, err := f.Resend(t.Context(), of)
+		assert.ErrorIs(t, err, forwarding.ErrRange, "%+v", of)
 	}
 }
 

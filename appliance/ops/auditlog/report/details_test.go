@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/ops/auditlog/report"
 	"gatehouse/store/audit"
 )
@@ -26,9 +29,8 @@ func TestEveryReleaseOfPersonalDataIsCounted(t *testing.T) {
 		audit.Leaf{Action: audit.ConnectorQuery}, audit.Leaf{Action: audit.AccessAudit},
 	))))
 	has(t, d, "accesses", "client cli_1", "a bundle with personal data was exported for an auditor", "audit", "1", "2025-11-25 13:00:00", "2025-11-25 13:00:00")
-	if len(d.tables["accesses"]) != 5 || len(d.tables["releases"]) != 4 {
-		t.Errorf("%q, %q", d.tables["accesses"], d.tables["releases"])
-	}
+	require.Len(t, d.tables["accesses"], 5, "tables[accesses]")
+	assert.Len(t, d.tables["releases"], 4, "tables[releases]")
 }
 
 func TestDetailsAreWhole(t *testing.T) {

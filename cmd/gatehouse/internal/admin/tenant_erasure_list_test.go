@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 
 	"gatehouse/appliance/api"
@@ -26,9 +28,8 @@ func TestErasureListAsPeopleSaveIt(t *testing.T) {
 	text := formatErasureList(sampleErasures())
 	asJSON, err1 := json.Marshal(sampleErasures())
 	wide, err2 := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(strings.ReplaceAll(text, "\n", "\r\n"))
-	if err1 != nil || err2 != nil {
-		t.Fatal(err1, err2)
-	}
+	require.NoError(t, err1)
+	require.NoError(t, err2)
 	for name, c := range map[string]struct{ file, tenant string }{
 		"as written":  {text, listedTenant},
 		"JSON":        {"\ufeff" + string(asJSON), listedTenant},
@@ -39,9 +40,9 @@ func TestErasureListAsPeopleSaveIt(t *testing.T) {
 		"from a mail": {"  " + strings.ToUpper(firstListed) + "\u00a0\n\n" + secondListed + ",\n", ""},
 	} {
 		got, err := parseErasureList([]byte(c.file))
-		if err != nil || got.tenant != c.tenant || !slices.Equal(got.subjects, sampleErasures().Subjects) {
-			t.Errorf("%s: %+v, %v", name, got, err)
-		}
+		require.NoError(t, err, name)
+		assert.Equal(t, c.tenant, got.tenant, "%s: tenant", name)
+		assert.Equal(t, sampleErasures().Subjects, got.subjects, "%s: subjects", name)
 	}
 	if got, err := parseErasureList([]byte(formatErasureList(&api.TenantErasures{Tenant: listedTenant}))); err != nil || len(got.subjects) > 0 {
 		t.Errorf("a list without erasures: %+v, %v", got, err)

@@ -4,9 +4,9 @@ import (
 	"crypto/rand"
 	"errors"
 	"flag"
-	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -28,8 +28,8 @@ func TestSignedByMustBeAKey(t *testing.T) {
 	}
 	for value, want := range map[string]string{"": "is empty", " \n": "is empty", "source.key": "not a key", secret: "not a key"} {
 		err := check("--signed-by", value)
-		if !errors.Is(err, cli.ErrUsage) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), secret) {
-			t.Errorf("%q: %v", value, err)
-		}
+		assert.ErrorIs(t, err, cli.ErrUsage, "%q", value)
+		assert.ErrorContains(t, err, want, "%q", value)
+		assert.NotContains(t, err.Error(), secret, "%q", value)
 	}
 }

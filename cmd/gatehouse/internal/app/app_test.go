@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cmd/gatehouse/internal/app"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
@@ -98,9 +100,8 @@ func TestCompletion(t *testing.T) {
 
 func TestEveryCommandHasAManPage(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "man1")
-	if code, _, stderr := run(t, "man", dir); code != 0 {
-		t.Fatal(stderr)
-	}
+	code, _, stderr := run(t, "man", dir)
+	require.Zero(t, code, "code: %v", stderr)
 	_, all, _ := run(t, "help", "--all")
 	commands := regexp.MustCompile(`(?m)^  ([a-z][a-z -]*)  `).FindAllStringSubmatch(all, -1)
 	if len(commands) < 150 {

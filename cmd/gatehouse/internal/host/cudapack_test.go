@@ -12,6 +12,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/installer"
 	"gatehouse/installer/bundle"
@@ -77,9 +80,8 @@ func TestUpgradeCarriesTheCUDAPack(t *testing.T) {
 		t.Error("an unchanged pack is stored twice")
 	}
 	err := provide("2.0.0", "")
-	if refused(err, "--runtime FILE"); !errors.Is(err, upgrade.ErrUnfit) {
-		t.Error(err)
-	}
+	refused(err, "--runtime FILE")
+	assert.ErrorIs(t, err, upgrade.ErrUnfit)
 	refused(provide("2.0.0", oldPack), "not the CUDA pack of this release")
 	refused(provide("2.0.0", l.Binary("2.0.0")), "not a CUDA pack")
 	refused(provide("2.0.0", l.Root), "not a CUDA pack")
@@ -108,31 +110,32 @@ func TestInstallChangesOnlyTheDevices(t *testing.T) {
 	}
 	withGPU := installer.GPUSetup{Access: true, NeedsPack: true, Pack: pack}
 	fresh, err := configure("--device", "cuda:0", "--runtime", pack)
-	if must(t, err); fresh.GPU != withGPU || !gpuLines(fresh.Config) {
-		t.Errorf("%+v", fresh)
-	}
+	must(t, err)
+	assert.Equal(t, withGPU, fresh.GPU, "fresh.GPU")
+	assert.True(t, gpuLines(fresh.Config), "gpuLines: %+v", fresh)
 	i, err := configure()
 	must(t, err)
 	writeFile(t, root+installer.ConfigFile, i.Config)
-	if i, err = configure("--device", "cpu"); err != nil || i.NewConfig != "" {
-		t.Errorf("%v, %s", err, i.NewConfig)
-	}
+	i, err = configure("--device", "cpu")
+	require.NoError(t, err)
+	assert.Empty(t, i.NewConfig, "NewConfig")
 	if _, err := configure("--device", "cuda:0"); err == nil || !strings.Contains(err.Error(), "--runtime") {
 		t.Errorf("without a pack: %v", err)
 	}
 	i, err = configure("--device", "cuda:0", "--runtime", pack)
-	if must(t, err); i.GPU != withGPU || i.NewConfig != fresh.Config {
-		t.Errorf("%+v", i)
-	}
+	must(t, err)
+	assert.Equal(t, withGPU, i.GPU, "GPU")
+	assert.Equal(t, fresh.Config, i.NewConfig, "NewConfig")
 	writeFile(t, root+installer.ConfigFile, i.NewConfig)
-	if i, err = configure(); err != nil || i.NewConfig != "" || i.GPU != (installer.GPUSetup{Access: true, NeedsPack: true}) {
-		t.Errorf("%+v, %v", i, err)
-	}
+	i, err = configure()
+	require.NoError(t, err)
+	assert.Empty(t, i.NewConfig, "NewConfig")
+	assert.Equal(t, installer.GPUSetup{Access: true, NeedsPack: true}, i.GPU, "GPU")
 	i, err = configure("--device", "cpu")
-	if must(t, err); i.GPU != (installer.GPUSetup{RemovePacks: true}) || !strings.Contains(i.NewConfig, "\ndevice: cpu\n") ||
-		strings.Contains(i.NewConfig, "\nruntime:") {
-		t.Errorf("%+v", i)
-	}
+	must(t, err)
+	assert.Equal(t, installer.GPUSetup{RemovePacks: true}, i.GPU, "GPU")
+	assert.Contains(t, i.NewConfig, "\ndevice: cpu\n")
+	assert.NotContains(t, i.NewConfig, "\nruntime:")
 }
 
 func TestReplaceSetting(t *testing.T) {

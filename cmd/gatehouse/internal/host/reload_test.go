@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestReloadReadsOnlyChanges(t *testing.T) {
@@ -38,9 +40,7 @@ func TestReloadReadsOnlyChanges(t *testing.T) {
 		if err != nil {
 			got = "error"
 		}
-		if got != test.want {
-			t.Errorf("%q: %s, %v", test.text, got, err)
-		}
+		assert.Equal(t, test.want, got, "%q: result: %v", test.text, err)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/api"
 )
 
@@ -22,9 +24,7 @@ func TestRevokedApprovalIsExplained(t *testing.T) {
 func TestOperatorIsToldNoDecider(t *testing.T) {
 	for score, want := range map[*float64]bool{nil: false, new(90.0): true} {
 		got := describeSession(&api.Session{Decision: &api.Decision{Score: score}, Review: &api.Review{DecidedBy: "usr_1"}})
-		if strings.Contains(got, "usr_1") != want {
-			t.Error(got)
-		}
+		assert.Equal(t, want, strings.Contains(got, "usr_1"), "whether describeSession contains usr_1: %v", got)
 	}
 }
 
@@ -41,9 +41,8 @@ func TestScreeningShowsGroups(t *testing.T) {
 	one, other := "g1", "g2"
 	got := describeScreening(&api.Screening{Lists: []api.ScreeningSource{{List: "un"}},
 		Hits: []api.ScreeningHit{{List: "un", Entry: "1", Group: &one}, {List: "un", Entry: "2", Group: &other}, {List: "eu", Entry: "3", Group: &one}}})
-	if !strings.Contains(got, "g1 (the same party as eu 3)\n") || strings.Contains(got, "g2") {
-		t.Error(got)
-	}
+	assert.Contains(t, got, "g1 (the same party as eu 3)\n")
+	assert.NotContains(t, got, "g2")
 }
 
 func TestCaseSaysWhoDecidesAndWhy(t *testing.T) {

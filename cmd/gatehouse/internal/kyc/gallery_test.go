@@ -1,8 +1,9 @@
 package kyc
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/api"
 )
@@ -11,12 +12,10 @@ func TestFacesOfTheOtherPackAreNotCalledUnsearchable(t *testing.T) {
 	model, templates, only := "old", 9, 4
 	report := describeGalleryReport(&api.GalleryReport{Ok: true, Templates: 10, OtherModels: only, ComparedByOtherModel: &only,
 		MigrationModel: &model, MigrationTemplates: &templates})
-	if !strings.Contains(report, "6 in the active pack's, 9 in the other's") || !strings.Contains(report, "4 faces only") ||
-		strings.Contains(report, "no gallery") {
-		t.Error(report)
-	}
+	assert.Contains(t, report, "6 in the active pack's, 9 in the other's")
+	assert.Contains(t, report, "4 faces only")
+	assert.NotContains(t, report, "no gallery")
 	stats := describeGallery(&api.Gallery{Blocklist: api.GalleryList{OtherModels: 5, ComparedByOtherModel: &only}})
-	if !strings.Contains(stats, "4 faces more: searched") || !strings.Contains(stats, "1 face of other models") {
-		t.Error(stats)
-	}
+	assert.Contains(t, stats, "4 faces more: searched")
+	assert.Contains(t, stats, "1 face of other models")
 }

@@ -17,6 +17,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/onnxwriter"
 	"gatehouse/engine/pack"
@@ -103,9 +105,9 @@ func TestFromAHubToACalibratedPack(t *testing.T) {
 		People int
 		Out    writtenPack
 	}
-	if err = errors.Join(err, json.Unmarshal(out, &result)); err != nil || result.People != 340 {
-		t.Fatalf("%v: %s", err, out)
-	}
+	err = errors.Join(err, json.Unmarshal(out, &result))
+	require.NoError(t, err, "%s", out)
+	require.Equal(t, 340, result.People, "result.People")
 	if p, err := pack.OpenPath("new.pack"); err != nil || p.Calibration.Match.EmbeddingID != result.Out.EmbeddingID {
 		t.Errorf("the calibrated pack: %v", err)
 	}

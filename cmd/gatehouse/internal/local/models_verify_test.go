@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/api"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
@@ -58,12 +60,13 @@ func TestModelsVerifyReportsAWrongGPU(t *testing.T) {
 	if err := json.Unmarshal(verify(cli.CommonFlags{JSON: true}), &r); err != nil {
 		t.Fatal(err)
 	}
-	if r.OK || len(r.Placements) != 2*len(r.Models) || !slices.ContainsFunc(r.Placements, func(p api.ModelPlacement) bool { return p.Wrong }) {
-		t.Errorf("%+v", r)
-	}
+	assert.False(t, r.OK, "OK")
+	assert.Len(t, r.Placements, 2*len(r.Models), "Placements")
+	assert.True(t, slices.ContainsFunc(r.Placements, func(p api.ModelPlacement) bool { return p.Wrong }), "want a match in Placements: %+v", r)
 	for _, p := range r.Placements {
-		if p.Placed != (p.Device == onnx.CPU) || p.Placed && p.Measured == nil {
-			t.Errorf("%+v", p)
+		assert.Equal(t, p.Device == onnx.CPU, p.Placed, "Placed")
+		if p.Placed {
+			assert.NotNil(t, p.Measured, "Measured: %+v", p)
 		}
 	}
 }

@@ -9,11 +9,13 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/manual"
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -68,18 +70,19 @@ func TestCommand(t *testing.T) {
 
 		"https://idv-1:8443/manual/runbook.html#no-majority": `^## No majority\n`,
 	} {
-		if out, err := call(t, built, strings.Fields(args)...); err != nil || !regexp.MustCompile(want).MatchString(out) {
-			t.Errorf("%q: %v\n%.600s", args, err, out)
-		}
+		out, err := call(t, built, strings.Fields(args)...)
+		require.NoError(t, err, "%q", args)
+		assert.Regexp(t, want, out, "%q", args)
 	}
 	for args, hint := range map[string]string{
 		"gone": "--search", "runbook#gone": "--search", "../go.mod": "--search", "disk full": "--search", "--search": "word",
 		"--out dir runbook": "neither", "--out=": "folder", "runbok": "docs/runbook.md", "runbook#no-majorty": "#no-majority",
 		"runbook#disk": "#a-disk-is-full", "guide": "docs/audit/guide.md", "api.html": "/manual/api.html",
 	} {
-		if out, err := call(t, built, strings.Fields(args)...); !errors.Is(err, cli.ErrUsage) || out != "" || !strings.Contains(err.Error(), hint) {
-			t.Errorf("%q: %v, %.200q", args, err, out)
-		}
+		out, err := call(t, built, strings.Fields(args)...)
+		assert.ErrorIs(t, err, cli.ErrUsage, "%q", args)
+		assert.Empty(t, out, "%q: call", args)
+		assert.ErrorContains(t, err, hint, "%q", args)
 	}
 	if _, err := call(t, nil); err == nil || !strings.Contains(err.Error(), "built without") {
 		t.Errorf("without a manual: %v", err)
@@ -191,9 +194,9 @@ func TestOnlyItsOwnFilesAreReplaced(t *testing.T) {
 		err := writeAll(release("newer"), dir)
 		mine, _ := os.ReadFile(filepath.Join(dir, "README.md"))
 		other, _ := os.ReadFile(filepath.Join(dir, "LICENSE"))
-		if err == nil || string(mine) != "mine" || string(other) != licence {
-			t.Errorf("%v, %q, %q", err, mine, other)
-		}
+		require.Error(t, err)
+		assert.Equal(t, "mine", string(mine), "mine")
+		assert.Equal(t, licence, string(other), "other")
 	}
 }
 

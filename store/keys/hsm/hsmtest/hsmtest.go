@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/keys/hsm"
 	"gatehouse/store/testwait"
 )
@@ -162,7 +164,5 @@ func (t *Token) run(program string, args ...string) string {
 
 func (t *Token) check(err error) {
 	t.t.Helper()
-	if err != nil {
-		t.t.Fatal(err)
-	}
+	require.NoError(t.t, err)
 }
