@@ -1,5 +1,5 @@
 #!/bin/sh
-# Finds what the build needs that is not there, with 'test', 'test full' or 'field' also what these need,
+# Finds what the build needs that is not there, with 'test', 'test full', 'network' or 'field' also what these need,
 # installs it from Debian where this user may, and otherwise prints the line to run.
 set -eu
 missing=""
@@ -12,14 +12,20 @@ command -v npm >/dev/null || need npm
 python3 -m pip --version >/dev/null 2>&1 || command -v pip3 >/dev/null || command -v pip >/dev/null || need python3-pip
 [ -e /usr/include/stdio.h ] || need libc6-dev
 [ -e /usr/include/jpeglib.h ] && [ -e "$(gcc -print-file-name=libjpeg.a 2>/dev/null || echo none)" ] || need libjpeg62-turbo-dev
-command -v ip >/dev/null || [ -x /usr/sbin/ip ] || need iproute2 # the tests' own networks
-[ "${1:-}" != test ] || command -v chromium >/dev/null || need chromium # the console's tests
-[ "${1:-}" != test ] || command -v firefox-esr >/dev/null || need firefox-esr # the capture page's tests
-[ "${1:-}" != test ] || command -v pdftotext >/dev/null || need poppler-utils # reads the PDF reports back
-[ "${1:-}" != test ] || command -v softhsm2-util >/dev/null || need softhsm2 # a PKCS#11 token
-[ "${1:-}" != test ] || command -v curl >/dev/null || need curl # the manual's commands
-[ "${1:-}" != test ] || command -v jq >/dev/null || need jq
-[ "${2:-}" != full ] || [ -n "$(ls /usr/lib/*/rsyslog/lmnsd_gtls.so 2>/dev/null)" ] || need rsyslog-gnutls # a real syslog receiver
+if [ "${1:-}" = test ]; then
+	command -v chromium >/dev/null || need chromium # the console and the capture page
+	command -v curl >/dev/null || need curl         # the manual's commands
+	command -v jq >/dev/null || need jq
+fi
+if [ "${2:-}" = full ]; then
+	command -v firefox-esr >/dev/null || need firefox-esr
+	command -v pdftotext >/dev/null || need poppler-utils # reads the PDF reports back
+	command -v softhsm2-util >/dev/null || need softhsm2  # a PKCS#11 token
+	[ -n "$(ls /usr/lib/*/rsyslog/lmnsd_gtls.so 2>/dev/null)" ] || need rsyslog-gnutls # a real syslog receiver
+fi
+case "$*" in
+'test full' | network | field) command -v ip >/dev/null || [ -x /usr/sbin/ip ] || need iproute2 ;; # networks of their own
+esac
 if [ "${1:-}" = field ]; then
 	command -v debootstrap >/dev/null || [ -x /usr/sbin/debootstrap ] || need debootstrap
 	command -v systemd-nspawn >/dev/null || need systemd-container

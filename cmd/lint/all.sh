@@ -1,8 +1,6 @@
 #!/bin/sh
-# Runs every linter, and fails if a generated file is stale. 'make lint' sets STATICCHECK.
+# Runs the linters that 'make lint-quick' leaves out, and fails if a generated file is stale. 'make lint' sets STATICCHECK.
 set -eu
-unformatted=$(gofmt -l $(git ls-files '*.go'))
-[ -z "$unformatted" ] || { echo "gofmt: $unformatted"; exit 1; }
 go vet -cgocall=false ./...
 # This check opens the sources by a path that, under -trimpath, may be cached from another checkout.
 go vet -cgocall -trimpath=false $(go list -f '{{if .CgoFiles}}{{.Dir}}{{end}}' ./...)

@@ -3,7 +3,7 @@
 //	go test -json ... | tests report FILE   show progress and failures, keep the events in FILE, and count the tests
 //	go test -exec 'tests meter FILE' ...    append the CPU time of each test to FILE
 //	tests times FILE                        print the costliest packages and tests in that file
-//	tests full DIR...                       print the arguments for go test that select what -short leaves out
+//	go test -exec 'tests full' ...          run only what -short leaves out
 package main
 
 import (
@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 )
 
 func main() {
@@ -29,7 +30,7 @@ func run(args []string) error {
 		if err != nil {
 			return err
 		}
-		return errors.Join(report(os.Stdout, io.TeeReader(os.Stdin, f)), f.Close())
+		return errors.Join(report(os.Stdout, io.TeeReader(os.Stdin, f), time.Tick(progressEvery)), f.Close())
 	case len(args) == 2 && args[0] == "times":
 		f, err := os.Open(args[1])
 		if err != nil {
@@ -44,7 +45,7 @@ func run(args []string) error {
 	case len(args) >= 3 && args[0] == "meter":
 		return meter(args[1], args[2:])
 	case len(args) >= 2 && args[0] == "full":
-		return printFullTier(os.Stdout, args[1:])
+		return runFullTier(args[1:])
 	}
-	return errors.New("usage: tests report FILE | meter FILE BINARY [FLAG ...] | times FILE | full DIR [DIR ...]")
+	return errors.New("usage: tests report FILE | meter FILE BINARY [FLAG ...] | times FILE | full BINARY [FLAG ...]")
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,9 +10,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 )
 
 var errFailed = errors.New("tests failed")
+
+// progressEvery is short enough that a first run, which compiles for minutes, does not seem to hang.
+const progressEvery = 15 * time.Second
 
 // event is a line of go test -json. Test is empty if it is about the package.
 type event struct {
@@ -54,9 +59,10 @@ type reporter struct {
 
 // report shows a run of go test -json as it happens, and ends with a line that counts the tests. Subtests count with their
 // test. A package that fails outside its tests, or never ends, counts as one failure.
-func report(w io.Writer, events io.Reader) error {
+// On each tick, it says what the run is busy with.
+func report(w io.Writer, output io.Reader, ticks <-chan time.Time) error {
 	r := &reporter{w: w, running: map[string]*packageRun{}}
-	if err := readEvents(events, r.handle); err != nil {
+	if err := r.follow(output, ticks); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.running)) {
@@ -70,6 +76,24 @@ func report(w io.Writer, events io.Reader) error {
 		return errFailed
 	}
 	return nil
+}
+
+// follow handles events and ticks until the output ends.
+func (r *reporter) follow(output io.Reader, ticks <-chan time.Time) error {
+	events, ended := make(chan event), make(chan error)
+	go func() { ended <- readEvents(output, func(e event) { events <- e }) }()
+	began := time.Now()
+	for {
+		select {
+		case e := <-events:
+			r.handle(e)
+		case now := <-ticks:
+			busy := cmp.Or(strings.Join(slices.Sorted(maps.Keys(r.running)), ", "), "the compiler")
+			fmt.Fprintf(r.w, "...\t%v, %d tests so far; waiting for %s\n", now.Sub(began).Round(time.Second), r.passed+len(r.failed), busy)
+		case err := <-ended:
+			return err
+		}
+	}
 }
 
 func (r *reporter) handle(e event) {

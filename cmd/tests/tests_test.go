@@ -2,11 +2,13 @@ package main
 
 import (
 	"errors"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -41,7 +43,7 @@ func TestReport(t *testing.T) {
 	events, _ := run.Output()
 
 	var out strings.Builder
-	if err := report(&out, strings.NewReader(string(events))); !errors.Is(err, errFailed) {
+	if err := report(&out, strings.NewReader(string(events)), nil); !errors.Is(err, errFailed) {
 		t.Errorf("the report ends with %v", err)
 	}
 	for _, want := range []string{"ok  \tm/good", "the cause", "FAILED m/bad TestBad\n",
@@ -58,7 +60,7 @@ func TestReport(t *testing.T) {
 func TestRunThatIsCutOffFails(t *testing.T) {
 	const passed = `{"Action":"pass","Package":"a","Test":"TestA"}` + "\n"
 	for events, want := range map[string]error{"": errFailed, passed: errFailed, passed + `{"Action":"pass","Package":"a"}`: nil} {
-		if err := report(new(strings.Builder), strings.NewReader(events)); err != want {
+		if err := report(new(strings.Builder), strings.NewReader(events), nil); err != want {
 			t.Errorf("%q: %v, want %v", events, err, want)
 		}
 	}
@@ -90,9 +92,20 @@ func TestFullTierFollowsHelpers(t *testing.T) {
 			func TestByHelper(t *testing.T) { world{}.fill() }
 			func (world) fill() { _ = rows() }
 			var rows = func() bool { return testing.Short() }`,
-		"plain": `func TestOther(t *testing.T) {}`,
 	}))
+	tests, err := fullTierTests("marked")
+	require.NoError(t, err)
+	assert.ElementsMatch(t, []string{"TestByHelper", "TestMarked"}, tests, "tests of the full tier")
+}
+
+func TestReportShowsProgressWhileCompiling(t *testing.T) {
+	output, goTest := io.Pipe()
+	ticks := make(chan time.Time)
+	go func() {
+		ticks <- time.Now()
+		goTest.Close()
+	}()
 	var out strings.Builder
-	require.NoError(t, printFullTier(&out, []string{"./plain", "./marked"}))
-	assert.Equal(t, "-run=^(TestByHelper|TestMarked)$\n./marked\n", out.String(), "Builder")
+	assert.ErrorIs(t, report(&out, output, ticks), errFailed)
+	assert.Contains(t, out.String(), "0 tests so far; waiting for the compiler")
 }

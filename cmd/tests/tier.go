@@ -5,28 +5,21 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 )
 
-// printFullTier prints a -run pattern and the directories, one per line, so that go test runs the tests that skip or do
-// less under -short, and does not repeat the others.
-func printFullTier(w io.Writer, dirs []string) error {
-	var names, selected []string
-	for _, dir := range dirs {
-		tests, err := fullTierTests(dir)
-		if err != nil {
-			return err
-		}
-		if len(tests) > 0 && !slices.Contains(selected, dir) {
-			names, selected = append(names, tests...), append(selected, dir)
-		}
+// runFullTier replaces this process with a test binary, for go test -exec. The binary runs the tests of its package that
+// skip or do less under -short, and does not repeat the others.
+func runFullTier(binary []string) error {
+	tests, err := fullTierTests(".")
+	if err != nil {
+		return err
 	}
-	slices.Sort(names)
-	_, err := fmt.Fprintf(w, "-run=^(%s)$\n%s\n", strings.Join(slices.Compact(names), "|"), strings.Join(selected, "\n"))
-	return err
+	return syscall.Exec(binary[0], append(binary, "-test.run=^("+strings.Join(tests, "|")+")$"), os.Environ())
 }
 
 // fullTierTests returns the tests in dir that use testtier.Full or testing.Short, themselves or through other
