@@ -57,6 +57,7 @@ func verdict(t *testing.T, c *appliancetest.Client, request string, document []b
 }
 
 func TestIsItTheApplicantsDocument(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
@@ -143,6 +144,7 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 
 // A test tenant goes through each outcome of the document's checks.
 func TestDocumentChecksInATestTenant(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	r := newSimulation(t)
 	for name, rule := range map[string]string{

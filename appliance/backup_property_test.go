@@ -438,7 +438,7 @@ func (w *backupWorld) restore() {
 	})
 }
 
-// closeListeners atomically takes a folder away from the node, and returns a function that puts it back.
+// cutOff atomically takes a folder away from the node, and returns a function that puts it back.
 func (w *backupWorld) cutOff(dir string) (undo func()) {
 	rename(w.t, dir, dir+".away")
 	return func() { rename(w.t, dir+".away", dir) }

@@ -336,6 +336,7 @@ func TestAcceptLossNamesTheLoss(t *testing.T) {
 
 // Enabling needs the proof of every node that is up, and names the others.
 func TestEveryNodeProvesThatItCanWrite(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := appliancetest.StartCluster(t, appliancetest.Config(savesSoon))
 	first, other := c.Nodes[0], c.Nodes[1]

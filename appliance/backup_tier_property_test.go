@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/backup/s3test"
+	"gatehouse/store/testtier"
 )
 
 // These are the steps of TestVerifiedBackupRestores for the storage tier. Its people belong to a test tenant, whose
@@ -84,6 +85,7 @@ func (w *backupWorld) loseTiered() {
 }
 
 func TestTierCredentialsSurviveKeyRotation(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	store, w := s3test.Start(t), newBackupWorld(t, 1)
 	store.CreateBucket(t, "tier", s3test.BucketOptions{})

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/onnx"
+	"gatehouse/store/testtier"
 )
 
 // full is a GPU that is always out of memory.
@@ -24,6 +25,7 @@ func (full) Close() error { return nil }
 
 // A GPU failure fails no verification, and is reported.
 func TestVerifiedWithoutTheCard(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Devices = []onnx.Device{full{}} }))
 	p := appliancetest.Evidence(t)

@@ -68,6 +68,7 @@ func wantPresence(t *testing.T, c *appliancetest.Client, id string, document, se
 }
 
 func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	t.Parallel()
 	if enginetest.Pack(t).IsStarter() {

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -24,6 +25,7 @@ func awaitClockAlarm(t *testing.T, n *appliancetest.Node, alarm string) {
 // A leader whose clock is set back keeps working. The audit log's time never goes back, and the log records both that the
 // clock is behind and that two nodes disagree.
 func TestClockThatIsSetBack(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := appliancetest.FoundCluster(t)
 	n := c.Nodes[0]
@@ -57,6 +59,7 @@ func TestClockThatIsSetBack(t *testing.T) {
 // A leader whose clock jumps ahead drags the cluster's time along, so the others' clocks seem to be behind. They must
 // stay in the load balancer all the same.
 func TestOnlyTheWrongClockIsNotReady(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := appliancetest.StartCluster(t)
 	wrong, others := c.Leader(t), c.Followers(t)

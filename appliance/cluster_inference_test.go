@@ -11,11 +11,13 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // An inference node verifies, can be lost without stopping anything, and keeps its role in a recovery.
 func TestInferenceNode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := appliancetest.FoundCluster(t)
 	a, gpu := c.Nodes[0], c.JoinWith(t, "gpu", `{"no_vote":true}`)

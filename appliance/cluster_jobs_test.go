@@ -23,7 +23,7 @@ func drain(t *testing.T, through, of *appliancetest.Node, draining bool) {
 // draining checks that a draining node gets no jobs, whichever node they are submitted to.
 func (c *threeNodes) draining(t *testing.T) {
 	of := c.Nodes[1]
-	home := c.Nodes[0].Tenant(t)
+	home := c.Nodes[0].TestTenant(t, "specimens")
 	ops := c.at(home.Key(t, access.Operator))
 	drain(t, c.Nodes[0], of, true)
 	for _, n := range c.Nodes {
@@ -34,7 +34,7 @@ func (c *threeNodes) draining(t *testing.T) {
 	var all []string
 	for i := range 4 {
 		op := ops[i%3]
-		id := op.FilledOf(t, "customer 1")
+		id := fillWithSpecimens(t, op)
 		op.Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Want(t, 202)
 		all = append(all, id)
 	}
@@ -81,12 +81,14 @@ func (c *threeNodes) notBy(t *testing.T, node, through *appliancetest.Node, home
 	}
 }
 
-// waitingAt assigns jobs to a node whose workers do not start them.
+// waitingAt assigns a test tenant's jobs to a node whose workers do not start them.
 func (c *threeNodes) waitingAt(t *testing.T, op *appliancetest.Client, home *appliancetest.Tenant, through, at *appliancetest.Node) (all []string) {
 	t.Helper()
 	at.Appliance().Jobs().Pause()
 	for range 4 {
-		all = append(all, assigned(t, op, home, through, at, "customer 1"))
+		id := fillWithSpecimens(t, op)
+		give(t, op, home, through, at, id)
+		all = append(all, id)
 	}
 	return all
 }
@@ -109,8 +111,12 @@ func (c *threeNodes) stops(t *testing.T) {
 	through := c.other(leader, at)
 	home := through.Tenant(t)
 	op := home.Key(t, access.Operator)
-	all := c.waitingAt(t, op, home, through, at)
 	jobs := at.Appliance().Jobs()
+	jobs.Pause()
+	var all []string
+	for range 4 { // with real pictures, because a simulated job would end before the shutdown
+		all = append(all, assigned(t, op, home, through, at, "customer 1"))
+	}
 	jobs.Resume()
 	testwait.Until(t, func() bool { return jobs.Stats().Running > 0 }, func() string { return "a job is in hand" })
 	c.Stop(t, at)
@@ -134,7 +140,7 @@ func (c *threeNodes) stops(t *testing.T) {
 func (c *threeNodes) sealed(t *testing.T) {
 	at := c.other(c.Leader(t))
 	through := c.other(at)
-	home := through.Tenant(t)
+	home := through.TestTenant(t, "specimens")
 	op := home.Key(t, access.Operator)
 	all := c.waitingAt(t, op, home, through, at)
 	at.At(through.Home.Admin).Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
@@ -144,11 +150,11 @@ func (c *threeNodes) sealed(t *testing.T) {
 	c.back(t, at)
 }
 
-// closeListeners checks that other nodes decide a partitioned leader's jobs exactly once, including a running one.
+// cutOff checks that other nodes decide a partitioned leader's jobs exactly once, including a running one.
 func (c *threeNodes) cutOff(t *testing.T) {
 	lost := c.Leader(t)
 	through := c.other(lost)
-	home := through.Tenant(t)
+	home := through.TestTenant(t, "specimens")
 	op := home.Key(t, access.Operator)
 	all := c.waitingAt(t, op, home, through, lost)
 	if err := lost.Appliance().CutOff(); err != nil {

@@ -9,12 +9,14 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // When retention expires, pictures are deleted from all three disks, and the face from all galleries. The
 // decision is kept.
 func TestDataGoesFromEveryNode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := &threeNodes{Cluster: appliancetest.StartCluster(t)}
 	home := c.Nodes[0].Tenant(t)

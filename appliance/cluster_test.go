@@ -21,12 +21,14 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // TestCluster checks a three-node cluster's guarantees to its clients. Each part but the last leaves all
 // three running and voting.
 func TestCluster(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := &threeNodes{Cluster: appliancetest.StartCluster(t, appliancetest.Config(toThisMachine), appliancetest.Config(savesSoon)),
 		from: offline.Source{Target: t.TempDir(), Keys: t.TempDir()}}
@@ -264,7 +266,7 @@ func (c *threeNodes) copies(t *testing.T) {
 // revoked checks that a credential revoked on one node is rejected by all.
 func (c *threeNodes) revoked(t *testing.T) {
 	home := c.Nodes[0].Home
-	for round := range 20 {
+	for round := range testtier.Sweep(6, 20) {
 		key := home.NewKey(t, access.Operator)
 		at := c.at(key)
 		for i := range at {
@@ -376,7 +378,7 @@ func (c *threeNodes) sameKey(t *testing.T) {
 
 // sameFace checks that when two nodes verify a new face concurrently, the later finds the earlier.
 func (c *threeNodes) sameFace(t *testing.T) {
-	for round := range 5 {
+	for round := range testtier.Sweep(3, 5) {
 		home := c.Nodes[round%3].Tenant(t) // an empty gallery
 		op := home.Key(t, access.Operator, access.Reviewer)
 		var all []string

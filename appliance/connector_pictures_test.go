@@ -18,6 +18,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // startExampleConnector runs the manual's service until the test ends, and returns its address.
@@ -40,6 +41,7 @@ func startExampleConnector(t *testing.T, secret string) string {
 }
 
 func TestConnectorReceivesPictures(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	r := newSimulation(t)
 	var mu sync.Mutex

@@ -13,11 +13,13 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // A session that was running during three crashes fails with that reason. The others are decided at their
 // first attempt.
 func TestThreeDeaths(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	op := n.Home.Key(t, access.Operator)
@@ -63,6 +65,7 @@ func TestThreeDeaths(t *testing.T) {
 
 // A session submitted before a shutdown is decided exactly once after the restart.
 func TestSubmittedSurvivesAStop(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)

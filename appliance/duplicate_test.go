@@ -25,6 +25,7 @@ import (
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // waiting submits a session for a new person that no worker starts.
@@ -62,13 +63,11 @@ func duplicate(state string, rules []string) bool {
 
 // When one new face is verified concurrently under different names, one is first and all others find it.
 func TestTwoAtOnce(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, in := inside(t)
 	in.Jobs().Pause() // the test runs the jobs itself
-	rounds, together := 6, 3
-	if testing.Short() {
-		rounds = 2
-	}
+	rounds, together := testtier.Sweep(2, 6), 3
 	for round := range rounds {
 		home := n.Tenant(t) // an empty gallery
 		op := home.Key(t, access.Operator, access.Reviewer)
@@ -189,6 +188,7 @@ func TestDuplicateAfterTheSeal(t *testing.T) {
 
 // A restarted node finds earlier enrolments, both from the templates and from a snapshot.
 func TestDuplicateAfterAStart(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	var in *appliance.Node // the running instance
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }))

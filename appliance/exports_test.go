@@ -11,12 +11,14 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // Two slow downloads hold all export slots, and a third is refused until one ends. An interrupted export is
 // audited, since it had begun.
 func TestExportsInTheMiddle(t *testing.T) {
+	testtier.Full(t)
 	n, in := inside(t)
 	auditor := n.Home.Key(t, access.Auditor)
 	c := callerOf(n.Home, auditor)

@@ -53,6 +53,7 @@ func replaceKeyFile(t *testing.T, n *appliancetest.Node) {
 }
 
 func TestHSMUnsealsANode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	n := backedUp(t, appliancetest.Config(func(c *appliance.Config) {
@@ -210,6 +211,7 @@ func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
 }
 
 func TestStandbyWithAnHSM(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	n, people := withApprovers(t, appliancetest.Config(renewsSoon))

@@ -24,6 +24,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 )
 
 // inside starts a node and also returns its internals.
@@ -61,6 +62,7 @@ func callerOf(home *appliancetest.Tenant, c *appliancetest.Client) access.Caller
 
 // A submitted session is decided even if the caller has disconnected.
 func TestSubmittedIsDecided(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, in := inside(t)
 	op := n.Home.Key(t, access.Operator)

@@ -13,6 +13,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // verifiedAs verifies a person, and returns the session's state and rule codes.
@@ -63,6 +64,7 @@ func TestTwoPersonsWithOneReference(t *testing.T) {
 // Submitting somebody else's passport by mistake raises no suspicion: the right one is accepted under any
 // reference. A third document goes to review.
 func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, _ := inside(t)
 	p := appliancetest.Evidence(t)

@@ -10,9 +10,11 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 func TestLicenceByOwnLayout(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	today := time.Date(2026, 11, 24, 9, 0, 0, 0, time.UTC) // on another day, other dates would be printed and read
 	n := appliancetest.Start(t, func(n *appliancetest.Node) { n.Clock.Advance(time.Until(today)) })

@@ -18,6 +18,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // loadedPacks is a packs.Source that follows the state with packs that the test has loaded.
@@ -39,6 +40,7 @@ func (s *loadedPacks) Current() (set *packs.Set, err error) {
 // A customer whose picture is gone is still found after a promotion, by the old model, and a decision that the
 // promotion overtakes is measured again. A node that lacks the old pack reports that it could not compare the customer.
 func TestDuplicateAcrossPromotion(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, in := inside(t)
 	in.Jobs().Pause()

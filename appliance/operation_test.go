@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -136,6 +137,7 @@ func TestMetrics(t *testing.T) {
 
 // An ordinary tenant's metrics do not change with other tenants' activity.
 func TestMetricsOfATenant(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	p := appliancetest.Evidence(t)

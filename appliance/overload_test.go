@@ -26,6 +26,7 @@ func retryAfter(t *testing.T, a *appliancetest.Response) {
 
 // Work beyond the queue's capacity is refused, and accepted work completes.
 func TestFullQueue(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Queue = 2 }))
 	op := n.Home.Key(t, access.Operator)
@@ -124,6 +125,7 @@ func TestRate(t *testing.T) {
 }
 
 func TestConcurrency(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
@@ -160,6 +162,7 @@ func TestConcurrency(t *testing.T) {
 
 // Single capabilities are bounded too.
 func TestSingleCapabilities(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
@@ -195,6 +198,7 @@ func TestSingleCapabilities(t *testing.T) {
 
 // A long queue raises an alarm that monitoring sees, and that ends when the queue has drained.
 func TestLongQueueRaisesAnAlarm(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	n.Serving(t)

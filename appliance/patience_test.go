@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // asked records the latest read deadline that was set.
@@ -51,6 +52,7 @@ func (c askedConn) SetReadDeadline(at time.Time) error {
 // With HTTP/1.1 deadlines cut to a second, a missing body holds no resources, and a received body's deadline
 // does not cancel a slow response.
 func TestPatience(t *testing.T) {
+	testtier.Full(t)
 	const limit = time.Second
 	var in *appliance.Node
 	listener := &asked{}

@@ -14,12 +14,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // raw speaks HTTP/1.1 by hand.
@@ -184,6 +186,7 @@ func (c *hurriedConn) restartLimit() error {
 
 // A slow sender gets a response and holds no resources.
 func TestSlowBody(t *testing.T) {
+	testtier.Full(t)
 	const limit = time.Second
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) {
 		n.Wrap(func(l net.Listener) net.Listener { return hurried{l, limit} })
@@ -198,7 +201,7 @@ func TestSlowBody(t *testing.T) {
 	}
 	evidence := "/v1/sessions/" + id + "/evidence/selfie"
 	t.Run("at once", func(t *testing.T) {
-		slow(t, n, limit, map[string]string{
+		slow(t, n, map[string]string{
 			"a picture, nothing":  head("PUT", evidence, "image/jpeg", 1000),
 			"a picture, a bit":    head("PUT", evidence, "image/jpeg", 1000) + string(p.Selfie[:100]),
 			"a picture, half":     head("PUT", evidence, "image/jpeg", 100000) + string(p.Selfie[:50000]),
@@ -215,14 +218,17 @@ func TestSlowBody(t *testing.T) {
 	}
 }
 
-func slow(t *testing.T, n *appliancetest.Node, limit time.Duration, all map[string]string) {
+// slow sends the beginning of each request, and checks that the node gives up on it. All time out together.
+func slow(t *testing.T, n *appliancetest.Node, all map[string]string) {
+	conns := map[string]net.Conn{}
+	for name, sent := range all {
+		conns[name] = raw(t, n)
+		_, err := io.WriteString(conns[name], sent)
+		require.NoError(t, err, "sending %s", name)
+	}
 	for name, sent := range all {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			conn := raw(t, n)
-			if _, err := io.WriteString(conn, sent); err != nil {
-				t.Fatal(err)
-			}
+			conn := conns[name]
 			a := said(t, conn)
 			if a == nil {
 				if strings.Contains(sent, "Content-Length") {

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/engine/onnx"
+	"gatehouse/store/testtier"
 )
 
 // hostGPUs is a host whose cuda:0 computes nothing, and that has no other GPU.
@@ -43,6 +44,7 @@ func (absentGPU) Load(onnx.NetworkSpec) (onnx.LoadedModel, error) {
 
 // Workers and devices change while verifications wait and run, until the node restarts.
 func TestResize(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	var in *appliance.Node
 	host := &hostGPUs{}

@@ -22,6 +22,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -130,6 +131,7 @@ func (n *trialNode) dryRun(t *testing.T) models.TenantDryRun {
 
 // The newest pack agrees with the earlier one about a customer, the same face under another name, and an impostor.
 func TestShadowAndCanaryOfTheNewestPack(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, pictures := startTrial(t, nil), appliancetest.Evidence(t)
 	if d := n.dryRun(t); len(d.Warnings) != 1 || !strings.Contains(d.Warnings[0], "no evidence") {
@@ -166,6 +168,7 @@ func (n *trialNode) wantRollback(t *testing.T, says string) {
 }
 
 func TestCanaryThatMatchesEverybody(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, pictures := startTrial(t, func(m *pack.MatchCalibration) { m.Match, m.Review = -1, -1 }), appliancetest.Evidence(t)
 	n.verify(t, pictures.Stranger)
@@ -178,6 +181,7 @@ func TestCanaryThatMatchesEverybody(t *testing.T) {
 }
 
 func TestActivePackStandsInForAFailingCanary(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, pictures := startTrial(t, func(m *pack.MatchCalibration) { m.SafetyFactor = math.NaN() }), appliancetest.Evidence(t)
 	n.enter(t, state.StepCanary)

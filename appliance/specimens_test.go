@@ -9,9 +9,11 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 )
 
 func TestSpecimensNeedTheWaiver(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.AcceptSpecimens = false }))
 	passport := appliancetest.Evidence(t).Document

@@ -14,11 +14,13 @@ import (
 	"gatehouse/store/backup"
 	"gatehouse/store/disk"
 	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testtier"
 )
 
 // One standby reaches only the folder of the keys. Its fence there keeps the other standby from being promoted, and
 // stops an old node that can verify it only after its HSM has unsealed it.
 func TestFenceInTheKeysFolderAlone(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	n, people := withApprovers(t, appliancetest.Config(func(c *appliance.Config) { c.HSM = token.Config }))

@@ -26,6 +26,7 @@ import (
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/store/audit"
 	"gatehouse/store/backup"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -421,6 +422,7 @@ func TestStandbyErases(t *testing.T) {
 }
 
 func TestStandbySurvivesItsBackup(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, people := withApprovers(t)
 	op := n.Home.Key(t, access.Operator)
@@ -552,6 +554,7 @@ func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
 }
 
 func TestFenceStopsEveryNode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := appliancetest.StartCluster(t, appliancetest.Config(savesSoon))
 	n := &saved{Node: c.Nodes[0], in: c.Nodes[0].Appliance()}

@@ -28,6 +28,7 @@ import (
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/command"
 	"gatehouse/store/tenantfile"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -42,11 +43,12 @@ type movingTenant struct {
 	cluster string
 }
 
-func fillTenant(t *testing.T, n *appliancetest.Node) *movingTenant {
+// fillTenant creates a tenant that first makes a number of audited reads, and then uses every feature.
+func fillTenant(t *testing.T, n *appliancetest.Node, reads int) *movingTenant {
 	home, p := n.Tenant(t), appliancetest.Evidence(t)
 	m := &movingTenant{id: home.ID, staff: home.NewKey(t, access.Roles()[1:]...), have: map[string]string{"slot": "selfie", "list": "watch"}}
 	c := m.staff
-	for range 300 { // the target will have fewer entries
+	for range reads {
 		c.Do(t, "GET", "/v1/audit/events?limit=1", nil).Want(t, 200)
 	}
 	m.have["webhook"] = c.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
@@ -133,9 +135,10 @@ func losesAnswers(lost *atomic.Int32) appliancetest.Option {
 
 // A tenant moves to a younger cluster of two nodes, loses nothing, works there, and moves on to a third.
 func TestTenantMoves(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	source := appliancetest.Start(t)
-	m := fillTenant(t, source)
+	m := fillTenant(t, source, 300) // the target will have fewer entries
 	file, at := exportOf(t, source, m.id), "/v1/tenant-imports/"+m.id
 	source.Home.Admin.Do(t, "PUT", at, file).Refused(t, "exists")
 

@@ -59,7 +59,7 @@ func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
 		})
 	}))
 	anna, ben := n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin)
-	m := fillTenant(t, n)
+	m := fillTenant(t, n, 0)
 	at := "/v1/tenants/" + m.id
 	requestAndApprove := func(request map[string]any) string {
 		var tenant api.Tenant

@@ -43,7 +43,7 @@ func TestProtectedTenantMoves(t *testing.T) {
 	t.Parallel()
 	token := hsmtest.New(t)
 	n, people := withApprovers(t, withTenantKeys(token))
-	m, admin := fillTenant(t, n.Node), n.Home.Admin
+	m, admin := fillTenant(t, n.Node, 0), n.Home.Admin
 	protectTenant(t, admin, m.id)
 
 	end := token.Inject(hsmtest.Forbidden)
@@ -80,6 +80,7 @@ func TestProtectedTenantMoves(t *testing.T) {
 
 // A standby takes over while a tenant is locked. The tenant comes back with its key, and can be deleted without it.
 func TestProtectedTenantFailsOverAndIsDeleted(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	old, people := withApprovers(t, withTenantKeys(token))

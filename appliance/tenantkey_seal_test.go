@@ -14,9 +14,11 @@ import (
 	"gatehouse/appliance/offline"
 	"gatehouse/store/keys/hsm/hsmtest"
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 )
 
 func TestRestoreRefusesATenantKeyForTheSeal(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	n := backedUp(t, withTenantKeys(token))
@@ -36,6 +38,7 @@ func TestRestoreRefusesATenantKeyForTheSeal(t *testing.T) {
 }
 
 func TestJoinedNodeReportsItsHSMProblems(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	first := appliancetest.FoundCluster(t, withTenantKeys(token)).Nodes[0]

@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/store/keys/hsm"
 	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -49,6 +50,7 @@ func awaitTenantAlarm(t *testing.T, admin *appliancetest.Client, line string) {
 }
 
 func TestTenantKey(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	var heard atomic.Int32
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { heard.Add(1) }))
@@ -170,6 +172,7 @@ func eraseWhileLocked(t *testing.T, office, other *appliancetest.Client, referen
 }
 
 func TestTenantKeyNeedsEveryNode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	c := appliancetest.FoundCluster(t, withTenantKeys(token))

@@ -32,6 +32,16 @@ func newSimulation(t *testing.T) *simulation {
 	return &simulation{n, home, home.Key(t, access.TenantAdmin, access.Operator, access.Reviewer, access.Compliance)}
 }
 
+// fillWithSpecimens creates a session of a test tenant that will be approved without running a model.
+func fillWithSpecimens(t *testing.T, op *appliancetest.Client) string {
+	t.Helper()
+	id := op.Create(t)
+	for _, slot := range []string{"document_front", "selfie"} {
+		op.Put(t, id, slot, appliancetest.Outcome(t, "approved")).Want(t, 200)
+	}
+	return id
+}
+
 // begin creates and submits a session with specimens.
 func (r *simulation) begin(t *testing.T, document, selfie string) (id string) {
 	t.Helper()

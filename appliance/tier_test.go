@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -28,6 +29,7 @@ func picturesIn(t *testing.T, dir string) []string {
 }
 
 func TestTierInACluster(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := appliancetest.StartCluster(t, appliancetest.Config(savesSoon))
 	home, dir := c.Nodes[0].Home, t.TempDir()

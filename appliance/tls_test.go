@@ -36,6 +36,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/disk"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -161,6 +162,7 @@ func TestClientCertificate(t *testing.T) {
 
 // The bank's certificate is served, and read again when it changes.
 func TestCertificateIsReadAgain(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	dir := t.TempDir()
 	certFile, keyFile := filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")

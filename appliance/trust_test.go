@@ -24,6 +24,7 @@ import (
 	"gatehouse/store/keys"
 	"gatehouse/store/keys/hsm/hsmtest"
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -58,6 +59,7 @@ func unsealWith(t *testing.T, n *appliancetest.Node, shares ...string) {
 
 // One CA and one set of shares serve a node that joins later, and a promoted standby, also after the keys were rotated.
 func TestTrustBelongsToTheCluster(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	var in *appliance.Node
 	c := appliancetest.FoundCluster(t, appliancetest.Config(savesSoon), appliancetest.Config(renewsSoon),
@@ -110,6 +112,7 @@ func TestTrustBelongsToTheCluster(t *testing.T) {
 }
 
 func TestHSMIsRequired(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	first := appliancetest.FoundCluster(t, withTenantKeys(token), appliancetest.Config(savesSoon)).Nodes[0]

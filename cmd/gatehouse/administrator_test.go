@@ -97,6 +97,7 @@ func TestFirstStartAsAServiceUser(t *testing.T) {
 }
 
 func TestKeyFileIsMoved(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	s.stop(t)
@@ -118,6 +119,7 @@ func TestKeyFileIsMoved(t *testing.T) {
 
 // Log rotation sends SIGHUP.
 func TestHangup(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	if err := s.Signal(syscall.SIGHUP); err != nil {
@@ -134,6 +136,7 @@ func TestHangup(t *testing.T) {
 
 // A new name enters the node's certificate, and the copy that clients have still verifies it.
 func TestNameGivenLater(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	const name = "idv.bank.example"
 	s := serve(t)
@@ -155,6 +158,7 @@ func TestNameGivenLater(t *testing.T) {
 
 // When a node listens on all addresses, as in the README, the setup command that it prints works unchanged.
 func TestNodeOnAllAddresses(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t, "--listen", "0.0.0.0:0", "--name", "idv-1.bank.example")
 	if !strings.HasPrefix(s.Address, "https://127.0.0.1:") {

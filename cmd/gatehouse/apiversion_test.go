@@ -5,10 +5,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // Version 1 gives the exit codes and fields of release 0.2.0; the default does not.
 func TestAPIVersion1(t *testing.T) {
+	testtier.Full(t)
 	s := serve(t)
 	s.as(t, "admin", "tenant", "create", "--organisation", "Developers", "--test", "--out", s.profile("tests")).code0(t)
 	s.as(t, "tests", "client", "create", "--name", "app", "--role", "operator", "--out", s.profile("app")).code0(t)

@@ -9,6 +9,7 @@ import (
 )
 
 func TestVerifyComparesTheExpectedIdentity(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	surname, given, _ := strings.Cut(strings.TrimRight(printed[0][5:], "<"), "<<")
 	name := strings.ToLower(strings.ReplaceAll(given+" "+surname, "<", " "))

@@ -12,7 +12,6 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/keys"
-	"gatehouse/store/testtier"
 )
 
 // badCase is a tampered audit log, verified through the command line. The forger has the bank's own key
@@ -113,7 +112,6 @@ func flipped(b []byte, at int) []byte {
 }
 
 func TestBadCases(t *testing.T) {
-	testtier.Full(t)
 	t.Parallel()
 	l := newLie(t)
 	start := newAuditor(t, l.bank.policy())

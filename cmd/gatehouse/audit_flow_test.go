@@ -7,12 +7,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // A year of an auditor with a real node, by the command line alone: bundles that
 // continue each other, a nonce, a witness whose signature comes back, a person who
 // is erased, a key that is replaced, and what the bank discloses.
 func TestAuditorsYear(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "branch", "operator")
@@ -161,6 +164,7 @@ func TestAuditorsYear(t *testing.T) {
 
 // An auditor who saw the later events detects a node that was rolled back and has diverged.
 func TestARewrittenLogIsFoundOut(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "audit", "auditor")

@@ -13,6 +13,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/keys"
+	"gatehouse/store/testtier"
 )
 
 // observer cosigns, with a key that the command line has made.
@@ -258,6 +259,7 @@ func TestForkIsNotTakenOnTrust(t *testing.T) {
 // A bank forges with the key that lies in its own data directory, and with the
 // bundle that its own node wrote.
 func TestForgedFromTheDataDirectory(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "audit", "auditor")

@@ -17,6 +17,7 @@ import (
 // do.
 func TestRefusedFiles(t *testing.T) {
 	testtier.Full(t)
+	t.Parallel()
 	dir, err := publicDir()
 	if err != nil {
 		t.Fatal(err)
@@ -80,10 +81,13 @@ func TestRefusedFiles(t *testing.T) {
 			{"--selfie", selfie, "--document", file}, {"--document", page, "--selfie", file},
 			{"--document", page, "--selfie", selfie, "--document-back", file}, {"--document", page, "--selfie", selfie, "--frame", selfie, "--frame", file},
 		}[i%4]
-		for _, args := range [][]string{
+		for k, args := range [][]string{
 			{"face", "inspect", file}, {"face", "embed", file}, append([]string{"face", "compare"}, compare...), {"document", "read", file},
 			append([]string{"verify"}, verify...), {"specimen", "--out", filepath.Join(dir, "out.png"), "--portrait", file},
 		} {
+			if !testtier.IsChaos() && (i+k)%3 != 0 {
+				continue // The commands share their reader of pictures, so they take turns: each file meets two.
+			}
 			t.Run(c.name+" "+strings.Join(args[:2], " "), func(t *testing.T) {
 				t.Parallel()
 				o := run(t, asUser(command(t, append(args, "--json")...)))
@@ -107,6 +111,7 @@ func asUser(c *exec.Cmd) *exec.Cmd {
 // A batch continues past a bad file, keeps the order, and reports the number of bad files at the end.
 func TestBatchGoesOn(t *testing.T) {
 	testtier.Full(t)
+	t.Parallel()
 	bad := filepath.Join(t.TempDir(), "missing.jpg")
 	files := []string{obama, bad, biden}
 	for _, name := range []string{"face inspect", "face embed", "document read"} {
@@ -158,6 +163,7 @@ func inOrder(t *testing.T, results []object, files []string, bad string) {
 // If the output cannot be written because the disk is full, the exit code reports it.
 func TestFullDisk(t *testing.T) {
 	testtier.Full(t)
+	t.Parallel()
 	for _, args := range [][]string{
 		{"face", "inspect", obama}, {"face", "inspect", obama, "--json"}, {"face", "compare", obama, obama2, "--jsonl"}, {"face", "embed", obama},
 		{"verify", "--document", passport, "--selfie", obama2}, {"document", "read", passport, "--no-text"},

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // benched is what bench gallery prints with --json.
@@ -143,6 +145,7 @@ func TestBenchGalleryFindsTheNearest(t *testing.T) {
 }
 
 func TestBenchGalleryGraph(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	base, query, truth := invented(t, 3000, 0), invented(t, 60, 1), filepath.Join(t.TempDir(), "truth.ivecs")
 	succeed(t, "bench", "gallery", "--base", base, "--query", query, "--out", truth)

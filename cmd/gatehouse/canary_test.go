@@ -17,6 +17,8 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"gatehouse/store/testtier"
+
 	"github.com/klauspost/compress/zstd"
 )
 
@@ -183,6 +185,7 @@ const (
 )
 
 func TestNothingIsInTheClear(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	var c cage
 	c.personal(t, passport)

@@ -10,13 +10,12 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
-	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // The leader is killed while it receives a step of the challenge. The customer goes on through the other nodes.
+// No acknowledged write is lost, and the killed node catches up when it is back.
 func TestCaptureSurvivesAKilledNode(t *testing.T) {
-	testtier.Full(t)
 	t.Parallel()
 	c := formThree(t, binary)
 	first, roots := c.nodes[0], x509.NewCertPool()
@@ -59,6 +58,7 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 	}
 	a := send("POST", at+"/challenge/steps", appliancetest.ChallengeStep(t, send("POST", at+"/challenge", nil), picture, 6))
 
+	c.serves("before the kill")
 	c.led(first)
 	r := device.Request(t, "POST", first.Address+at+"/challenge/steps", appliancetest.ChallengeStep(t, a, picture, 6))
 	r.Body, r.GetBody = io.NopCloser(io.MultiReader(io.LimitReader(r.Body, r.ContentLength/2), killingReader{first})), nil
@@ -81,6 +81,11 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 	if a = send("GET", "/v1/sessions/"+start.Text(t, "session"), nil); a.Text(t, "state") != "approved" {
 		t.Errorf("%s", a.Body)
 	}
+
+	c.serves("after the kill")
+	first.start(t)
+	c.steady()
+	c.keeps()
 }
 
 // killingReader kills a node when a body has been read up to it.

@@ -18,13 +18,9 @@ import (
 // from another node, and there is one decision.
 func TestLeaderDiesOverADecision(t *testing.T) {
 	testtier.Full(t)
-	dir := t.TempDir()
-	mortal, armed := filepath.Join(dir, "gatehouse"), filepath.Join(dir, "armed")
-	if out, err := exec.Command("go", "build", "-trimpath", "-tags", "embed,killpoints", "-o", mortal, ".").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	armed := filepath.Join(t.TempDir(), "armed")
 	t.Setenv(killpoint.Variable, armed)
-	c := formThree(t, mortal)
+	c := formThree(t, nextRelease(t))
 	leader := c.nodes[0]
 	for _, name := range []string{"one", "another"} { // the same face, so the second goes to review
 		if err := c.verify(t.Context(), c.branch[leader], name); err != nil {

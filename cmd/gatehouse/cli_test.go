@@ -13,6 +13,7 @@ import (
 )
 
 func TestVerifyPrintsTheContract(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	o := one[object](t, succeed(t, "verify", "--document", passport, "--selfie", obama2, "--frame", obama, "--json"))
 	o.has(t, "verify", "decision", "reasons", "signals", "document", "face", "timings_ms", "models", "assurance", "print")
@@ -60,6 +61,7 @@ func TestVerifyReadsTheBack(t *testing.T) {
 
 // A mismatch is not a program failure, and a frame of another person is detected.
 func TestVerifyRejects(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for _, args := range [][]string{{"--selfie", biden}, {"--selfie", obama2, "--frame", biden}} {
 		v := one[struct {
@@ -73,6 +75,7 @@ func TestVerifyRejects(t *testing.T) {
 }
 
 func TestFacePrintsTheContract(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	r := inspect(t, obama)
 	if r.File != obama || r.Width != 910 || r.Height != 1137 || len(r.Faces) != 1 {
@@ -124,6 +127,7 @@ func TestFacePrintsTheContract(t *testing.T) {
 }
 
 func TestDocumentReadPrintsTheContract(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	o := one[object](t, succeed(t, "document", "read", passport, "--json"))
 	human := succeed(t, "document", "read", passport)
@@ -148,6 +152,7 @@ func TestDocumentReadPrintsTheContract(t *testing.T) {
 }
 
 func TestModelsTellLicenceAndOrigin(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	models := part[[]object](t, one[object](t, succeed(t, "models", "list", "--json")), "models")
 	if len(models) < 9 { // the starter pack has the fewest

@@ -163,6 +163,7 @@ func (s *served) invite(t *testing.T) string {
 }
 
 func TestClusterOfANodeWithoutPort(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	o := s.as(t, "admin", "cluster", "status", "--json")
@@ -191,6 +192,7 @@ func TestClusterOfANodeWithoutPort(t *testing.T) {
 
 // A refused join prints its reason and leaves nothing behind.
 func TestJoinIsRefused(t *testing.T) {
+	testtier.Full(t)
 	shift := filepath.Join(t.TempDir(), "shift")
 	t.Setenv("GATEHOUSE_CLOCK_OFFSET", shift) // affects only nodes
 	s := serve(t, "--peer", testport.Reserve(t), "--node-name", "server-1")

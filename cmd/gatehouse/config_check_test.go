@@ -92,6 +92,7 @@ func TestConfigCheckOfGPUs(t *testing.T) {
 
 // A damaged font is named, by the check and in the node's log, but does not keep the node from starting.
 func TestConfigWithADamagedFont(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	fonts := filepath.Dir(saveFile(t, "damaged.ttf", []byte("not a font")))
 	file := saveFile(t, "gatehouse.yaml", []byte("data: "+t.TempDir()+"/data\nlisten: 127.0.0.1:0\nfonts-dir: "+fonts+"\n"))

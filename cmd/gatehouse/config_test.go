@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"gatehouse/store/testtier"
 )
 
 // The example lists every node flag, and is valid.
@@ -104,6 +106,7 @@ func TestConfigMistakes(t *testing.T) {
 // The node notifies the service manager when it is ready and when it stops. Flags override the file, whose
 // address belongs to another machine.
 func TestServiceOfAConfigurationFile(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	dir := t.TempDir()
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(dir, "notify"), Net: "unixgram"})

@@ -5,11 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cmd/chaos/faulttest"
 	"gatehouse/cmd/chaos/testbed"
@@ -22,12 +26,10 @@ const crashSeed = "GATEHOUSE_CRASH_SEED"
 // When killed at random under load, the node loses no acknowledged write, repeats none, and forks no log.
 // 'make chaos' runs more kills.
 func TestKilledAtRandomMoments(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := faulttest.Config{Binary: binary, Dir: onDisk(t), Document: specimenJPEG(t), Selfie: readFile(t, obama2),
-		Kills: 10, Seed: uint64(time.Now().UnixNano())}
-	if testing.Short() {
-		c.Kills = 5
-	}
+		Kills: testtier.Sweep(5, 10), Seed: uint64(time.Now().UnixNano())}
 	if text := os.Getenv(crashSeed); text != "" {
 		seed, err := strconv.ParseUint(text, 10, 64)
 		if err != nil {
@@ -159,12 +161,21 @@ func keep(t *testing.T, dir string) {
 	t.Logf("kept in %s; the node said at the end:\n%s", dir, b[max(0, len(b)-4000):])
 }
 
-// specimenJPEG is a document's picture as a branch would send it.
+// drawSpecimenJPEG draws the picture once for all tests.
+var drawSpecimenJPEG = sync.OnceValues(func() ([]byte, error) {
+	file := filepath.Join(filepath.Dir(passport), "passport.jpg")
+	if out, err := exec.Command(binary, "specimen", "--portrait", obama, "--seed", "1", "--out", file).CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("%w: %s", err, out)
+	}
+	return os.ReadFile(file)
+})
+
+// specimenJPEG returns a document's picture as a branch would send it.
 func specimenJPEG(t *testing.T) []byte {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "passport.jpg")
-	succeed(t, "specimen", "--portrait", obama, "--seed", "1", "--out", file)
-	return readFile(t, file)
+	picture, err := drawSpecimenJPEG()
+	require.NoError(t, err, "drawing the specimen")
+	return picture
 }
 
 func readFile(t *testing.T, name string) []byte {

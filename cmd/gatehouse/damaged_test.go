@@ -24,13 +24,13 @@ func TestDamagedBinaryNamesTheFile(t *testing.T) {
 	damaged := filepath.Join(t.TempDir(), "gatehouse")
 	copyFile(t, binary, damaged)
 	models := []string{"models", "verify"}
-	type wound struct {
+	type corruption struct {
 		asset string
 		at    int // in the asset
 		args  []string
 		names string
 	}
-	var wounds []wound
+	var corruptions []corruption
 	for _, a := range []struct {
 		name string
 		args []string
@@ -40,11 +40,12 @@ func TestDamagedBinaryNamesTheFile(t *testing.T) {
 		{"OCRB.otf", []string{"specimen", "--portrait", obama, "--out", filepath.Join(t.TempDir(), "x.png")}},
 		{"THIRD_PARTY.txt", []string{"licences"}},
 	} {
-		wounds = append(wounds, wound{a.name, len(asset(t, a.name)) / 2, a.args, a.name})
+		corruptions = append(corruptions, corruption{a.name, len(asset(t, a.name)) / 2, a.args, a.name})
 	}
 	// The first byte of the sums is their first brace.
-	wounds = append(wounds, wound{"sums.json", 0, []string{"licences"}, "sums.json"})
-	z, err := zip.NewReader(bytes.NewReader(asset(t, "default.pack")), int64(len(asset(t, "default.pack"))))
+	corruptions = append(corruptions, corruption{"sums.json", 0, []string{"licences"}, "sums.json"})
+	packFile := asset(t, "default.pack")
+	z, err := zip.NewReader(bytes.NewReader(packFile), int64(len(packFile)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,16 +56,20 @@ func TestDamagedBinaryNamesTheFile(t *testing.T) {
 		}
 		at := int(start) + int(f.UncompressedSize64)/2
 		if strings.HasPrefix(f.Name, "pack") && strings.HasSuffix(f.Name, ".json") { // a digit: it stays good JSON
-			at = int(start) + bytes.Index(asset(t, "default.pack")[start:], []byte(`"version": "`)) + len(`"version": "`)
+			at = int(start) + bytes.Index(packFile[start:], []byte(`"version": "`)) + len(`"version": "`)
 		}
-		wounds = append(wounds, wound{"default.pack", at, models, f.Name})
+		corruptions = append(corruptions, corruption{"default.pack", at, models, f.Name})
 	}
-	if len(wounds) < 7+1+9 {
-		t.Fatalf("only %d places to damage", len(wounds))
+	if len(corruptions) < 7+1+9 {
+		t.Fatalf("only %d places to damage", len(corruptions))
 	}
-	for _, w := range wounds {
+	offsets := map[string]int{} // of each asset in the program
+	for _, w := range corruptions {
+		if _, ok := offsets[w.asset]; !ok {
+			offsets[w.asset] = bytes.Index(whole, asset(t, w.asset))
+		}
 		t.Run(w.asset+" "+w.names, func(t *testing.T) {
-			begin := bytes.Index(whole, asset(t, w.asset))
+			begin := offsets[w.asset]
 			if begin < 0 {
 				t.Fatalf("%s does not lie in the binary as it is", w.asset)
 			}
@@ -82,7 +87,7 @@ func TestDamagedBinaryNamesTheFile(t *testing.T) {
 	}
 	t.Run("two files, one sentence", func(t *testing.T) {
 		for _, name := range []string{"default.pack", "libgcc_s.so.1"} {
-			place := int64(bytes.Index(whole, asset(t, name)) + len(asset(t, name))/2)
+			place := int64(offsets[name] + len(asset(t, name))/2)
 			write(t, damaged, place, whole[place]^1)
 			defer write(t, damaged, place, whole[place])
 		}

@@ -66,6 +66,7 @@ func TestTwentyFaces(t *testing.T) {
 // In a picture rotated by quarter turns, or by its EXIF tag, the face is reported at its displayed position.
 func TestTurnedFaces(t *testing.T) {
 	testtier.Full(t)
+	t.Parallel()
 	upright := openPicture(t, obama)
 	box := inspect(t, obama).Faces[0].Box
 	w, h := float64(upright.Rect.Dx()), float64(upright.Rect.Dy())
@@ -135,6 +136,7 @@ type readDocument struct {
 // A rotated document reads like the upright one, both the MRZ and the printed data that it is compared with.
 func TestTurnedDocument(t *testing.T) {
 	testtier.Full(t)
+	t.Parallel()
 	upright := one[readDocument](t, succeed(t, "document", "read", passport, "--json"))
 	if f := upright.Fields; f["number"].Agreement != "confirmed" || f["birth"].Agreement != "confirmed" || f["expiry"].Agreement != "confirmed" {
 		t.Fatalf("upright: %+v", f)
@@ -157,6 +159,7 @@ func TestTurnedDocument(t *testing.T) {
 // A picture with nothing to find is not an error, and each command reports that.
 func TestNothingToFind(t *testing.T) {
 	testtier.Full(t)
+	t.Parallel()
 	pictures := map[string]image.Image{
 		"black.png": plain(800, 600, color.Black), "one.png": plain(1, 1, color.Black), "eight.png": plain(8, 8, color.White),
 		"narrow.png": plain(1, 3000, color.Gray{90}), "faceless.png": gradient(),

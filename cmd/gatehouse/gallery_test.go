@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 const entryID = "blk_06c2t0e6o1qk5f3b2a1s9d8f7g"
@@ -293,6 +295,7 @@ func TestResultShowsTheSearchResult(t *testing.T) {
 // On a real node, a face is verified, found, blocked and then no longer found, and is never stored in the
 // clear.
 func TestGalleryOfANode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	const why = "Kanarienvogel reichte am 3. Maerz einen falschen Pass ein"
 	var c cage

@@ -7,10 +7,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // Installing into an image works as for an administrator, with the system's own tools.
 func TestInstallIntoAnImage(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for _, tool := range []string{"systemctl", "systemd-sysusers"} {
 		if _, err := exec.LookPath(tool); err != nil || os.Getuid() != 0 {
@@ -50,6 +53,7 @@ func TestInstallIntoAnImage(t *testing.T) {
 }
 
 func TestDoctor(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	dir := t.TempDir()
 	file := saveFile(t, "gatehouse.yaml", []byte("data: "+dir+"\nlisten: 127.0.0.1:0\n"))

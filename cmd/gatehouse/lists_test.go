@@ -14,6 +14,7 @@ import (
 
 // A bank keeps a list of its own, by commands of the real program.
 func TestListsOfANode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "officer", "compliance")
@@ -87,6 +88,7 @@ func TestListsOfANode(t *testing.T) {
 
 // A bank imports and screens files with headers of its own, and changes single entries.
 func TestFilesAsBanksHaveThem(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "officer", "compliance")

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 func TestLocationFlagsAreChecked(t *testing.T) {
@@ -21,6 +23,7 @@ func TestLocationFlagsAreChecked(t *testing.T) {
 }
 
 func TestDecisionsAndBundlesRecordTheirLocation(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t, "--zone", "room 1", "--site", "Zürich", "--country", "ch")
 	s.enrol(t, "branch", "operator")

@@ -16,8 +16,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cmd/gatehouse/internal/app"
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -73,12 +76,17 @@ func publicDir() (string, error) {
 
 func prepare(dir string) error {
 	binary, passport = filepath.Join(dir, "gatehouse"), filepath.Join(dir, "passport.png")
+	for _, built := range []string{assets + "default.pack", "../internal/assets/built/sums.json"} {
+		if _, err := os.Stat(built); err != nil {
+			return fmt.Errorf("the assets are missing: run make assets (%w)", err)
+		}
+	}
 	cache, err := enginetest.Inferences()
 	if err != nil {
 		return err
 	}
 	os.Setenv(onnxtest.Variable, string(cache))
-	if err := build(binary, "", "inferencecache"); err != nil {
+	if err := build(binary, ""); err != nil {
 		return err
 	}
 	// The dates on a specimen follow the calendar, and not every drawing is
@@ -111,11 +119,28 @@ func build(to, release string, tags ...string) error {
 	if release != "" {
 		link += " -X main.version=" + release
 	}
-	c := exec.Command("go", "build", "-trimpath", "-tags", strings.Join(append(tags, "embed"), ","), "-ldflags="+link, "-o", to, ".")
+	c := exec.Command("go", "build", "-trimpath", "-tags", strings.Join(append(tags, "embed", "inferencecache"), ","), "-ldflags="+link, "-o", to, ".")
 	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
 	}
 	return nil
+}
+
+// nextVersion is the release name of nextRelease's program.
+const nextVersion = "7.1.0"
+
+// buildNextRelease runs only once, because each build links a whole node.
+var buildNextRelease = sync.OnceValues(func() (string, error) {
+	program := binary + "-next"
+	return program, build(program, nextVersion, "killpoints")
+})
+
+// nextRelease returns a second build of the program, which has a later version and kill points.
+func nextRelease(t *testing.T) string {
+	t.Helper()
+	program, err := buildNextRelease()
+	require.NoError(t, err, "building the next release")
+	return program
 }
 
 // outcome is how a run of the binary ended.
@@ -127,7 +152,7 @@ type outcome struct {
 // gatehouse runs a command line, in this process unless it needs the built program.
 func gatehouse(t *testing.T, args ...string) outcome {
 	t.Helper()
-	if len(args) > 0 && needsProcess(args[0]) && !slices.Contains(args, "--help") {
+	if len(args) > 0 && needsProcess(args) && !slices.Contains(args, "--help") {
 		return run(t, command(t, args...))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
@@ -137,14 +162,17 @@ func gatehouse(t *testing.T, args ...string) outcome {
 	return outcome{code, stdout.String(), stderr.String()}
 }
 
-// needsProcess reports whether the commands that start with word need the built program: they
-// load the models, use the version and the release keys, open a data directory, or change the
-// state of their process.
-func needsProcess(word string) bool {
+// needsProcess reports whether a command line needs the built program: it
+// loads the models, uses the version and the release keys, opens a data directory, or changes the
+// state of its process.
+func needsProcess(args []string) bool {
+	if args[0] == "cluster" {
+		return slices.Contains(args, "--data")
+	}
 	return slices.Contains([]string{
-		"verify", "face", "document", "models", "specimen", "bench", "loadtest", "run", "data", "restore", "backup", "cluster",
+		"verify", "face", "document", "models", "specimen", "bench", "loadtest", "run", "data", "restore", "backup",
 		"standby", "install", "uninstall", "doctor", "config", "bundle", "upgrade", "support-bundle", "version",
-	}, word)
+	}, args[0])
 }
 
 // command returns a command that is killed, and so fails its test, if it hangs.

@@ -11,11 +11,13 @@ import (
 	"gatehouse/cluster/raftlog"
 	"gatehouse/cmd/internal/process"
 	commands "gatehouse/store/command"
+	"gatehouse/store/testtier"
 )
 
 // A log that a newer release has written stops the node with its own exit
 // code, and is not skipped at the next start either.
 func TestEntryOfANewerRelease(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")
 	n, err := process.Program{Binary: binary, Data: data, Log: io.Discard}.Start(t.Context())

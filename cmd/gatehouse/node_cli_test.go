@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"gatehouse/cmd/internal/process"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -185,6 +186,7 @@ func (s *served) key(t *testing.T, profile string) string {
 
 // A bank's first-day workflow works, and survives a restart.
 func TestFirstDay(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	code := s.SetupCode
@@ -245,6 +247,7 @@ func TestFirstDay(t *testing.T) {
 // A node's memory holds keys and pictures, so it is excluded from core dumps and unreadable by the user's
 // other processes.
 func TestMemoryIsKeptToItself(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	dir, err := publicDir()
 	if err != nil {

@@ -67,6 +67,7 @@ func (s *served) term(t *testing.T) string {
 
 // A limit that is too low must not look like damaged data, for which an administrator would replace the node.
 func TestTooLittleAddressSpace(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	const script = `ulimit -v 3500000 && exec "$0" run --data "$1" --listen 127.0.0.1:0`
 	run(t, exec.CommandContext(t.Context(), "sh", "-c", script, binary, filepath.Join(t.TempDir(), "data"))).refuses(t, 1, "limited to 3.3 GiB", "LimitAS")

@@ -9,10 +9,13 @@ import (
 	"strings"
 	"testing"
 
+	"gatehouse/store/testtier"
+
 	"go.yaml.in/yaml/v4"
 )
 
 func TestEnableABackupWithANewSecret(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, data, keys := serve(t), t.TempDir(), t.TempDir()
 	secret := filepath.Join(s.dir, "secret")
@@ -69,6 +72,7 @@ func scrape(t *testing.T, dir string) {
 }
 
 func TestMonitoringSetup(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, dir := serve(t), filepath.Join(t.TempDir(), "gatehouse")
 	setUp := func() string {

@@ -223,10 +223,7 @@ func TestUpgradeWrongUsage(t *testing.T) {
 func TestUpgradeOfANode(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	next := filepath.Join(onDisk(t), "gatehouse")
-	if err := build(next, "7.1.0"); err != nil {
-		t.Fatal(err)
-	}
+	next := nextRelease(t)
 	s := serve(t, "--listen", testport.Reserve(t))
 	now := one[struct{ Version string }](t, succeed(t, "version", "--json")).Version
 	l := s.installed(t, now)
@@ -240,12 +237,12 @@ func TestUpgradeOfANode(t *testing.T) {
 	if o := s.upgrade(t, "apply", ""); o.code != 0 || !strings.Contains(o.stdout, "runs release "+now) {
 		t.Errorf("nothing is to be done: %+v", o)
 	}
-	succeed(t, "upgrade", "stage", bundled(t, next, "7.1.0", releaseKey()), "--root", l.Root)
-	if o := s.upgrade(t, "status", ""); o.code != 0 || !strings.Contains(o.stdout, "'gatehouse upgrade apply' for release 7.1.0") {
+	succeed(t, "upgrade", "stage", bundled(t, next, nextVersion, releaseKey()), "--root", l.Root)
+	if o := s.upgrade(t, "status", ""); o.code != 0 || !strings.Contains(o.stdout, "'gatehouse upgrade apply' for release "+nextVersion) {
 		t.Errorf("%+v", o)
 	}
 	s.upgrade(t, "apply", "").code0(t)
-	runs("7.1.0")
+	runs(nextVersion)
 	s.upgrade(t, "back", "").code0(t)
 	runs(now)
 }
@@ -320,16 +317,13 @@ func TestUpgradeFromTheRelease(t *testing.T) {
 func TestStagingIsCutOff(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	program := filepath.Join(onDisk(t), "gatehouse")
-	if err := build(program, "7.0.0", "killpoints"); err != nil {
-		t.Fatal(err)
-	}
+	program := nextRelease(t)
 	l := installer.Layout{Root: t.TempDir()}
 	f := strings.NewReader("the release that runs")
 	if err := errors.Join(l.InstallRelease("6.0.0", f), l.SwitchRelease("6.0.0")); err != nil {
 		t.Fatal(err)
 	}
-	file, armed := bundled(t, program, "7.0.0", releaseKey()), filepath.Join(t.TempDir(), "point")
+	file, armed := bundled(t, program, nextVersion, releaseKey()), filepath.Join(t.TempDir(), "point")
 	stage := func() outcome {
 		c := exec.Command(program, "upgrade", "stage", file, "--root", l.Root)
 		c.Env = append(os.Environ(), killpoint.Variable+"="+armed)
@@ -348,10 +342,10 @@ func TestStagingIsCutOff(t *testing.T) {
 		if o := stage(); o.code != 0 {
 			t.Errorf("%s: again: %+v", at, o)
 		}
-		if sum := readFile(t, l.Binary("7.0.0")); !bytes.Equal(sum, readFile(t, program)) {
+		if sum := readFile(t, l.Binary(nextVersion)); !bytes.Equal(sum, readFile(t, program)) {
 			t.Errorf("%s: the program differs", at)
 		}
-		if err := os.RemoveAll(l.Release("7.0.0")); err != nil {
+		if err := os.RemoveAll(l.Release(nextVersion)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -6,11 +6,13 @@ import (
 	"syscall"
 	"testing"
 
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // A resize lasts until the restart and says so. A change in the configuration file is applied by SIGHUP.
 func TestResizeAndReload(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, file := serve(t), filepath.Join(t.TempDir(), "gatehouse.yaml")
 	s.stop(t)

@@ -67,6 +67,7 @@ func (s *served) moveKeyFile(t *testing.T) {
 }
 
 func TestASealedNodeAnswersThreeThings(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, shares := sealedNode(t)
 	if code, _ := s.get(t, "/livez", ""); code != http.StatusOK {
@@ -126,6 +127,7 @@ func TestUnsealByPassphrase(t *testing.T) {
 }
 
 func TestUnsealByShares(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, shares := sealedNode(t)
 	give := func(share string) outcome {
@@ -194,6 +196,7 @@ func TestJobsOutliveTheSeal(t *testing.T) {
 }
 
 func TestSlotsComeAndGo(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "branch", "operator")
@@ -202,7 +205,7 @@ func TestSlotsComeAndGo(t *testing.T) {
 	if len(only) != 1 || only[0].Kind != "file" || only[0].Path != s.Data+".seal" {
 		t.Fatalf("slots of a new node: %+v", only)
 	}
-	s.as(t, "admin", "seal", "remove", only[0].ID, "--json").fails(t, 3, "", "only slot")
+	s.as(t, "admin", "seal", "remove", only[0].ID, "--json").fails(t, 3, "", "no other slot")
 	s.as(t, "admin", "seal", "add", "passphrase", "--passphrase-file", s.secretFile(t, "short", "too short"), "--json").fails(t, 3, "", "15 to 1024")
 	s.as(t, "admin", "seal", "add", "file", "--path", s.Data+".seal", "--json").fails(t, 3, "", "already exists")
 	does[addedSlot](t, s, "admin", "seal", "add", "passphrase", "--passphrase-file", phrase)

@@ -9,10 +9,12 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/engine/chip"
+	"gatehouse/store/testtier"
 )
 
 // A specimen chip answers each session's nonce, whatever response its directory holds.
 func TestSessionWithChip(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, dir, pictures := serve(t), t.TempDir(), t.TempDir()
 	s.enrol(t, "branch", "operator", "reviewer")

@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // The newest pieces are damaged when the old site is lost. The standby's own process becomes the node.
 func TestStandbyCommands(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	data, keys, dir := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "standby")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -44,6 +45,7 @@ func (s *served) bundle(t *testing.T, args ...string) string {
 
 // A support bundle has useful contents in every node state.
 func TestSupportBundle(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	has := func(bundle string, parts ...string) {

@@ -10,10 +10,12 @@ import (
 	"testing"
 
 	"gatehouse/appliance/api"
+	"gatehouse/store/testtier"
 )
 
 // This follows docs/operations/tenants.md#export-or-move-a-tenant. The node's own tenant stands for both source and target of the erasures.
 func TestExportATenant(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	want := func(o outcome, code int, text string) string {

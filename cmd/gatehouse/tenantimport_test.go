@@ -13,10 +13,12 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/store/tenantfile"
+	"gatehouse/store/testtier"
 )
 
 // This follows the import in docs/operations/tenants.md#export-or-move-a-tenant.
 func TestImportATenant(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, tenant := serve(t), appliancetest.UnfinishedImport
 	run := func(ok bool, want string, args ...string) {

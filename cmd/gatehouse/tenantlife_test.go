@@ -6,10 +6,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // This follows docs/operations/tenants.md.
 func TestDeleteATenant(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	run := func(who string, code int, want string, args ...string) string {

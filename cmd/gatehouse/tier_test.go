@@ -3,9 +3,12 @@ package main_test
 import (
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 func TestTierCommands(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, dir := serve(t), t.TempDir()
 	for _, step := range []struct {

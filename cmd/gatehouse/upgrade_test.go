@@ -130,6 +130,7 @@ func (o outcome) advises(t *testing.T, words string) {
 
 // A node whose state was finalised by a newer release says which one to install.
 func TestStateOfANewerRelease(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t, "--peer", testport.Reserve(t))
 	s.stop(t)

@@ -137,6 +137,7 @@ func TestFlagsAfterArguments(t *testing.T) {
 
 // A failure with valid inputs exits with 1 and prints the cause and the remedy.
 func TestFailures(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	garbage := saveFile(t, "garbage.pack", []byte(strings.Repeat("gatehouse", 1000)))
 	missing, empty := filepath.Join(t.TempDir(), "missing.pack"), t.TempDir()
@@ -158,6 +159,7 @@ func TestFailures(t *testing.T) {
 
 // A specimen is written whole or not at all.
 func TestNothingIsLeftBehind(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	dir := t.TempDir()
 	taken := filepath.Join(dir, "taken.png")

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"gatehouse/appliance/api"
+	"gatehouse/store/testtier"
 )
 
 // An administrator invites users and configures their identity provider, with the real binary.
 func TestUsersOfANode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t, "--provider-allow", "127.0.0.1")
 	anna := does[api.User](t, s, "admin", "user", "invite", "--role", "reviewer", "--name", "Анна Мейер")

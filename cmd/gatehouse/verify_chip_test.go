@@ -4,9 +4,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 func TestVerifyASpecimenChip(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	const nonce = "0123456789abcdef"
 	page, dir := filepath.Join(t.TempDir(), "passport.png"), filepath.Join(t.TempDir(), "chip")

@@ -9,9 +9,11 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/engine/chip/testissuer"
+	"gatehouse/store/testtier"
 )
 
 func TestVerifyWithTrust(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	issuer, err := testissuer.New(testissuer.Options{Seed: "imported"})
 	if err != nil {

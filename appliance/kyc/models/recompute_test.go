@@ -10,7 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"gatehouse/appliance/appliancetest"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/models"
@@ -20,6 +21,8 @@ import (
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/cluster/replica"
+	"gatehouse/engine"
+	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
@@ -125,12 +128,32 @@ func selfieBlob(s *command.Session) string {
 	return s.Evidence[slices.IndexFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == "selfie" })].Blob
 }
 
+// decodeAsset returns a picture from the assets.
+func decodeAsset(t testing.TB, name string) *picture.Picture {
+	return must(engine.Decode(t.Context(), enginetest.Asset(t, name)))
+}
+
+// newEvidence returns a specimen passport and a selfie of its holder.
+func newEvidence(t testing.TB) measurement.Evidence {
+	page := must(specimen.Draw(specimen.Options{
+		Format:   mrz.TD3,
+		Seed:     7,
+		Portrait: decodeAsset(t, "samples/obama.jpg"),
+		Today:    time.Now(),
+		Font:     enginetest.Asset(t, "OCRB.otf"),
+	})).Image
+	const width = 900 // as scanned at 180 dpi
+	var document bytes.Buffer
+	require.NoError(t, specimen.WriteJPEG(&document, page.Resize(width, width*page.Height/page.Width), 92), "encoding the passport")
+	return measurement.Evidence{Document: document.Bytes(), Selfie: enginetest.Asset(t, "samples/obama2.jpg")}
+}
+
 // sideBySide returns one JPEG that shows two pictures.
 func sideBySide(t testing.TB, assets ...string) []byte {
 	const side = 500
 	both := picture.New(2*side, side)
 	for i, name := range assets {
-		p := appliancetest.Portrait(t, name).FitWithin(side)
+		p := decodeAsset(t, name).FitWithin(side)
 		for y := range p.Height {
 			copy(both.Pix[3*(y*both.Width+i*side):], p.Pix[3*y*p.Width:][:3*p.Width])
 		}
@@ -224,14 +247,14 @@ func processCPU(b *testing.B) time.Duration {
 // more time and CPU time they take with it. Run it with -benchtime 8x.
 func BenchmarkSlowdown(b *testing.B) {
 	const perTurn = 6
-	bank, in := newBank(b), appliancetest.Evidence(b)
+	bank, in := newBank(b), newEvidence(b)
 	template := bank.embed(bank.set.Active, in.Selfie, 0)
 	for range 200 {
 		bank.enrol(in.Selfie, template)
 	}
 	bank.importPack()
 	verify := func() {
-		must(bank.verifier.Verify(b.Context(), measurement.Evidence{Document: in.Document, Selfie: in.Selfie}))
+		must(bank.verifier.Verify(b.Context(), in))
 	}
 	verify()
 	// The service sees a busy node throughout. Between its turns it is held where it asks for the jobs.
