@@ -18,8 +18,8 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// passportOf draws a passport with the portrait of appliancetest.Evidence and a fixed number.
-func passportOf(t *testing.T, surname, given string, birth time.Time) []byte {
+// drawPassport draws a passport with the portrait of appliancetest.Evidence and a fixed number.
+func drawPassport(t *testing.T, surname, given string, birth time.Time) []byte {
 	t.Helper()
 	holder := specimen.RandomHolder(7, time.Now())
 	holder.Surname, holder.GivenNames = surname, given
@@ -38,19 +38,19 @@ func passportOf(t *testing.T, surname, given string, birth time.Time) []byte {
 	return b.Bytes()
 }
 
-// expecting returns a request for a session with the given JSON as its expected identity.
-func expecting(reference, expected string) string {
+// requestWithExpected returns a request for a session with the given JSON as its expected identity.
+func requestWithExpected(reference, expected string) string {
 	return strings.Replace(appliancetest.Request(reference), "{", `{"expected":`+expected+",", 1)
 }
 
-// verdict verifies a document with the holder's selfie, and checks which rules held.
-func verdict(t *testing.T, c *appliancetest.Client, request string, document []byte, want ...string) *appliancetest.Response {
+// verifyExpectingRules verifies a document with the holder's selfie, and checks which rules held.
+func verifyExpectingRules(t *testing.T, c *appliancetest.Client, request string, document []byte, want ...string) *appliancetest.Response {
 	t.Helper()
 	form := appliancetest.Form(t, appliancetest.Part{Name: "session", Kind: "application/json", Bytes: []byte(request)},
 		appliancetest.Part{Name: "document_front", Kind: "image/jpeg", Bytes: document},
 		appliancetest.Part{Name: "selfie", Kind: "image/jpeg", Bytes: appliancetest.Evidence(t).Selfie})
 	a := c.Decided(t, c.Do(t, "POST", "/v1/verifications?wait=30s", form))
-	if state, rules := outcome(t, c, a.Text(t, "id")); !slices.Equal(rules, want) || (state == "approved") != (len(want) == 0) {
+	if state, rules := waitForOutcome(t, c, a.Text(t, "id")); !slices.Equal(rules, want) || (state == "approved") != (len(want) == 0) {
 		t.Errorf("%s for %v, want %v", state, rules, want)
 	}
 	return a
@@ -62,7 +62,7 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.Start(t)
 	born := time.Date(1974, 8, 12, 0, 0, 0, 0, time.UTC)
-	passport := passportOf(t, "MÜLLER", "HANS PETER", born)
+	passport := drawPassport(t, "MÜLLER", "HANS PETER", born)
 	staff := func(home *appliancetest.Tenant) *appliancetest.Client {
 		return home.Key(t, access.Operator, access.Reviewer, access.Compliance, access.TenantAdmin)
 	}
@@ -71,13 +71,13 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 		home := n.Tenant(t)
 		c := staff(home)
 		for _, bad := range []string{`{}`, `{"name":""}`, `{"name":"123"}`, `{"birth_date":"12.08.1974"}`, `{"birth_date":"2999-01-01"}`} {
-			c.Do(t, "POST", "/v1/sessions", appliancetest.JSON(expecting("", bad))).Refused(t, "bad-value")
+			c.Do(t, "POST", "/v1/sessions", appliancetest.JSON(requestWithExpected("", bad))).Refused(t, "bad-value")
 		}
-		a := verdict(t, c, expecting("1", `{"name":"Muller, Hans","birth_date":"1974-08-12"}`), passport)
+		a := verifyExpectingRules(t, c, requestWithExpected("1", `{"name":"Muller, Hans","birth_date":"1974-08-12"}`), passport)
 		if a.Text(t, "decision.assurance.document") != "visual" || a.Text(t, "decision.assurance.presence") != "photo" {
 			t.Errorf("assurance: %s", a.Text(t, "decision.assurance"))
 		}
-		a = verdict(t, c, expecting("1", `{"name":"Marta Lindqvist","birth_date":"1974-12-08"}`), passport,
+		a = verifyExpectingRules(t, c, requestWithExpected("1", `{"name":"Marta Lindqvist","birth_date":"1974-12-08"}`), passport,
 			"subject.expected_name.failed", "subject.expected_birth.failed")
 		result := c.Do(t, "GET", "/v1/sessions/"+a.Text(t, "id")+"/result", nil, "Purpose: review").Want(t, 200)
 		if result.Text(t, "expected.name") != "Marta Lindqvist" {
@@ -107,11 +107,11 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 
 	t.Run("a known customer", func(t *testing.T) {
 		c := staff(n.Tenant(t))
-		renamed := passportOf(t, "LINDQVIST", "HANS PETER", born)
-		first := verdict(t, c, appliancetest.Request("1"), passport)
-		verdict(t, c, appliancetest.Request("1"), passportOf(t, "MÜLLER", "HANS PETER", born.AddDate(3, 0, 0)), "subject.same_identity.failed")
-		verdict(t, c, appliancetest.Request(""), renamed, "subject.same_identity.failed") // known by face and document number
-		a := verdict(t, c, appliancetest.Request("1"), renamed, "subject.same_identity.failed")
+		renamed := drawPassport(t, "LINDQVIST", "HANS PETER", born)
+		first := verifyExpectingRules(t, c, appliancetest.Request("1"), passport)
+		verifyExpectingRules(t, c, appliancetest.Request("1"), drawPassport(t, "MÜLLER", "HANS PETER", born.AddDate(3, 0, 0)), "subject.same_identity.failed")
+		verifyExpectingRules(t, c, appliancetest.Request(""), renamed, "subject.same_identity.failed") // known by face and document number
+		a := verifyExpectingRules(t, c, appliancetest.Request("1"), renamed, "subject.same_identity.failed")
 		if got := c.Do(t, "GET", "/v1/sessions/"+a.Text(t, "id")+"/result", nil, "Purpose: review").Want(t, 200).Text(t,
 			"earlier_session"); got != first.Text(t, "id") {
 			t.Errorf("the earlier session is %q", got)
@@ -119,26 +119,26 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 		// Once a reviewer has approved the new name, it is the one on file.
 		c.Do(t, "POST", "/v1/cases/"+a.Text(t, "case")+"/claim", nil).Want(t, 200)
 		c.Do(t, "POST", "/v1/cases/"+a.Text(t, "case")+"/decision", appliancetest.JSON(`{"outcome":"approved","reason":"same_person"}`)).Want(t, 200)
-		verdict(t, c, appliancetest.Request("1"), renamed)
+		verifyExpectingRules(t, c, appliancetest.Request("1"), renamed)
 	})
 
 	t.Run("a minor", func(t *testing.T) {
 		c := staff(n.Tenant(t))
-		child := passportOf(t, "MÜLLER", "HANS PETER", time.Now().AddDate(-16, -1, 0))
-		verdict(t, c, appliancetest.Request("1"), child, "document.minimum_age.failed")
+		child := drawPassport(t, "MÜLLER", "HANS PETER", time.Now().AddDate(-16, -1, 0))
+		verifyExpectingRules(t, c, appliancetest.Request("1"), child, "document.minimum_age.failed")
 		settings := appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_age: 16\n"})
 		if a := c.Do(t, "POST", "/v1/settings/trial", settings).Want(t, 200); !strings.Contains(a.Text(t, "differences"), "is:approved") {
 			t.Errorf("dry run of the settings: %s", a.Body)
 		}
 		c.Do(t, "POST", "/v1/settings", settings).Want(t, 200)
-		verdict(t, c, appliancetest.Request("1"), child)
+		verifyExpectingRules(t, c, appliancetest.Request("1"), child)
 		rules := appliancetest.JSON(map[string]string{"document": "format: 1\nname: bank\nversion: 1\nextends: default\nrules:\n" +
 			"- {id: young, when: 'age < 17 && issuer == \"UTO\"', outcome: review, reason: young, text: too young}\n"})
 		if a := c.Do(t, "POST", "/v1/rules/trial", rules).Want(t, 200); !strings.Contains(a.Text(t, "differences"), "reasons:[young]") {
 			t.Errorf("dry run of the rules: %s", a.Body)
 		}
 		c.Do(t, "POST", "/v1/rules", rules).Want(t, 200)
-		verdict(t, c, appliancetest.Request("1"), child, "young")
+		verifyExpectingRules(t, c, appliancetest.Request("1"), child, "young")
 	})
 }
 
@@ -154,8 +154,8 @@ func TestDocumentChecksInATestTenant(t *testing.T) {
 		"document.specimen":           "document.not_specimen.failed",
 		"document.under_age":          "document.minimum_age.failed", "subject.name_mismatch": "subject.expected_name.failed",
 	} {
-		id := r.begin(t, name, "approved")
-		if state, rules := outcome(t, r.app, id); state != "review" || !slices.Equal(rules, []string{rule}) {
+		id := r.submit(t, name, "approved")
+		if state, rules := waitForOutcome(t, r.app, id); state != "review" || !slices.Equal(rules, []string{rule}) {
 			t.Errorf("%s: %s for %v", name, state, rules)
 		}
 		if name != "document.print" {
@@ -181,12 +181,12 @@ func TestDocumentChecksInATestTenant(t *testing.T) {
 			r.app.Do(t, "POST", submit, nil)
 		}
 		var s struct{ Retakes []struct{ Slot, Code string } }
-		if r.comes(t, id, "collecting").JSON(t, &s); len(s.Retakes) != 1 || s.Retakes[0].Slot != c.slot || s.Retakes[0].Code != c.code {
+		if r.waitForState(t, id, "collecting").JSON(t, &s); len(s.Retakes) != 1 || s.Retakes[0].Slot != c.slot || s.Retakes[0].Code != c.code {
 			t.Errorf("%s: %+v", c.code, s)
 		}
 		r.app.Do(t, "POST", submit, nil).Refused(t, "evidence-missing")
 		r.app.Put(t, id, c.slot, appliancetest.Outcome(t, "approved")).Want(t, 200)
 		r.app.Do(t, "POST", submit, nil)
-		r.comes(t, id, "approved")
+		r.waitForState(t, id, "approved")
 	}
 }

@@ -25,9 +25,9 @@ type releasedBackup struct {
 	Until                   time.Time
 	People                  map[string]struct{ Session, Subject string }
 
-	dir   string
-	from  offline.Source
-	model *backupModel
+	dir    string
+	source offline.Source
+	model  *backupModel
 }
 
 func unpackReleasedBackup(t *testing.T) *releasedBackup {
@@ -41,7 +41,7 @@ func unpackReleasedBackup(t *testing.T) *releasedBackup {
 	if err := errors.Join(err1, err2, json.Unmarshal(manifest, b)); err != nil {
 		t.Fatal(err)
 	}
-	b.from = offline.Source{Target: filepath.Join(b.dir, "data"), Keys: filepath.Join(b.dir, "keys"), Secret: b.Secret}
+	b.source = offline.Source{Target: filepath.Join(b.dir, "data"), Keys: filepath.Join(b.dir, "keys"), Secret: b.Secret}
 	b.model = &backupModel{tenant: "ten_06hb3rm9nprj32is2pd5ui48c8"}
 	for name, p := range b.People {
 		person := modelPerson{session: p.Session, subject: p.Subject, picture: picture, created: logSpan{9, 17}, uploaded: logSpan{9, 17}}
@@ -59,7 +59,7 @@ func unpackReleasedBackup(t *testing.T) *releasedBackup {
 // restore restores the backup, and compares the result with the model.
 func (b *releasedBackup) restore(t *testing.T, r offline.RestoreOptions) *offline.RestoreResult {
 	t.Helper()
-	r.Source, r.Data = b.from, filepath.Join(t.TempDir(), "data")
+	r.Source, r.Data = b.source, filepath.Join(t.TempDir(), "data")
 	out, err := offline.Restore(t.Context(), r, b.Until.Add(time.Minute))
 	if err != nil {
 		t.Fatal(err)
@@ -67,7 +67,7 @@ func (b *releasedBackup) restore(t *testing.T, r offline.RestoreOptions) *offlin
 	if out.MissingPictures != 0 || out.Loss != nil || out.ReadOnly != "" {
 		t.Errorf("%+v", out)
 	}
-	err = errors.Join(b.model.compare(t, b.from, out, out.Index), inspectRestored(t, b.from, out, func(_ *restoredData, v *state.View) error {
+	err = errors.Join(b.model.compare(t, b.source, out, out.Index), inspectRestored(t, b.source, out, func(_ *restoredData, v *state.View) error {
 		holds, err := v.Holds(b.model.tenant, "", 2)
 		if len(holds) != 1 || v.Version() != 4 {
 			t.Errorf("holds %v at version %d, want one hold at version 4", holds, v.Version())
@@ -82,14 +82,14 @@ func (b *releasedBackup) restore(t *testing.T, r offline.RestoreOptions) *offlin
 
 // start runs a node at the time when the backup was written, so that its sessions have not expired.
 func (b *releasedBackup) start(t *testing.T, data string) *appliancetest.Node {
-	n := appliancetest.Open(t, appliancetest.Config(savesSoon), func(n *appliancetest.Node) { n.Clock.Advance(time.Until(b.Until) + 2*time.Minute) },
+	n := appliancetest.Open(t, appliancetest.Config(frequentBackups), func(n *appliancetest.Node) { n.Clock.Advance(time.Until(b.Until) + 2*time.Minute) },
 		appliancetest.Config(func(c *appliance.Config) { c.Data, c.SealFile = data, data+".seal" }))
 	testwait.Until(t, func() bool { return n.As(b.Admin).Do(t, "GET", "/v1/keys", nil).Status == 200 }, n.Log)
 	return n
 }
 
-// continues checks that a node adds a person to the backup, and that the result verifies and restores.
-func (b *releasedBackup) continues(t *testing.T, n *appliancetest.Node) {
+// requireBackupContinues checks that a node adds a person to the backup, and that the result verifies and restores.
+func (b *releasedBackup) requireBackupContinues(t *testing.T, n *appliancetest.Node) {
 	t.Helper()
 	operator, before := n.As(b.Operator), n.Appliance().Applied()
 	a := operator.Do(t, "GET", "/v1/sessions/"+operator.Create(t), nil).Want(t, 200)
@@ -102,7 +102,7 @@ func (b *releasedBackup) continues(t *testing.T, n *appliancetest.Node) {
 		s := n.Appliance().Backup()
 		return s.Index >= p.created.after && s.Compared && s.Missing == 0 && s.PicturesLag == 0
 	}, n.Log)
-	if v, err := offline.VerifyBackup(t.Context(), b.from, t.TempDir(), n.Clock.Now()); err != nil || v.Index < p.created.after {
+	if v, err := offline.VerifyBackup(t.Context(), b.source, t.TempDir(), n.Clock.Now()); err != nil || v.Index < p.created.after {
 		t.Fatalf("%+v, %v", v, err)
 	}
 	b.restore(t, offline.RestoreOptions{Copy: true})
@@ -112,7 +112,7 @@ func TestBackupOfTheRelease(t *testing.T) {
 	t.Parallel()
 	t.Run("verifies and restores", func(t *testing.T) {
 		b := unpackReleasedBackup(t)
-		if v, err := offline.VerifyBackup(t.Context(), b.from, t.TempDir(), time.Now()); err != nil || v.Index != 19 || v.Pictures != 3 {
+		if v, err := offline.VerifyBackup(t.Context(), b.source, t.TempDir(), time.Now()); err != nil || v.Index != 19 || v.Pictures != 3 {
 			t.Fatalf("%+v, %v", v, err)
 		}
 		if out := b.restore(t, offline.RestoreOptions{Copy: true}); out.Index != 19 {
@@ -125,14 +125,14 @@ func TestBackupOfTheRelease(t *testing.T) {
 	t.Run("the restored node continues it", func(t *testing.T) {
 		b := unpackReleasedBackup(t)
 		n := b.start(t, b.restore(t, offline.RestoreOptions{ClusterIsGone: true}).Data)
-		b.continues(t, n)
-		b.reports(t, n)
+		b.requireBackupContinues(t, n)
+		b.assertReports(t, n)
 	})
 	t.Run("the upgraded node continues it", func(t *testing.T) {
 		b := unpackReleasedBackup(t)
 		n := b.start(t, filepath.Join(b.dir, "node"))
-		folders := map[string]string{"target": b.from.Target, "keys_target": b.from.Keys, "secret": b.Secret} // they were unpacked elsewhere
+		folders := map[string]string{"target": b.source.Target, "keys_target": b.source.Keys, "secret": b.Secret} // they were unpacked elsewhere
 		n.As(b.Admin).Do(t, "PUT", "/v1/backup", appliancetest.JSON(folders)).Want(t, 200)
-		b.continues(t, n)
+		b.requireBackupContinues(t, n)
 	})
 }

@@ -22,8 +22,8 @@ import (
 // after. The zero value means that there was no such request.
 type logSpan struct{ before, after uint64 }
 
-func (s logSpan) surelyBy(index uint64) bool { return s.after != 0 && s.after <= index }
-func (s logSpan) maybeBy(index uint64) bool  { return s.after != 0 && s.before < index }
+func (s logSpan) isCommittedBy(index uint64) bool    { return s.after != 0 && s.after <= index }
+func (s logSpan) mayBeCommittedBy(index uint64) bool { return s.after != 0 && s.before < index }
 
 // modelPerson is what the API has acknowledged about a person with one session and one picture.
 type modelPerson struct {
@@ -122,7 +122,7 @@ func (m *backupModel) compare(t *testing.T, from offline.Source, out *offline.Re
 			return err
 		}
 		for _, s := range sessions {
-			if !slices.ContainsFunc(m.people, func(p modelPerson) bool { return p.session == s.Id && p.created.maybeBy(out.Index) }) {
+			if !slices.ContainsFunc(m.people, func(p modelPerson) bool { return p.session == s.Id && p.created.mayBeCommittedBy(out.Index) }) {
 				return fmt.Errorf("session %s is of another history", s.Id)
 			}
 		}
@@ -136,22 +136,22 @@ func (m *backupModel) compare(t *testing.T, from offline.Source, out *offline.Re
 }
 
 func (m *backupModel) comparePerson(t *testing.T, r *restoredData, v *state.View, p modelPerson, restored, verified uint64) error {
-	if !p.created.surelyBy(restored) {
+	if !p.created.isCommittedBy(restored) {
 		return nil
 	}
 	subject, err := v.Subject(m.tenant, p.subject)
 	switch {
 	case err != nil:
 		return err
-	case p.erased.surelyBy(restored) && (subject.ErasedNs == 0 || len(subject.Key) > 0):
+	case p.erased.isCommittedBy(restored) && (subject.ErasedNs == 0 || len(subject.Key) > 0):
 		return errors.New("the erased person is back")
-	case subject.ErasedNs != 0 && !p.erased.maybeBy(restored):
+	case subject.ErasedNs != 0 && !p.erased.mayBeCommittedBy(restored):
 		return errors.New("the person is erased, but not in this history")
 	case subject.ErasedNs != 0:
 		return nil
 	}
 	s, err := v.Session(m.tenant, p.session)
-	if err != nil || !p.uploaded.surelyBy(verified) {
+	if err != nil || !p.uploaded.isCommittedBy(verified) {
 		return err
 	}
 	picture, err := r.picture(t, v, s)

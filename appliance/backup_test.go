@@ -42,7 +42,7 @@ func newSource(t *testing.T) offline.Source {
 	return offline.Source{Target: t.TempDir(), Keys: t.TempDir(), Secret: newSecret(t)}
 }
 
-func enableAt(t *testing.T, admin *appliancetest.Client, s offline.Source, second bool) *appliancetest.Response {
+func requestBackup(t *testing.T, admin *appliancetest.Client, s offline.Source, second bool) *appliancetest.Response {
 	t.Helper()
 	r := api.BackupRequest{Target: s.Target, KeysTarget: s.Keys, Secret: s.Secret, Second: &second}
 	if s.Authority != "" {
@@ -53,8 +53,8 @@ func enableAt(t *testing.T, admin *appliancetest.Client, s offline.Source, secon
 	return admin.Do(t, "PUT", "/v1/backup", appliancetest.JSON(r))
 }
 
-// now runs a backup and returns the status once it has ended.
-func (s *saved) now(t *testing.T) (b api.Backup) {
+// backUpNow runs a backup and returns the status once it has ended.
+func (s *backedUpNode) backUpNow(t *testing.T) (b api.Backup) {
 	t.Helper()
 	s.Home.Admin.Do(t, "POST", "/v1/backup/run", nil).Want(t, 200)
 	testwait.Until(t, func() bool {
@@ -65,8 +65,8 @@ func (s *saved) now(t *testing.T) (b api.Backup) {
 	return b
 }
 
-// recorded waits until the system's audit log has an event, and returns its reason.
-func (s *saved) recorded(t *testing.T, action string) (reason string) {
+// waitForEvent waits until the system's audit log has an event, and returns its reason.
+func (s *backedUpNode) waitForEvent(t *testing.T, action string) (reason string) {
 	t.Helper()
 	testwait.Until(t, func() bool {
 		for _, l := range s.Home.Admin.Leaves(t, "system") {
@@ -111,38 +111,38 @@ func inventory(t *testing.T, s offline.Source) map[string]string {
 
 func TestRolledBackNodeLeavesTheBackupAlone(t *testing.T) {
 	t.Parallel()
-	n := backedUp(t)
+	n := startWithBackup(t)
 	op := n.Home.Key(t, access.Operator)
 	snapshot := filepath.Join(t.TempDir(), "snapshot")
-	n.Restart(t, func() { copied(t, n.Data, snapshot) })
+	n.Restart(t, func() { copyPath(t, n.Data, snapshot) })
 	op.Filled(t)
-	n.now(t)
+	n.backUpNow(t)
 	var before *offline.VerifyResult
 	n.Restart(t, func() {
 		var err error
-		if before, err = verifyBackup(t, n.from); err != nil {
+		if before, err = verifyBackup(t, n.source); err != nil {
 			t.Fatal(err)
 		}
 		rename(t, n.Data, n.Data+".lost")
 		rename(t, snapshot, n.Data)
 	})
-	for n.in.Applied() <= before.Index {
+	for n.internals.Applied() <= before.Index {
 		op.Create(t)
 	}
-	n.says(t, "differ")
-	if b := n.now(t); b.Error == nil || *b.LagSeconds == 0 {
+	n.waitForBackupProblem(t, "differ")
+	if b := n.backUpNow(t); b.Error == nil || *b.LagSeconds == 0 {
 		t.Errorf("the status hides it: %+v", b)
 	}
-	if reason := n.recorded(t, "backup.fail"); reason != "history_differs" {
+	if reason := n.waitForEvent(t, "backup.fail"); reason != "history_differs" {
 		t.Errorf("the failure's reason is %q", reason)
 	}
-	enableAt(t, n.Home.Admin, n.from, false).Refused(t, "bad-value")
-	if after, err := verifyBackup(t, n.from); err != nil || after.Index != before.Index {
+	requestBackup(t, n.Home.Admin, n.source, false).Refused(t, "bad-value")
+	if after, err := verifyBackup(t, n.source); err != nil || after.Index != before.Index {
 		t.Errorf("the backup went from %+v to %+v: %v", before, after, err)
 	}
 	moved := newSource(t)
-	enableAt(t, n.Home.Admin, moved, false).Want(t, 200)
-	n.now(t)
+	requestBackup(t, n.Home.Admin, moved, false).Want(t, 200)
+	n.backUpNow(t)
 	mustVerify(t, moved, 0)
 }
 
@@ -151,28 +151,28 @@ func TestTrialRestore(t *testing.T) {
 	var heard atomic.Int32
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { heard.Add(1) }))
 	defer receiver.Close()
-	n := backedUp(t, appliancetest.Config(toThisMachine))
+	n := startWithBackup(t, appliancetest.Config(allowLocalWebhooks))
 	op, compliance := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
 	session := op.Filled(t)
 	subject := op.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200).Text(t, "subject")
 	n.Home.Admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(map[string]string{"url": receiver.URL})).Want(t, 201)
-	n.now(t)
+	n.backUpNow(t)
 
-	r := offline.RestoreOptions{Source: n.from, Data: filepath.Join(t.TempDir(), "trial")}
+	r := offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "trial")}
 	if _, err := offline.Restore(t.Context(), r, time.Now()); !errors.Is(err, backup.ErrActiveWriter) {
 		t.Fatalf("a restore beside an idle cluster: %v", err)
 	}
-	if left := files(t, filepath.Dir(r.Data)); len(left) > 0 {
+	if left := listFiles(t, filepath.Dir(r.Data)); len(left) > 0 {
 		t.Errorf("the refused restore left %q", left)
 	}
-	if b := n.now(t); b.Error != nil {
+	if b := n.backUpNow(t); b.Error != nil {
 		t.Fatal(*b.Error)
 	}
 
 	var before map[string]string
 	forwarded := filepath.Join(t.TempDir(), "events")
 	n.Restart(t, func() {
-		before, r.Copy = inventory(t, n.from), true
+		before, r.Copy = inventory(t, n.source), true
 		if _, err := offline.Restore(t.Context(), r, time.Now()); err != nil {
 			t.Fatal(err)
 		}
@@ -183,7 +183,7 @@ func TestTrialRestore(t *testing.T) {
 	if b := n.Home.Admin.Do(t, "GET", "/v1/backup", nil).Want(t, 200); b.Text(t, "enabled") != "false" || b.Text(t, "copy") != "true" {
 		t.Errorf("%s", b.Body)
 	}
-	enableAt(t, n.Home.Admin, n.from, false).Refused(t, "bad-value")
+	requestBackup(t, n.Home.Admin, n.source, false).Refused(t, "bad-value")
 	n.Restart(t, nil) // a node that starts sends what is waiting
 	var hooks api.Webhooks
 	n.Home.Admin.Do(t, "GET", "/v1/webhooks", nil).Want(t, 200).JSON(t, &hooks)
@@ -193,7 +193,7 @@ func TestTrialRestore(t *testing.T) {
 	if _, err := os.Stat(forwarded); err == nil {
 		t.Error("the copy forwards its audit log")
 	}
-	if after := inventory(t, n.from); !maps.Equal(before, after) {
+	if after := inventory(t, n.source); !maps.Equal(before, after) {
 		t.Errorf("the copy has changed the backup from\n%v\nto\n%v", before, after)
 	}
 }
@@ -201,19 +201,19 @@ func TestTrialRestore(t *testing.T) {
 // A backup that cannot be written to is drilled and restored, and the cluster starts without one.
 func TestUnwritableBackup(t *testing.T) {
 	t.Parallel()
-	n := backedUp(t)
+	n := startWithBackup(t)
 	session := n.Home.Key(t, access.Operator).Filled(t)
 	compliance := n.Home.Key(t, access.Compliance)
-	n.now(t)
+	n.backUpNow(t)
 	n.Restart(t, func() {
-		incoming := filepath.Join(n.from.Target, "incoming") // every write goes through it, and modes do not stop root
+		incoming := filepath.Join(n.source.Target, "incoming") // every write goes through it, and modes do not stop root
 		if err := errors.Join(os.RemoveAll(incoming), os.WriteFile(incoming, nil, 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		if d, err := offline.Drill(t.Context(), n.from, t.TempDir(), time.Now().Add(time.Hour)); err != nil || d.NotNoted == "" {
+		if d, err := offline.Drill(t.Context(), n.source, t.TempDir(), time.Now().Add(time.Hour)); err != nil || d.NotNoted == "" {
 			t.Errorf("%+v, %v", d, err)
 		}
-		r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true},
+		r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true},
 			time.Now())
 		if err != nil || r.ReadOnly == "" {
 			t.Fatalf("%+v, %v", r, err)
@@ -225,26 +225,26 @@ func TestUnwritableBackup(t *testing.T) {
 		t.Errorf("%s", b.Body)
 	}
 	next := newSource(t)
-	testwait.Until(t, func() bool { return enableAt(t, n.Home.Admin, next, false).Status == 200 }, n.Log) // once it has the pictures
-	n.now(t)
+	testwait.Until(t, func() bool { return requestBackup(t, n.Home.Admin, next, false).Status == 200 }, n.Log) // once it has the pictures
+	n.backUpNow(t)
 	mustVerify(t, next, 2)
 }
 
 func TestManageBackups(t *testing.T) {
 	t.Parallel()
-	n := backedUp(t)
+	n := startWithBackup(t)
 	admin := n.Home.Admin
 	n.Home.Key(t, access.Operator).Filled(t)
-	n.now(t)
+	n.backUpNow(t)
 
 	moved, second := newSource(t), newSource(t)
 	if err := os.WriteFile(filepath.Join(moved.Target, ".DS_Store"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	enableAt(t, admin, moved, false).Want(t, 200)
-	enableAt(t, admin, moved, true).Refused(t, "bad-value")
-	enableAt(t, admin, second, true).Want(t, 200)
-	if b := n.now(t); *b.PicturesMissing != 0 || *b.Second.PicturesMissing != 0 {
+	requestBackup(t, admin, moved, false).Want(t, 200)
+	requestBackup(t, admin, moved, true).Refused(t, "bad-value")
+	requestBackup(t, admin, second, true).Want(t, 200)
+	if b := n.backUpNow(t); *b.PicturesMissing != 0 || *b.Second.PicturesMissing != 0 {
 		t.Errorf("%+v", b)
 	}
 	mustVerify(t, moved, 2)
@@ -263,7 +263,7 @@ func TestManageBackups(t *testing.T) {
 		if _, err := verifyBackup(t, *s); !errors.Is(err, backup.ErrSecret) {
 			t.Errorf("with the old secret: %v", err)
 		}
-		enableAt(t, admin, *s, s == &second).Refused(t, "bad-value")
+		requestBackup(t, admin, *s, s == &second).Refused(t, "bad-value")
 		s.Secret = secret
 		mustVerify(t, *s, 2)
 	}
@@ -283,12 +283,12 @@ func TestManageBackups(t *testing.T) {
 	if p, err := offline.PruneBackup(t.Context(), moved, backup.KeyRetention, true, time.Now()); err != nil || p.NotReported != "" {
 		t.Fatalf("%+v, %v", p, err)
 	}
-	n.recorded(t, "backup.prune")
+	n.waitForEvent(t, "backup.prune")
 
 	admin.Do(t, "DELETE", "/v1/backup?second=true", nil).Want(t, 200)
 	admin.Do(t, "DELETE", "/v1/backup?second=true", nil).Refused(t, "cluster-state")
 	n.Home.Key(t, access.Operator).Filled(t)
-	n.now(t)
+	n.backUpNow(t)
 	mustVerify(t, moved, 4)
 	mustVerify(t, second, 2)
 	admin.Do(t, "DELETE", "/v1/backup", nil).Want(t, 200)
@@ -301,29 +301,29 @@ func TestManageBackups(t *testing.T) {
 	if _, err := verifyBackup(t, second); !errors.Is(err, backup.ErrMissing) {
 		t.Errorf("without its pictures: %v", err)
 	}
-	enableAt(t, admin, second, true).Want(t, 200)
-	n.now(t)
+	requestBackup(t, admin, second, true).Want(t, 200)
+	n.backUpNow(t)
 	mustVerify(t, second, 4)
 }
 
 func TestAcceptLossNamesTheLoss(t *testing.T) {
 	t.Parallel()
-	n := backedUp(t)
-	n.now(t)
+	n := startWithBackup(t)
+	n.backUpNow(t)
 	n.Home.Key(t, access.Operator).Create(t)
 	n.Home.Admin.Do(t, "DELETE", "/v1/backup", nil).Want(t, 200)
-	before, err := verifyBackup(t, n.from)
+	before, err := verifyBackup(t, n.source)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, part := range files(t, filepath.Join(n.from.Target, "log")) {
+	for _, part := range listFiles(t, filepath.Join(n.source.Target, "log")) {
 		if strings.HasSuffix(part, fmt.Sprintf("-%020d", before.Index)) {
 			if err := os.Truncate(part, 50); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	r := offline.RestoreOptions{Source: n.from, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true}
+	r := offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true}
 	if _, err := offline.Restore(t.Context(), r, time.Now()); !errors.Is(err, backup.ErrDamaged) || !strings.Contains(err.Error(), "--accept-loss") {
 		t.Errorf("without accepting it: %v", err)
 	}
@@ -338,7 +338,7 @@ func TestAcceptLossNamesTheLoss(t *testing.T) {
 func TestEveryNodeProvesThatItCanWrite(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	c := appliancetest.StartCluster(t, appliancetest.Config(savesSoon))
+	c := appliancetest.StartCluster(t, appliancetest.Config(frequentBackups))
 	first, other := c.Nodes[0], c.Nodes[1]
 	to := newSource(t)
 	blocked := filepath.Join(to.Keys, "incoming", other.ID(t)+"-admin")
@@ -346,15 +346,15 @@ func TestEveryNodeProvesThatItCanWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	var a *appliancetest.Response
-	testwait.Until(t, func() bool { a = enableAt(t, first.Home.Admin, to, false); return a.Status != 503 }, first.Log)
+	testwait.Until(t, func() bool { a = requestBackup(t, first.Home.Admin, to, false); return a.Status != 503 }, first.Log)
 	if a.Refused(t, "bad-value"); !strings.Contains(a.Text(t, "detail"), "node b:") {
 		t.Errorf("%s", a.Body)
 	}
-	if left := files(t, to.Target); len(left) > 0 {
+	if left := listFiles(t, to.Target); len(left) > 0 {
 		t.Errorf("the refusal left %q", left)
 	}
 	c.Stop(t, other)
-	testwait.Until(t, func() bool { a = enableAt(t, first.Home.Admin, to, false); return a.Status == 200 }, first.Log)
+	testwait.Until(t, func() bool { a = requestBackup(t, first.Home.Admin, to, false); return a.Status == 200 }, first.Log)
 	if !strings.Contains(string(a.Body), `"unchecked_nodes":["b"]`) {
 		t.Errorf("%s", a.Body)
 	}
@@ -362,7 +362,7 @@ func TestEveryNodeProvesThatItCanWrite(t *testing.T) {
 
 func TestBackupFilesInheritPermissions(t *testing.T) {
 	t.Parallel()
-	n := appliancetest.Start(t, appliancetest.Config(savesSoon))
+	n := appliancetest.Start(t, appliancetest.Config(frequentBackups))
 	to := newSource(t)
 	owner := os.Geteuid()
 	if owner == 0 {
@@ -371,7 +371,7 @@ func TestBackupFilesInheritPermissions(t *testing.T) {
 	if err := errors.Join(os.Chown(to.Target, owner, -1), os.Chmod(to.Target, 0o770)); err != nil {
 		t.Fatal(err)
 	}
-	enableAt(t, n.Home.Admin, to, false).Want(t, 200)
+	requestBackup(t, n.Home.Admin, to, false).Want(t, 200)
 	n.Home.Admin.Do(t, "DELETE", "/v1/backup", nil).Want(t, 200)
 	for _, name := range []string{"archive.json", "branch", "branch/00000000000000000001"} {
 		info, err := os.Stat(filepath.Join(to.Target, name))
@@ -395,18 +395,18 @@ func TestBackupInVersionedBuckets(t *testing.T) {
 		return offline.Source{Target: data.Address, Keys: server.Location(keys, s3test.Root).Address, Access: data.Access, KeysAccess: data.Access,
 			Authority: data.Authority, Secret: newSecret(t)}
 	}
-	n := &saved{Node: appliancetest.Start(t), from: source("bank/keys")}
-	if a := enableAt(t, n.Home.Admin, source("vault/keys"), false).Refused(t, "bad-value"); !strings.Contains(a.Text(t, "detail"), "90 days") {
+	n := &backedUpNode{Node: appliancetest.Start(t), source: source("bank/keys")}
+	if a := requestBackup(t, n.Home.Admin, source("vault/keys"), false).Refused(t, "bad-value"); !strings.Contains(a.Text(t, "detail"), "90 days") {
 		t.Errorf("%s", a.Body)
 	}
 	n.Home.Key(t, access.Operator).Filled(t)
-	enableAt(t, n.Home.Admin, n.from, false).Want(t, 200)
-	n.now(t)
-	mustVerify(t, n.from, 2)
-	if _, err := offline.Drill(t.Context(), n.from, t.TempDir(), time.Now()); err != nil {
+	requestBackup(t, n.Home.Admin, n.source, false).Want(t, 200)
+	n.backUpNow(t)
+	mustVerify(t, n.source, 2)
+	if _, err := offline.Drill(t.Context(), n.source, t.TempDir(), time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := offline.PruneBackup(t.Context(), n.from, backup.KeyRetention, true, time.Now()); err != nil {
+	if _, err := offline.PruneBackup(t.Context(), n.source, backup.KeyRetention, true, time.Now()); err != nil {
 		t.Errorf("pruning beside locked versions: %v", err)
 	}
 }
@@ -414,17 +414,17 @@ func TestBackupInVersionedBuckets(t *testing.T) {
 // The two folders can be snapshots of different times. A single node's state does not name its key-ring.
 func TestKeysOlderThanTheData(t *testing.T) {
 	t.Parallel()
-	n := backedUp(t)
+	n := startWithBackup(t)
 	op := n.Home.Key(t, access.Operator)
 	subject := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
-	n.now(t)
-	stale := n.from
+	n.backUpNow(t)
+	stale := n.source
 	stale.Keys = filepath.Join(t.TempDir(), "keys")
-	n.Restart(t, func() { copied(t, n.from.Keys, stale.Keys) })
+	n.Restart(t, func() { copyPath(t, n.source.Keys, stale.Keys) })
 	n.Clock.Advance(time.Minute)
 	n.Tenant(t)
 	n.Home.Key(t, access.Compliance).Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=error", nil).Want(t, 200)
-	n.now(t)
+	n.backUpNow(t)
 	n.Home.Admin.Do(t, "DELETE", "/v1/backup", nil).Want(t, 200)
 	if _, err := verifyBackup(t, stale); !errors.Is(err, backup.ErrStaleKeys) {
 		t.Errorf("verify: %v", err)
@@ -440,11 +440,11 @@ func TestKeysOlderThanTheData(t *testing.T) {
 	}
 
 	// As 0.3.0 wrote it, the archive has no marks. A missing test piece does no harm.
-	if err := errors.Join(os.RemoveAll(filepath.Join(n.from.Target, "keyring-at")), os.Remove(filepath.Join(n.from.Target, "test"))); err != nil {
+	if err := errors.Join(os.RemoveAll(filepath.Join(n.source.Target, "keyring-at")), os.Remove(filepath.Join(n.source.Target, "test"))); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := verifyBackup(t, stale); !errors.Is(err, backup.ErrStaleKeys) {
 		t.Errorf("verify without marks: %v", err)
 	}
-	mustVerify(t, n.from, 0)
+	mustVerify(t, n.source, 0)
 }

@@ -18,15 +18,15 @@ import (
 // sessions end without running a model. All other steps then run with pictures that only the tier and the backups have.
 
 // startTier enables the tier, and moves a picture there.
-func (w *backupWorld) startTier() {
+func (w *backupScenario) startTier() {
 	bank := w.node.TestTenant(w.t, "specimens")
-	w.tierOperator, w.tierOffice = bank.Key(w.t, access.Operator), bank.Key(w.t, access.Compliance)
+	w.tierOperator, w.tierCompliance = bank.Key(w.t, access.Operator), bank.Key(w.t, access.Compliance)
 	w.history.tierTenant, w.tierDir = bank.ID, w.t.TempDir()
-	w.tier()
+	w.addTieredPerson()
 }
 
-// tier adds a person whose picture leaves the node.
-func (w *backupWorld) tier() {
+// addTieredPerson adds a person whose picture leaves the node.
+func (w *backupScenario) addTieredPerson() {
 	p := modelPerson{picture: appliancetest.Outcome(w.t, "approved")}
 	before := w.applied()
 	a := w.tierOperator.Decided(w.t, w.tierOperator.VerifyKind(w.t, "document", cryptorand.Text(), p.picture))
@@ -37,11 +37,11 @@ func (w *backupWorld) tier() {
 }
 
 // scrubTier enables the tier again, which starts a pass and a scrub, and waits until the tier has exactly its pictures.
-func (w *backupWorld) scrubTier() {
+func (w *backupScenario) scrubTier() {
 	var s api.Tier
 	w.call(w.node.Home.Admin, "PUT", "/v1/tier", appliancetest.JSON(map[string]any{"target": w.tierDir, "after_days": 0})).Want(w.t, 200)
 	want := len(slices.DeleteFunc(slices.Clone(w.history.tiered), func(p modelPerson) bool { return p.erased != (logSpan{}) }))
-	w.await("the tier has its pictures", func() bool {
+	w.waitFor("the tier has its pictures", func() bool {
 		s = tierStatus(w.t, w.node.Home.Admin)
 		return len(*s.Targets) == 1 && (*s.Targets)[0].Pictures == int64(want) && (*s.Targets)[0].Deletions == 0 && s.Error == nil &&
 			s.ScrubbedAt != nil && s.ScrubbedAt.After(w.scrubbed) && len(picturesIn(w.t, w.tierDir)) == want
@@ -50,33 +50,33 @@ func (w *backupWorld) scrubTier() {
 	w.readTiered()
 }
 
-func (w *backupWorld) readTiered() {
+func (w *backupScenario) readTiered() {
 	for _, p := range w.history.tiered {
 		if p.erased != (logSpan{}) {
 			continue
 		}
-		a := w.call(w.tierOffice, "GET", "/v1/sessions/"+p.session+"/evidence/document_front", nil, "Purpose: compliance").Want(w.t, 200)
+		a := w.call(w.tierCompliance, "GET", "/v1/sessions/"+p.session+"/evidence/document_front", nil, "Purpose: compliance").Want(w.t, 200)
 		if !bytes.Equal(a.Body, p.picture) {
 			w.t.Fatalf("the picture of %s differs", p.session)
 		}
 	}
 }
 
-func (w *backupWorld) eraseTiered() {
-	w.tier()
+func (w *backupScenario) eraseTiered() {
+	w.addTieredPerson()
 	p := &w.history.tiered[len(w.history.tiered)-1]
-	_, p.erased = w.logged(w.tierOffice, "DELETE", "/v1/subjects/"+p.subject+"?reason=subject_request", nil, 200)
+	_, p.erased = w.callWithSpan(w.tierCompliance, "DELETE", "/v1/subjects/"+p.subject+"?reason=subject_request", nil, 200)
 	w.scrubTier()
 }
 
-func (w *backupWorld) moveTier() {
+func (w *backupScenario) moveTier() {
 	w.tierDir = w.t.TempDir()
 	w.scrubTier()
 }
 
 // loseTiered deletes the tier's pictures, which the backup then has to replace.
-func (w *backupWorld) loseTiered() {
-	w.settle()
+func (w *backupScenario) loseTiered() {
+	w.waitForBackups()
 	for _, file := range picturesIn(w.t, w.tierDir) {
 		w.must(os.Remove(file))
 	}
@@ -87,13 +87,13 @@ func (w *backupWorld) loseTiered() {
 func TestTierCredentialsSurviveKeyRotation(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	store, w := s3test.Start(t), newBackupWorld(t, 1)
+	store, w := s3test.Start(t), newBackupScenario(t, 1)
 	store.CreateBucket(t, "tier", s3test.BucketOptions{})
 	l := store.Location("tier/pictures", s3test.Pruner)
 	w.call(w.node.Home.Admin, "PUT", "/v1/tier", appliancetest.JSON(map[string]any{"target": l.Address, "after_days": 0, "access": l.Access,
 		"store_authority": l.Authority})).Want(t, 200)
-	w.await("the picture is in the store", func() bool { return len(*tierStatus(t, w.node.Home.Admin).Targets) == 1 })
-	w.rotate()
-	w.restart(func() { w.cutOff(w.backups[0].Target) })
+	w.waitFor("the picture is in the store", func() bool { return len(*tierStatus(t, w.node.Home.Admin).Targets) == 1 })
+	w.rotateKeys()
+	w.restart(func() { w.hideFolder(w.backups[0].Target) })
 	w.readTiered()
 }

@@ -12,22 +12,24 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// full is a GPU that is always out of memory.
-type full struct{}
+// outOfMemoryGPU is a GPU that is always out of memory.
+type outOfMemoryGPU struct{}
 
-func (full) Name() string { return "cuda:0" }
+func (outOfMemoryGPU) Name() string { return "cuda:0" }
 
-func (full) Load(onnx.NetworkSpec) (onnx.LoadedModel, error) { return full{}, nil }
+func (outOfMemoryGPU) Load(onnx.NetworkSpec) (onnx.LoadedModel, error) { return outOfMemoryGPU{}, nil }
 
-func (full) Run([]int64, []float32) ([]onnx.Output, error) { return nil, errors.New("out of memory") }
+func (outOfMemoryGPU) Run([]int64, []float32) ([]onnx.Output, error) {
+	return nil, errors.New("out of memory")
+}
 
-func (full) Close() error { return nil }
+func (outOfMemoryGPU) Close() error { return nil }
 
 // A GPU failure fails no verification, and is reported.
 func TestVerifiedWithoutTheCard(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Devices = []onnx.Device{full{}} }))
+	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Devices = []onnx.Device{outOfMemoryGPU{}} }))
 	p := appliancetest.Evidence(t)
 	op := n.Home.Key(t, access.Operator)
 	got := op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "one", p.Document, p.Selfie)).Want(t, 200)

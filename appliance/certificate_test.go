@@ -16,20 +16,20 @@ import (
 
 func TestCertificateAfterARestoreAndAMove(t *testing.T) {
 	t.Parallel()
-	n := backedUp(t, appliancetest.Port())
+	n := startWithBackup(t, appliancetest.Port())
 	op, office, platform := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance), n.Home.Key(t, access.Compliance, access.PlatformAdmin)
 	subject := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
-	n.until(t)
+	n.waitForBackup(t)
 	n.Restart(t, func() {
 		err := errors.Join(os.RemoveAll(n.Data), os.Remove(n.Data+".seal"))
 		if err == nil {
-			_, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: n.Data, ClusterIsGone: true}, time.Now())
+			_, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: n.Data, ClusterIsGone: true}, time.Now())
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 	})
-	enabled(t, n.Node, t.TempDir(), t.TempDir())
+	enableBackup(t, n.Node, t.TempDir(), t.TempDir())
 	office.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
 
 	path := "/v1/subjects/" + subject + "/certificate"
@@ -42,10 +42,10 @@ func TestCertificateAfterARestoreAndAMove(t *testing.T) {
 		!strings.Contains(k.Note, "\nformer-backup ") {
 		t.Errorf("%s", body)
 	}
-	if strings.Contains(string(body), n.from.Keys) {
+	if strings.Contains(string(body), n.source.Keys) {
 		t.Errorf("a tenant sees the platform's paths: %s", body)
 	}
-	if body := platform.Do(t, "GET", path, nil).Want(t, 200).Body; !strings.Contains(string(body), n.from.Keys) {
+	if body := platform.Do(t, "GET", path, nil).Want(t, 200).Body; !strings.Contains(string(body), n.source.Keys) {
 		t.Errorf("the platform's administrator does not see which backup to delete: %s", body)
 	}
 }
@@ -53,14 +53,14 @@ func TestCertificateAfterARestoreAndAMove(t *testing.T) {
 // The disks and the backup that a trial restore leaves behind are production's, and must not be offered for wiping.
 func TestCertificateOfACopy(t *testing.T) {
 	t.Parallel()
-	n := backedUp(t, appliancetest.Port())
+	n := startWithBackup(t, appliancetest.Port())
 	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
 	subject := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
-	n.until(t)
+	n.waitForBackup(t)
 	n.Restart(t, func() {
 		err := errors.Join(os.RemoveAll(n.Data), os.Remove(n.Data+".seal"))
 		if err == nil {
-			_, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: n.Data, Copy: true}, time.Now())
+			_, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: n.Data, Copy: true}, time.Now())
 		}
 		if err != nil {
 			t.Fatal(err)

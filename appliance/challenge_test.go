@@ -50,18 +50,18 @@ func takeChallenge(t *testing.T, n *appliancetest.Node, in *appliance.Node, c ac
 	}
 }
 
-// withLink returns a request for a session with consent and a capture link.
-func withLink(reference string) *appliancetest.Body {
+// requestWithLink returns a request for a session with consent and a capture link.
+func requestWithLink(reference string) *appliancetest.Body {
 	return appliancetest.JSON(strings.Replace(appliancetest.Request(reference), "{", `{"capture":{},`, 1))
 }
 
-// wantPresence submits pictures, and checks the presence and the rules that held.
-func wantPresence(t *testing.T, c *appliancetest.Client, id string, document, selfie []byte, presence string, want ...string) {
+// assertPresence submits pictures, and checks the presence and the rules that held.
+func assertPresence(t *testing.T, c *appliancetest.Client, id string, document, selfie []byte, presence string, want ...string) {
 	t.Helper()
 	c.Put(t, id, "document_front", document).Want(t, 200)
 	c.Put(t, id, "selfie", selfie).Want(t, 200)
 	a := c.Decided(t, c.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil))
-	if state, rules := outcome(t, c, id); a.Text(t, "decision.assurance.presence") != presence || !slices.Equal(rules, want) ||
+	if state, rules := waitForOutcome(t, c, id); a.Text(t, "decision.assurance.presence") != presence || !slices.Equal(rules, want) ||
 		state != map[bool]string{true: "approved", false: "review"}[len(want) == 0] {
 		t.Errorf("want %s and %v, got %s for %v\n%s", presence, want, state, rules, c.Do(t, "GET", "/v1/sessions/"+id+"/result", nil, "Purpose: review").Body)
 	}
@@ -74,14 +74,14 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 	if enginetest.Pack(t).IsStarter() {
 		t.Skip("the starter pack's liveness model refuses the simulated customer")
 	}
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	n.Clock.Stop(t)
 	h, err := head.New(t.Context(), enginetest.Cached(t).Faces, appliancetest.Portrait(t, "samples/biden.jpg"), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	c, e := n.Home.Key(t, access.Operator, access.Reviewer), appliancetest.Evidence(t)
-	id, customer := c.Do(t, "POST", "/v1/sessions", withLink("1")).Want(t, 201).Text(t, "id"), head.NewCustomer(h, head.Lightings()[0], 1)
+	id, customer := c.Do(t, "POST", "/v1/sessions", requestWithLink("1")).Want(t, 201).Text(t, "id"), head.NewCustomer(h, head.Lightings()[0], 1)
 	takeChallenge(t, n, in, callerOf(n.Home, c), id, func(step challenge.Step) []challenge.Frame {
 		frames, err := customer.Perform(step)
 		if err != nil {
@@ -89,7 +89,7 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 		}
 		return frames
 	})
-	wantPresence(t, c, id, e.Document, e.Selfie, "photo", "presence.same_person.failed", "presence.sufficient.failed")
+	assertPresence(t, c, id, e.Document, e.Selfie, "photo", "presence.same_person.failed", "presence.sufficient.failed")
 	at := "/v1/cases/" + c.Do(t, "GET", "/v1/sessions/"+id, nil).Text(t, "case")
 	c.Do(t, "POST", at+"/claim", nil).Want(t, 200)
 	c.Do(t, "POST", at+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"liveness_frame_1"}]}`)).Refused(t, "evidence-missing")
@@ -105,7 +105,7 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	n.Clock.Stop(t)
 	seat := func(sample string) *head.Customer {
 		h, err := head.New(t.Context(), enginetest.Cached(t).Faces, appliancetest.Portrait(t, sample), 1)
@@ -119,7 +119,7 @@ func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	id, caller := c.Do(t, "POST", "/v1/sessions", withLink("1")).Want(t, 201).Text(t, "id"), callerOf(n.Home, c)
+	id, caller := c.Do(t, "POST", "/v1/sessions", requestWithLink("1")).Want(t, 201).Text(t, "id"), callerOf(n.Home, c)
 	takeChallenge(t, n, in, caller, id, func(step challenge.Step) []challenge.Frame {
 		frames, err := performer.Perform(step)
 		if err != nil {
@@ -142,7 +142,7 @@ func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
 
 func TestPresence(t *testing.T) {
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	n.Clock.Stop(t)
 	home := n.TestTenant(t, "specimens")
 	c, branch := home.Key(t, access.Operator, access.Reviewer, access.Compliance, access.TenantAdmin), home.Key(t, access.Operator)
@@ -156,19 +156,19 @@ func TestPresence(t *testing.T) {
 		}
 	}
 
-	uploaded := create(withLink("uploaded"))
+	uploaded := create(requestWithLink("uploaded"))
 	c.Put(t, uploaded, "liveness_frame_1", good).Want(t, 200)
-	wantPresence(t, c, uploaded, good, good, "photo", "presence.sufficient.failed")
+	assertPresence(t, c, uploaded, good, good, "photo", "presence.sufficient.failed")
 
-	passed := create(withLink("passed"))
+	passed := create(requestWithLink("passed"))
 	takeChallenge(t, n, in, callerOf(home, c), passed, showing(good))
-	wantPresence(t, c, passed, good, good, "challenge")
+	assertPresence(t, c, passed, good, good, "challenge")
 
-	failed := create(withLink("failed"))
+	failed := create(requestWithLink("failed"))
 	for range 3 {
 		takeChallenge(t, n, in, callerOf(home, c), failed, showing(appliancetest.Outcome(t, "liveness.doubtful")))
 	}
-	wantPresence(t, c, failed, good, good, "photo", "presence.challenge.failed", "presence.sufficient.failed")
+	assertPresence(t, c, failed, good, good, "photo", "presence.challenge.failed", "presence.sufficient.failed")
 	path := "/v1/sessions/" + failed
 	for _, part := range []string{"/result", "/report"} {
 		if a := c.Do(t, "GET", path+part, nil, "Purpose: review").Want(t, 200); bytes.Count(a.Body, []byte("wrong_movement")) != 3 {
@@ -187,21 +187,21 @@ func TestPresence(t *testing.T) {
 		t.Errorf("after a reviewer has asked for another selfie: %+v, %v", st, err)
 	}
 
-	wantPresence(t, c, create(appliancetest.JSON(appliancetest.Request("as before"))), good, good, "photo")
+	assertPresence(t, c, create(appliancetest.JSON(appliancetest.Request("as before"))), good, good, "photo")
 	settings := appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_presence: {branch: attended}\n"})
 	if a := c.Do(t, "POST", "/v1/settings/trial", settings).Want(t, 200); strings.Count(a.Text(t, "differences"), "presence.insufficient") != 1 {
 		t.Errorf("dry run: %s", a.Body)
 	}
 	c.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_presence: {web: video}\n"})).Refused(t, "bad-document")
 	c.Do(t, "POST", "/v1/settings", settings).Want(t, 200)
-	wantPresence(t, c, create(appliancetest.JSON(appliancetest.Request("alone"))), good, good, "photo", "presence.sufficient.failed")
+	assertPresence(t, c, create(appliancetest.JSON(appliancetest.Request("alone"))), good, good, "photo", "presence.sufficient.failed")
 	attended := create(appliancetest.JSON(strings.Replace(appliancetest.Request("attended"), "{", `{"attended":true,`, 1)))
-	wantPresence(t, c, attended, good, good, "attended")
+	assertPresence(t, c, attended, good, good, "attended")
 	later := create(appliancetest.JSON(appliancetest.Request("later")))
 	for range 2 {
 		c.Do(t, "PUT", "/v1/sessions/"+later+"/attendance", nil).Want(t, 200)
 	}
-	wantPresence(t, c, later, good, good, "attended")
+	assertPresence(t, c, later, good, good, "attended")
 	c.Do(t, "PUT", "/v1/sessions/"+uploaded+"/attendance", nil).Refused(t, "session-closed")
 
 	leaves := home.Leaves(t)

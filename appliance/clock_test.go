@@ -12,8 +12,8 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// awaitClockAlarm waits until the system log says that an alarm about the clock was raised.
-func awaitClockAlarm(t *testing.T, n *appliancetest.Node, alarm string) {
+// waitForClockAlarm waits until the system log says that an alarm about the clock was raised.
+func waitForClockAlarm(t *testing.T, n *appliancetest.Node, alarm string) {
 	t.Helper()
 	testwait.For(t, "the alarm "+alarm+" in the audit log", func() bool {
 		var found struct{ Events []appliancetest.Leaf }
@@ -34,8 +34,8 @@ func TestClockThatIsSetBack(t *testing.T) {
 	op.Create(t)
 	n.Clock.Advance(-time.Hour)
 	op.Create(t)
-	awaitClockAlarm(t, n, "clock_behind")
-	awaitClockAlarm(t, n, "clock_skewed")
+	waitForClockAlarm(t, n, "clock_behind")
+	waitForClockAlarm(t, n, "clock_skewed")
 
 	var page struct {
 		Events []struct {
@@ -69,7 +69,7 @@ func TestOnlyTheWrongClockIsNotReady(t *testing.T) {
 		return a.Status == 503 && strings.Contains(string(a.Body), "ahead of most voters")
 	})
 	wrong.Home.Key(t, access.Operator).Create(t)
-	awaitClockAlarm(t, others[0], "clock_behind")
+	waitForClockAlarm(t, others[0], "clock_behind")
 	for _, n := range others {
 		n.Serving(t)
 	}

@@ -36,91 +36,93 @@ type fakeConsensus struct {
 	leaf audit.Action
 }
 
-// set changes the mode once the proposals in progress, including the node's own, have ended.
-func (a *fakeConsensus) set(mode int32) { a.setAt(mode, "") }
+// setMode changes the mode once the proposals in progress, including the node's own, have ended.
+func (a *fakeConsensus) setMode(mode int32) { a.setModeAt(mode, "") }
 
-// setAt is like set, and names the leaf for the mode late.
-func (a *fakeConsensus) setAt(mode int32, leaf audit.Action) {
+// setModeAt is like set, and names the leaf for the mode failAtEvent.
+func (a *fakeConsensus) setModeAt(mode int32, leaf audit.Action) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.mode, a.leaf = mode, leaf
 }
 
 const (
-	had  = int32(iota)
-	cut  // no quorum
-	late // no quorum, starting at the command with the leaf
-	lost // committed, but the response was lost
+	withQuorum   = int32(iota)
+	noQuorum     // no quorum
+	failAtEvent  // no quorum, starting at the command with the leaf
+	loseResponse // committed, but the response was lost
 )
 
 func (a *fakeConsensus) Propose(ctx context.Context, c *command.Command) (*command.Answer, error) {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
 	mode := a.mode
-	if mode == cut || mode == late && slices.ContainsFunc(c.Events, func(e *command.Event) bool { return e.Action == string(a.leaf) }) {
+	if mode == noQuorum || mode == failAtEvent && slices.ContainsFunc(c.Events, func(e *command.Event) bool { return e.Action == string(a.leaf) }) {
 		return nil, fmt.Errorf("%w: no leader", cluster.ErrUnavailable)
 	}
 	answer, err := a.Cluster.Propose(ctx, c)
-	if mode == lost {
+	if mode == loseResponse {
 		return nil, fmt.Errorf("%w: leadership was lost", cluster.ErrUnavailable)
 	}
 	return answer, err
 }
 
-// held is a node with test data for every audited action.
-type held struct {
+// populatedNode is a node with test data for every audited action.
+type populatedNode struct {
 	*appliancetest.Node
-	all     *appliancetest.Client // may do anything
-	have    map[string]string
-	private []string // must never be disclosed
+	superuser *appliancetest.Client // may do anything
+	ids       map[string]string
+	private   []string // must never be disclosed
 }
 
-func hold(t *testing.T, options ...appliancetest.Option) *held {
+func startPopulatedNode(t *testing.T, options ...appliancetest.Option) *populatedNode {
 	t.Helper()
 	n := appliancetest.Start(t, append(options, appliancetest.Port())...)
-	h := &held{Node: n, all: n.Home.NewKey(t, access.Roles()...), have: appliancetest.UnknownIDs()}
+	h := &populatedNode{Node: n, superuser: n.Home.NewKey(t, access.Roles()...), ids: appliancetest.UnknownIDs()}
 	p := appliancetest.Evidence(t)
-	s := h.all.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 4711", p.Document, p.Selfie)).Want(t, 200)
-	h.have["session"], h.have["subject"] = s.Text(t, "id"), s.Text(t, "subject")
-	result := h.all.Do(t, "GET", "/v1/sessions/"+h.have["session"]+"/result", nil, "Purpose: review").Want(t, 200)
+	s := h.superuser.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 4711", p.Document, p.Selfie)).Want(t, 200)
+	h.ids["session"], h.ids["subject"] = s.Text(t, "id"), s.Text(t, "subject")
+	result := h.superuser.Do(t, "GET", "/v1/sessions/"+h.ids["session"]+"/result", nil, "Purpose: review").Want(t, 200)
 	h.private = []string{"customer 4711", result.Text(t, "document.mrz.fields.surname"), result.Text(t, "document.mrz.fields.number"),
 		string(p.Selfie[:64]), `"events"`, `"leaf"`, `"candidates"`, `"similarity"`}
 	if slices.Contains(h.private, "") {
 		t.Fatalf("%s", result.Body)
 	}
-	other := h.all.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "under another name", p.Document, p.Selfie)).Want(t, 200)
-	h.have["case"], h.have["held"] = other.Text(t, "case"), other.Text(t, "subject")
-	h.all.Do(t, "PUT", "/v1/holds/"+h.have["held"], appliancetest.JSON(`{"reason":"x"}`)).Want(t, 200)
-	h.have["tenant"] = n.Home.ID
-	h.have["monitored"] = h.all.Monitored(t)
+	other := h.superuser.Do(t, "POST", "/v1/verifications?wait=30s",
+		appliancetest.VerificationFormOf(t, "under another name", p.Document, p.Selfie)).Want(t, 200)
+	h.ids["case"], h.ids["held"] = other.Text(t, "case"), other.Text(t, "subject")
+	h.superuser.Do(t, "PUT", "/v1/holds/"+h.ids["held"], appliancetest.JSON(`{"reason":"x"}`)).Want(t, 200)
+	h.ids["tenant"] = n.Home.ID
+	h.ids["monitored"] = h.superuser.Monitored(t)
 	for _, r := range appliancetest.Routes() {
 		if r.Operation == "inviteUser" || r.Operation == "setProvider" {
-			path, body, _ := appliancetest.Example(t, r, h.have)
-			if a := h.all.Do(t, r.Method, path, body); r.Operation == "inviteUser" {
-				h.have["user"] = a.Want(t, 201).Text(t, "id")
+			path, body, _ := appliancetest.Example(t, r, h.ids)
+			if a := h.superuser.Do(t, r.Method, path, body); r.Operation == "inviteUser" {
+				h.ids["user"] = a.Want(t, 201).Text(t, "id")
 			}
 		}
 	}
-	h.have["filled"], h.have["begun"] = h.all.FilledOf(t, "customer 1"), h.all.Create(t)
-	h.have["chipped"], h.have["abandoned"] = h.all.Create(t), h.all.Create(t)
-	h.have["remote"] = h.all.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Want(t, 201).Text(t, "id")
-	h.all.PutChip(t, h.have["chipped"], appliancetest.Chip(t)).Want(t, 200)
-	h.have["attachment"] = h.ask(t, only("addAttachment")[0], "first").Want(t, 201).Text(t, "id")
-	h.have["client"] = n.Home.NewKey(t, access.Monitor).ID
-	h.have["entry"] = h.all.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Stranger},
+	h.ids["filled"], h.ids["begun"] = h.superuser.FilledOf(t, "customer 1"), h.superuser.Create(t)
+	h.ids["chipped"], h.ids["abandoned"] = h.superuser.Create(t), h.superuser.Create(t)
+	h.ids["remote"] = h.superuser.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Want(t, 201).Text(t, "id")
+	h.superuser.PutChip(t, h.ids["chipped"], appliancetest.Chip(t)).Want(t, 200)
+	h.ids["attachment"] = h.sendExample(t, routeNamed("addAttachment")[0], "first").Want(t, 201).Text(t, "id")
+	h.ids["client"] = n.Home.NewKey(t, access.Monitor).ID
+	h.ids["entry"] = h.superuser.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Stranger},
 		appliancetest.Part{Name: "reason", Bytes: []byte("x")})).Want(t, 201).Text(t, "id")
-	h.have["seal"] = h.all.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(`{"kind":"shamir","threshold":2,"shares":3}`)).Want(t, 201).Text(t, "slot.id")
-	h.have["webhook"] = h.all.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
-	h.all.Do(t, "POST", "/v1/connectors/secrets", appliancetest.JSON(`{"name":"registry"}`)).Want(t, 201)
-	h.have["member"] = n.Home.Admin.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).Text(t, "leader")
+	h.ids["seal"] = h.superuser.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(`{"kind":"shamir","threshold":2,"shares":3}`)).Want(t,
+		201).Text(t, "slot.id")
+	h.ids["webhook"] = h.superuser.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
+	h.superuser.Do(t, "POST", "/v1/connectors/secrets", appliancetest.JSON(`{"name":"registry"}`)).Want(t, 201)
+	h.ids["member"] = n.Home.Admin.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).Text(t, "leader")
 	w := appliancetest.Witness(t)
-	h.have["witness"], h.have["checkpoint"] = w.Vkey(), h.all.Cosigned(t, w, "tenant")
+	h.ids["witness"], h.ids["checkpoint"] = w.Vkey(), h.superuser.Cosigned(t, w, "tenant")
 	return h
 }
 
-// audited returns the audited routes, destructive ones last. Removing a member and transferring leadership
+// auditedRoutes returns the audited routes, destructive ones last. Removing a member and transferring leadership
 // need two nodes, so the CLI tests cover them.
-func audited() (all []access.Route) {
+func auditedRoutes() (all []access.Route) {
 	last := []string{"retireAuditKey", "removeSlot", "removeBlocked", "removeWebhook", "revokeClient", "eraseSubject", "rotateKeys", "sealNode", "unsealNode"}
 	for _, r := range appliancetest.Routes() {
 		switch r.Operation {
@@ -154,39 +156,39 @@ func audited() (all []access.Route) {
 	return all
 }
 
-// ask sends a route's example request under a unique name.
-func (h *held) ask(t *testing.T, r access.Route, name string) *appliancetest.Response {
+// sendExample sends a route's example request under a unique name.
+func (h *populatedNode) sendExample(t *testing.T, r access.Route, name string) *appliancetest.Response {
 	t.Helper()
 	path, body, headers := h.example(t, r, name)
-	return h.all.Do(t, r.Method, path, body, headers...)
+	return h.superuser.Do(t, r.Method, path, body, headers...)
 }
 
-func (h *held) example(t *testing.T, r access.Route, name string) (path string, body *appliancetest.Body, headers []string) {
+func (h *populatedNode) example(t *testing.T, r access.Route, name string) (path string, body *appliancetest.Body, headers []string) {
 	t.Helper()
-	have := h.have
+	have := h.ids
 	switch r.Operation {
 	case "getChip":
-		have = map[string]string{"session": h.have["chipped"]}
+		have = map[string]string{"session": h.ids["chipped"]}
 	case "recordConsent":
-		have = map[string]string{"session": h.have["remote"]}
+		have = map[string]string{"session": h.ids["remote"]}
 	case "putEvidence", "putChip", "issueCaptureLink", "attendSession":
-		have = map[string]string{"session": h.have["begun"], "slot": "document_front"}
+		have = map[string]string{"session": h.ids["begun"], "slot": "document_front"}
 	case "submitSession":
-		have = map[string]string{"session": h.have["filled"]}
+		have = map[string]string{"session": h.ids["filled"]}
 	}
 	path, body, headers = appliancetest.Example(t, r, have)
 	return path, body, append(headers, "X-Request-Id: "+name+"-"+r.Operation)
 }
 
-// refuses checks that every route fails with one of the given problems and discloses nothing.
-func (h *held) refuses(t *testing.T, name string, routes []access.Route, problems ...string) {
+// assertAllRefused checks that every route fails with one of the given problems and discloses nothing.
+func (h *populatedNode) assertAllRefused(t *testing.T, name string, routes []access.Route, problems ...string) {
 	t.Helper()
 	for _, r := range routes {
-		h.refused(t, name, r, h.ask(t, r, name), problems...)
+		h.assertRefused(t, name, r, h.sendExample(t, r, name), problems...)
 	}
 }
 
-func (h *held) refused(t *testing.T, name string, r access.Route, a *appliancetest.Response, problems ...string) {
+func (h *populatedNode) assertRefused(t *testing.T, name string, r access.Route, a *appliancetest.Response, problems ...string) {
 	t.Helper()
 	if !slices.Contains(problems, a.Problem(t)) || a.Status < 500 {
 		t.Errorf("%s: %s: %d %.300s", name, r.Operation, a.Status, a.Body)
@@ -198,26 +200,26 @@ func (h *held) refused(t *testing.T, name string, r access.Route, a *appliancete
 	}
 }
 
-// ends calls every route on a node that exits at the first request. Any response must be a refusal.
-func (h *held) ends(t *testing.T, name string, routes []access.Route) {
+// assertExitsOrRefuses calls every route on a node that exits at the first request. Any response must be a refusal.
+func (h *populatedNode) assertExitsOrRefuses(t *testing.T, name string, routes []access.Route) {
 	t.Helper()
 	cut := 0
 	for _, r := range routes {
 		path, body, headers := h.example(t, r, name)
-		a, err := h.all.Send(h.all.Request(t, r.Method, path, body, headers...))
+		a, err := h.superuser.Send(h.superuser.Request(t, r.Method, path, body, headers...))
 		if err != nil {
 			cut++
 			continue
 		}
-		h.refused(t, name, r, a, "unavailable")
+		h.assertRefused(t, name, r, a, "unavailable")
 	}
 	if cut == 0 {
 		t.Errorf("%s: the node goes on answering", name)
 	}
 }
 
-// untouched fails if an audit log has an event for a refused request.
-func (h *held) untouched(t *testing.T, names ...string) {
+// assertNotAudited fails if an audit log has an event for a refused request.
+func (h *populatedNode) assertNotAudited(t *testing.T, names ...string) {
 	t.Helper()
 	auditor := h.Home.Key(t, access.Auditor)
 	for _, l := range slices.Concat(auditor.Leaves(t, "tenant"), h.Home.Admin.Leaves(t, "system")) {
@@ -229,13 +231,13 @@ func (h *held) untouched(t *testing.T, names ...string) {
 	}
 }
 
-// goesOn repeats all requests, and checks that they succeed and are audited.
-func (h *held) goesOn(t *testing.T) {
+// assertAllSucceed repeats all requests, and checks that they succeed and are audited.
+func (h *populatedNode) assertAllSucceed(t *testing.T) {
 	t.Helper()
 	want := map[string]string{}
-	for _, r := range audited() {
-		h.all.Prepare(t, r, h.have["case"])
-		if a := h.ask(t, r, "good"); a.Status >= 300 {
+	for _, r := range auditedRoutes() {
+		h.superuser.Prepare(t, r, h.ids["case"])
+		if a := h.sendExample(t, r, "good"); a.Status >= 300 {
 			t.Errorf("afterwards: %s: %d %.300s", r.Operation, a.Status, a.Body)
 		}
 		want["good-"+r.Operation] = string(r.Audit)
@@ -251,8 +253,8 @@ func (h *held) goesOn(t *testing.T) {
 	}
 }
 
-// mark returns a fingerprint of the node: state hash, seal slots and keys.
-func (h *held) mark(t *testing.T) string {
+// fingerprint returns a fingerprint of the node: state hash, seal slots and keys.
+func (h *populatedNode) fingerprint(t *testing.T) string {
 	t.Helper()
 	mark := h.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).Text(t, "state_hash")
 	for _, name := range []string{"seal.json", "keyring"} {
@@ -269,31 +271,31 @@ func except(routes []access.Route, operations ...string) []access.Route {
 	return slices.DeleteFunc(slices.Clone(routes), func(r access.Route) bool { return slices.Contains(operations, r.Operation) })
 }
 
-func only(operation string) []access.Route {
-	return slices.DeleteFunc(audited(), func(r access.Route) bool { return r.Operation != operation })
+func routeNamed(operation string) []access.Route {
+	return slices.DeleteFunc(auditedRoutes(), func(r access.Route) bool { return r.Operation != operation })
 }
 
 func TestNothingWithoutAgreement(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	quorum := &fakeConsensus{}
-	h := hold(t, appliancetest.Opened(func(n *appliance.Node) {
-		n.Agree(func(c proposal.Cluster) proposal.Cluster {
+	h := startPopulatedNode(t, appliancetest.Opened(func(n *appliance.Node) {
+		n.WrapCluster(func(c proposal.Cluster) proposal.Cluster {
 			quorum.Cluster = c
 			return quorum
 		})
 	}))
 	// unsealNode needs a sealed node, below. The others need a backup, whose own events would change the state.
-	routes := except(audited(), "unsealNode", "runBackup", "changeBackupSecret", "disableBackup")
+	routes := except(auditedRoutes(), "unsealNode", "runBackup", "changeBackupSecret", "disableBackup")
 	routes = except(routes, "disableTier") // it needs a tier
 	if len(routes) < 28 {
 		t.Fatalf("only %d routes", len(routes))
 	}
-	h.all.Do(t, "POST", "/v1/audit/keys/rotate", nil).Want(t, 200) // to have one to retire
-	quorum.set(cut)
-	before := h.mark(t)
-	h.refuses(t, "cut", except(routes, "rotateAuditKey", "createTenant"), "unavailable")
-	if h.mark(t) != before {
+	h.superuser.Do(t, "POST", "/v1/audit/keys/rotate", nil).Want(t, 200) // to have one to retire
+	quorum.setMode(noQuorum)
+	before := h.fingerprint(t)
+	h.assertAllRefused(t, "cut", except(routes, "rotateAuditKey", "createTenant"), "unavailable")
+	if h.fingerprint(t) != before {
 		t.Error("the state, or a key, changed although nothing was committed")
 	}
 	for _, r := range [][3]string{{"GET", "/v1/audit/events?log=system"}, {"GET", "/v1/audit/proof/0?log=system"},
@@ -303,62 +305,62 @@ func TestNothingWithoutAgreement(t *testing.T) {
 		if r[2] != "" {
 			body = appliancetest.JSON(r[2])
 		}
-		h.all.Do(t, r[0], r[1], body, "X-Request-Id: cut-1").Want(t, 503).Refused(t, "unavailable")
+		h.superuser.Do(t, r[0], r[1], body, "X-Request-Id: cut-1").Want(t, 503).Refused(t, "unavailable")
 	}
-	tenants := h.all.Do(t, "GET", "/v1/tenants", nil).Want(t, 200)
+	tenants := h.superuser.Do(t, "GET", "/v1/tenants", nil).Want(t, 200)
 	// A key is created first, for a tenant that is then never created.
-	h.refuses(t, "cut", only("createTenant"), "unavailable")
-	if now := h.all.Do(t, "GET", "/v1/tenants", nil).Want(t, 200); string(now.Body) != string(tenants.Body) {
+	h.assertAllRefused(t, "cut", routeNamed("createTenant"), "unavailable")
+	if now := h.superuser.Do(t, "GET", "/v1/tenants", nil).Want(t, 200); string(now.Body) != string(tenants.Body) {
 		t.Errorf("%s, before %s", now.Body, tenants.Body)
 	}
-	quorum.set(had)
-	h.all.Do(t, "POST", "/v1/audit/keys/retire?early=true", nil).Want(t, 200)
-	quorum.set(cut)
-	before = h.mark(t)
-	h.refuses(t, "cut", only("rotateAuditKey"), "unavailable")
-	if h.mark(t) != before {
+	quorum.setMode(withQuorum)
+	h.superuser.Do(t, "POST", "/v1/audit/keys/retire?early=true", nil).Want(t, 200)
+	quorum.setMode(noQuorum)
+	before = h.fingerprint(t)
+	h.assertAllRefused(t, "cut", routeNamed("rotateAuditKey"), "unavailable")
+	if h.fingerprint(t) != before {
 		t.Error("the keys were rotated although nothing was committed")
 	}
-	quorum.set(had)
-	h.all.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
-	for _, mode := range []int32{cut, lost} {
-		quorum.set(mode)
-		h.refuses(t, "unseal", only("unsealNode"), "unavailable")
-		if h.all.Do(t, "GET", "/v1/seal", nil).Want(t, 200).Text(t, "sealed") != "true" {
+	quorum.setMode(withQuorum)
+	h.superuser.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
+	for _, mode := range []int32{noQuorum, loseResponse} {
+		quorum.setMode(mode)
+		h.assertAllRefused(t, "unseal", routeNamed("unsealNode"), "unavailable")
+		if h.superuser.Do(t, "GET", "/v1/seal", nil).Want(t, 200).Text(t, "sealed") != "true" {
 			t.Error("the seal was opened without a word in the log")
 		}
 	}
-	quorum.set(had)
-	h.all.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Want(t, 200)
-	h.ready(t)
-	h.untouched(t, "cut")
+	quorum.setMode(withQuorum)
+	h.superuser.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Want(t, 200)
+	h.waitUntilReady(t)
+	h.assertNotAudited(t, "cut")
 
 	// The commands before the leaf are committed, but the leaf is not.
-	h.all.Do(t, "POST", "/v1/audit/keys/rotate", nil).Want(t, 200)
+	h.superuser.Do(t, "POST", "/v1/audit/keys/rotate", nil).Want(t, 200)
 	for _, r := range except(routes, "rotateAuditKey") {
-		quorum.setAt(late, r.Audit)
-		h.refuses(t, "late", []access.Route{r}, "unavailable")
+		quorum.setModeAt(failAtEvent, r.Audit)
+		h.assertAllRefused(t, "late", []access.Route{r}, "unavailable")
 	}
-	quorum.set(had)
-	h.all.Do(t, "POST", "/v1/audit/keys/retire?early=true", nil).Want(t, 200) // it was not retired
+	quorum.setMode(withQuorum)
+	h.superuser.Do(t, "POST", "/v1/audit/keys/retire?early=true", nil).Want(t, 200) // it was not retired
 
 	// If it is unknown whether the leaf was written, no data is returned either.
-	h.all.Do(t, "POST", "/v1/audit/keys/rotate", nil).Want(t, 200)
-	seals := func() string { return h.all.Do(t, "GET", "/v1/seal", nil).Want(t, 200).Text(t, "slots") }
+	h.superuser.Do(t, "POST", "/v1/audit/keys/rotate", nil).Want(t, 200)
+	seals := func() string { return h.superuser.Do(t, "GET", "/v1/seal", nil).Want(t, 200).Text(t, "slots") }
 	slots := seals()
-	quorum.set(lost)
-	h.refuses(t, "lost", except(routes, "rotateAuditKey"), "unavailable")
+	quorum.setMode(loseResponse)
+	h.assertAllRefused(t, "lost", except(routes, "rotateAuditKey"), "unavailable")
 	if now := seals(); now != slots {
 		t.Errorf("the seal has the slots %s, before %s", now, slots)
 	}
-	quorum.set(had)
-	h.all.Do(t, "POST", "/v1/audit/keys/retire?early=true", nil).Want(t, 200) // it was not retired
+	quorum.setMode(withQuorum)
+	h.superuser.Do(t, "POST", "/v1/audit/keys/retire?early=true", nil).Want(t, 200) // it was not retired
 }
 
-// ready waits for the galleries.
-func (h *held) ready(t *testing.T) {
+// waitUntilReady waits for the galleries.
+func (h *populatedNode) waitUntilReady(t *testing.T) {
 	t.Helper()
-	testwait.For(t, "the node to become ready", func() bool { return h.all.Do(t, "GET", "/readyz", nil).Status == 200 })
+	testwait.For(t, "the node to become ready", func() bool { return h.superuser.Do(t, "GET", "/readyz", nil).Status == 200 })
 }
 
 // The setup code is not used up by a setup that is not in the log.
@@ -366,7 +368,7 @@ func TestNoSetupWithoutAgreement(t *testing.T) {
 	t.Parallel()
 	quorum := &fakeConsensus{}
 	n := appliancetest.Open(t, appliancetest.Opened(func(n *appliance.Node) {
-		n.Agree(func(c proposal.Cluster) proposal.Cluster {
+		n.WrapCluster(func(c proposal.Cluster) proposal.Cluster {
 			quorum.Cluster = c
 			return quorum
 		})
@@ -375,11 +377,11 @@ func TestNoSetupWithoutAgreement(t *testing.T) {
 		return n.Anonymous().Do(t, "POST", "/v1/setup",
 			appliancetest.JSON(map[string]string{"code": n.SetupCode(), "organisation": "First Bank", "name": "head office"}))
 	}
-	quorum.set(cut)
+	quorum.setMode(noQuorum)
 	if a := setup().Want(t, 503).Refused(t, "unavailable"); strings.Contains(string(a.Body), "gh_") {
 		t.Errorf("%s", a.Body)
 	}
-	quorum.set(had)
+	quorum.setMode(withQuorum)
 	setup().Want(t, 201)
 }
 
@@ -387,43 +389,43 @@ func TestNoSetupWithoutAgreement(t *testing.T) {
 func TestNothingWithoutItsLeaf(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	h := hold(t)
+	h := startPopulatedNode(t)
 	t.Run("sealed", func(t *testing.T) {
-		h.all.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
-		h.refuses(t, "sealed", except(audited(), "unsealNode", "resetHSMLogins"), "sealed")
-		h.all.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Want(t, 200)
-		h.ready(t)
-		h.untouched(t, "sealed")
+		h.superuser.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
+		h.assertAllRefused(t, "sealed", except(auditedRoutes(), "unsealNode", "resetHSMLogins"), "sealed")
+		h.superuser.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Want(t, 200)
+		h.waitUntilReady(t)
+		h.assertNotAudited(t, "sealed")
 	})
 	t.Run("full disk", func(t *testing.T) {
-		h.all.Do(t, "POST", "/v1/audit/keys/rotate", nil).Want(t, 200) // to have one to retire
-		before := h.all.Do(t, "GET", "/v1/sessions/"+h.have["filled"], nil).Want(t, 200)
+		h.superuser.Do(t, "POST", "/v1/audit/keys/rotate", nil).Want(t, 200) // to have one to retire
+		before := h.superuser.Do(t, "GET", "/v1/sessions/"+h.ids["filled"], nil).Want(t, 200)
 		failWrites(t, filepath.Join(h.Data, "raft", "log"))
 		// A second rotation is refused before anything is written.
-		h.ends(t, "full", except(audited(), "unsealNode", "rotateAuditKey"))
+		h.assertExitsOrRefuses(t, "full", except(auditedRoutes(), "unsealNode", "rotateAuditKey"))
 		why := h.RestartAfterFailure(t, func() {
 			// This process keeps the vote file locked, so continue from a copy of the files, as a new process
 			// would find them.
 			left := filepath.Join(t.TempDir(), "left")
-			copied(t, h.Data, left)
+			copyPath(t, h.Data, left)
 			if err := os.RemoveAll(h.Data); err != nil {
 				t.Fatal(err)
 			}
-			copied(t, left, h.Data)
+			copyPath(t, left, h.Data)
 		})
 		if exitcode.Of(why) != exitcode.Full {
 			t.Errorf("the node ended with %v", why)
 		}
-		h.ready(t)
-		h.untouched(t, "full")
-		if after := h.all.Do(t, "GET", "/v1/sessions/"+h.have["filled"], nil).Want(t, 200); after.Text(t, "evidence") != before.Text(t, "evidence") ||
+		h.waitUntilReady(t)
+		h.assertNotAudited(t, "full")
+		if after := h.superuser.Do(t, "GET", "/v1/sessions/"+h.ids["filled"], nil).Want(t, 200); after.Text(t, "evidence") != before.Text(t, "evidence") ||
 			after.Text(t, "state") != before.Text(t, "state") {
 			t.Errorf("%s, before %s", after.Body, before.Body)
 		}
-		h.all.Do(t, "POST", "/v1/audit/keys/retire?early=true", nil).Want(t, 200)
+		h.superuser.Do(t, "POST", "/v1/audit/keys/retire?early=true", nil).Want(t, 200)
 	})
 	if !t.Failed() {
-		h.goesOn(t)
+		h.assertAllSucceed(t)
 	}
 }
 

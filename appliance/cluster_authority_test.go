@@ -16,28 +16,28 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// shownAuthority is the cluster CA as the API reports it.
-type shownAuthority struct {
+// authorityJSON is the cluster CA as the API reports it.
+type authorityJSON struct {
 	Authority struct {
 		SHA256, Phase string
 		Waits         []struct{ Node, Why string }
 	}
 }
 
-// authority returns the CA that a node reports.
-func authority(t *testing.T, n *appliancetest.Node) (a shownAuthority) {
+// getAuthority returns the CA that a node reports.
+func getAuthority(t *testing.T, n *appliancetest.Node) (a authorityJSON) {
 	t.Helper()
 	n.Home.Admin.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).JSON(t, &a)
 	return a
 }
 
-// authorityAfter waits until every node reports a new CA and no rotation in progress.
-func (c *threeNodes) authorityAfter(t *testing.T, before string) string {
+// waitForNewAuthority waits until every node reports a new CA and no rotation in progress.
+func (c *testCluster) waitForNewAuthority(t *testing.T, before string) string {
 	t.Helper()
-	var a shownAuthority
+	var a authorityJSON
 	testwait.Until(t, func() bool {
 		for _, n := range c.Nodes {
-			if a = authority(t, n); a.Authority.Phase != "settled" || a.Authority.SHA256 == before {
+			if a = getAuthority(t, n); a.Authority.Phase != "settled" || a.Authority.SHA256 == before {
 				return false
 			}
 		}
@@ -46,28 +46,28 @@ func (c *threeNodes) authorityAfter(t *testing.T, before string) string {
 	return a.Authority.SHA256
 }
 
-// rotation tests CA rotation. Nodes restart midway, and one has its disk rolled back to that point.
-func (c *threeNodes) rotation(t *testing.T) {
+// testAuthorityRotation tests CA rotation. Nodes restart midway, and one has its disk rolled back to that point.
+func (c *testCluster) testAuthorityRotation(t *testing.T) {
 	leader := c.Leader(t)
 	b := c.Followers(t)[0]
-	away := c.other(leader, b)
-	first := authority(t, leader).Authority.SHA256
+	away := c.nodeOtherThan(leader, b)
+	first := getAuthority(t, leader).Authority.SHA256
 	c.Stop(t, away)
 	early := filepath.Join(t.TempDir(), "early")
-	copiedTo(t, away.Data, early)
+	copyDataDir(t, away.Data, early)
 	b.Home.Admin.Do(t, "POST", "/v1/cluster/authority/rotate", nil).Want(t, 200)
 	testwait.Until(t, func() bool {
-		a := authority(t, b)
+		a := getAuthority(t, b)
 		return a.Authority.Phase == "introducing" && a.Authority.SHA256 == first && len(a.Authority.Waits) == 1 && a.Authority.Waits[0].Node == away.ID(t)
-	}, func() string { return fmt.Sprintf("it waits for the node that is away alone: %+v", authority(t, b)) })
+	}, func() string { return fmt.Sprintf("it waits for the node that is away alone: %+v", getAuthority(t, b)) })
 	c.Stop(t, b)
 	middle := filepath.Join(t.TempDir(), "middle")
-	copiedTo(t, b.Data, middle)
+	copyDataDir(t, b.Data, middle)
 	for _, n := range []*appliancetest.Node{b, away} {
 		c.StartAgain(t, n)
 		n.Serving(t)
 	}
-	second := c.authorityAfter(t, first)
+	second := c.waitForNewAuthority(t, first)
 
 	renewed := func(dir, want string) {
 		t.Helper()
@@ -84,9 +84,9 @@ func (c *threeNodes) rotation(t *testing.T) {
 	if err := os.RemoveAll(b.Data); err != nil {
 		t.Fatal(err)
 	}
-	copiedTo(t, middle, b.Data)
+	copyDataDir(t, middle, b.Data)
 	renewed(b.Data, second)
-	c.back(t, b)
+	c.restart(t, b)
 
 	// Rotate again under traffic through the two running nodes, while the third starts.
 	op := b.Home.Key(t, access.Operator)
@@ -116,7 +116,7 @@ func (c *threeNodes) rotation(t *testing.T) {
 	leader.Home.Admin.Do(t, "POST", "/v1/cluster/authority/rotate", nil).Want(t, 200)
 	c.StartAgain(t, away)
 	away.Serving(t)
-	c.authorityAfter(t, second)
+	c.waitForNewAuthority(t, second)
 	close(stop)
 	<-done
 	<-done
@@ -126,8 +126,8 @@ func (c *threeNodes) rotation(t *testing.T) {
 	c.Steady(t, 3)
 }
 
-// copiedTo copies a stopped node's directory.
-func copiedTo(t *testing.T, from, to string) {
+// copyDataDir copies a stopped node's directory.
+func copyDataDir(t *testing.T, from, to string) {
 	t.Helper()
 	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
 		t.Fatal(err)

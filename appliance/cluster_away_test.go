@@ -12,8 +12,8 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// other returns a node that is not among the given ones.
-func (c *threeNodes) other(than ...*appliancetest.Node) *appliancetest.Node {
+// nodeOtherThan returns a node that is not among the given ones.
+func (c *testCluster) nodeOtherThan(than ...*appliancetest.Node) *appliancetest.Node {
 	for _, n := range c.Nodes {
 		free := true
 		for _, o := range than {
@@ -26,21 +26,21 @@ func (c *threeNodes) other(than ...*appliancetest.Node) *appliancetest.Node {
 	return nil
 }
 
-// back starts a node that was down, and waits until all nodes vote and respond.
-func (c *threeNodes) back(t *testing.T, n *appliancetest.Node) {
+// restart starts a node that was down, and waits until all nodes vote and respond.
+func (c *testCluster) restart(t *testing.T, n *appliancetest.Node) {
 	t.Helper()
 	c.StartAgain(t, n)
 	n.Serving(t)
 	c.Steady(t, 3)
 }
 
-// tenants checks that a tenant created through a follower is usable at once on every node.
-func (c *threeNodes) tenants(t *testing.T) {
+// testNewTenant checks that a tenant created through a follower is usable at once on every node.
+func (c *testCluster) testNewTenant(t *testing.T) {
 	leader, followers := c.Leader(t), c.Followers(t)
 	for round := range 4 {
 		by := followers[round%2]
 		home := by.Tenant(t)
-		for i, n := range []*appliancetest.Node{c.other(by, leader), leader, by} {
+		for i, n := range []*appliancetest.Node{c.nodeOtherThan(by, leader), leader, by} {
 			admin := n.At(home.Admin)
 			a := admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(map[string]any{"name": fmt.Sprint("operator ", i), "roles": []string{"operator"}}))
 			if a.Status != 201 {
@@ -54,8 +54,8 @@ func (c *threeNodes) tenants(t *testing.T) {
 	}
 }
 
-// ring returns the key-ring files on a node's disk.
-func ring(t *testing.T, n *appliancetest.Node) map[string]string {
+// readKeyRings returns the key-ring files on a node's disk.
+func readKeyRings(t *testing.T, n *appliancetest.Node) map[string]string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(n.Data, "*keyring*"))
 	if err != nil {
@@ -72,14 +72,14 @@ func ring(t *testing.T, n *appliancetest.Node) map[string]string {
 	return all
 }
 
-// oneRing checks that all nodes have the same key-ring, and no other on disk.
-func (c *threeNodes) oneRing(t *testing.T) {
+// waitForEqualKeyRings checks that all nodes have the same key-ring, and no other on disk.
+func (c *testCluster) waitForEqualKeyRings(t *testing.T) {
 	t.Helper()
 	var all []map[string]string
 	testwait.Until(t, func() bool {
 		all = nil
 		for _, n := range c.Nodes {
-			all = append(all, ring(t, n))
+			all = append(all, readKeyRings(t, n))
 		}
 		for _, r := range all {
 			if len(r) != 1 || r["keyring"] != all[0]["keyring"] {
@@ -98,8 +98,8 @@ func (c *threeNodes) oneRing(t *testing.T) {
 	})
 }
 
-// signatures returns the signers of a node's checkpoint.
-func signatures(t *testing.T, n *appliancetest.Node) string {
+// checkpointSigners returns the signers of a node's checkpoint.
+func checkpointSigners(t *testing.T, n *appliancetest.Node) string {
 	t.Helper()
 	b := string(n.Home.Admin.Do(t, "GET", "/v1/audit/checkpoint?log=system", nil).Want(t, 200).Body)
 	var signers []string
@@ -111,14 +111,14 @@ func signatures(t *testing.T, n *appliancetest.Node) string {
 	return strings.Join(signers, " ")
 }
 
-// signingKeys checks that key rotation and retirement through a follower reach all nodes, including one that
+// testSigningKeyRotation checks that key rotation and retirement through a follower reach all nodes, including one that
 // was down.
-func (c *threeNodes) signingKeys(t *testing.T) {
+func (c *testCluster) testSigningKeyRotation(t *testing.T) {
 	same := func(what string, keys int, nodes ...*appliancetest.Node) string {
 		t.Helper()
 		var all []string
 		for _, n := range nodes {
-			all = append(all, signatures(t, n))
+			all = append(all, checkpointSigners(t, n))
 		}
 		for _, s := range all {
 			if s != all[0] || len(strings.Fields(s)) != keys {
@@ -136,9 +136,9 @@ func (c *threeNodes) signingKeys(t *testing.T) {
 	if now := same("retired", 1, c.Nodes...); now == first {
 		t.Error("the same key signs")
 	}
-	c.oneRing(t)
+	c.waitForEqualKeyRings(t)
 
-	away := c.other(c.Leader(t), follower)
+	away := c.nodeOtherThan(c.Leader(t), follower)
 	c.Stop(t, away)
 	admin.Do(t, "POST", "/v1/audit/keys/rotate", nil).Want(t, 200)
 	admin.Do(t, "POST", "/v1/audit/keys/retire?early=true", nil).Want(t, 200)
@@ -158,14 +158,14 @@ func (c *threeNodes) signingKeys(t *testing.T) {
 		return a.Status == 200
 	}, func() string { return "the node serves" })
 	same("after a node was away", 1, c.Nodes...)
-	c.oneRing(t)
+	c.waitForEqualKeyRings(t)
 	c.Steady(t, 3)
 }
 
-// erasure checks that an erasure reaches all nodes, including those that were down.
-func (c *threeNodes) erasure(t *testing.T) {
+// testErasure checks that an erasure reaches all nodes, including those that were down.
+func (c *testCluster) testErasure(t *testing.T) {
 	home := c.Nodes[0].Tenant(t)
-	op, review, compliance := home.Key(t, access.Operator), c.at(home.Key(t, access.Reviewer)), c.at(home.Key(t, access.Compliance))
+	op, review, compliance := home.Key(t, access.Operator), c.clientPerNode(home.Key(t, access.Reviewer)), c.clientPerNode(home.Key(t, access.Compliance))
 	selfie := appliancetest.Evidence(t).Selfie
 	found := func(n int) int {
 		t.Helper()
@@ -179,7 +179,7 @@ func (c *threeNodes) erasure(t *testing.T) {
 	}
 	person := func() (session, subject string, pictures map[string]bool) {
 		t.Helper()
-		before := c.held(t)
+		before := c.countCopies(t)
 		id := op.Filled(t)
 		op.Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Want(t, 202)
 		a := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200)
@@ -192,7 +192,7 @@ func (c *threeNodes) erasure(t *testing.T) {
 				n.Appliance().Replica().Wake()
 			}
 			whole := 0
-			for name, n := range c.held(t) {
+			for name, n := range c.countCopies(t) {
 				if before[name] == 0 {
 					pictures[name] = true
 					if n == 3 {
@@ -220,7 +220,7 @@ func (c *threeNodes) erasure(t *testing.T) {
 			t.Errorf("node %d finds %d faces of an erased person", i, n)
 		}
 		testwait.Until(t, func() bool {
-			for name := range names(t, c.Nodes[i]) {
+			for name := range blobNames(t, c.Nodes[i]) {
 				if pictures[name] {
 					return false
 				}
@@ -239,15 +239,15 @@ func (c *threeNodes) erasure(t *testing.T) {
 	away := c.Nodes[1]
 	c.Stop(t, away)
 	by.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=subject_request", nil).Want(t, 200)
-	c.back(t, away)
+	c.restart(t, away)
 	for i := range c.Nodes {
 		gone(i, session, pictures)
 	}
 }
 
-// alone checks that a node without a quorum reports its status and acknowledges nothing. Started alone, it
+// testNoQuorum checks that a node without a quorum reports its status and acknowledges nothing. Started alone, it
 // reports that it is waiting.
-func (c *threeNodes) alone(t *testing.T) {
+func (c *testCluster) testNoQuorum(t *testing.T) {
 	n := c.Nodes[0]
 	op := n.Home.Key(t, access.Operator)
 	session := op.Create(t)

@@ -41,9 +41,9 @@ func TestInferenceNode(t *testing.T) {
 			r, up := a.Appliance().Members().LastReport(gpu.ID(t))
 			return up && r.CanVerify()
 		})
-		session := assigned(t, gpu.At(op), home, a, gpu, "customer 1")
-		ended(t, op, session)
-		if node := row(t, a, home.ID, session).Node; node != gpu.ID(t) {
+		session := submitNewSessionTo(t, gpu.At(op), home, a, gpu, "customer 1")
+		waitForDecision(t, op, session)
+		if node := sessionRow(t, a, home.ID, session).Node; node != gpu.ID(t) {
 			t.Errorf("%s verified it", node)
 		}
 	}
@@ -59,10 +59,10 @@ func TestInferenceNode(t *testing.T) {
 	}
 
 	gpu.Appliance().Jobs().Pause()
-	waits := assigned(t, op, home, a, gpu, "customer 1")
-	(&threeNodes{Cluster: c}).kill(t, gpu)
+	waits := submitNewSessionTo(t, op, home, a, gpu, "customer 1")
+	(&testCluster{Cluster: c}).kill(t, gpu)
 	op.Filled(t) // a picture needs no copy on it
-	ended(t, op, waits)
+	waitForDecision(t, op, waits)
 	roles("a voter true, gpu inference false")
 	if keys := home.Admin.Do(t, "GET", "/v1/keys", nil).Want(t, 200).Body; !strings.Contains(string(keys), `"pending_nodes":["gpu"]`) {
 		t.Errorf("the keys' status does not name the node that is down: %s", keys)
@@ -77,9 +77,9 @@ func TestInferenceNode(t *testing.T) {
 	testwait.For(t, "a second voter", func() bool { return a.Appliance().Members().Raft.Promote(t.Context(), b.ID(t)) == nil })
 	roles("a voter true, b voter true, gpu inference true")
 	for _, n := range []*appliancetest.Node{gpu, b, a} {
-		(&threeNodes{Cluster: c}).kill(t, n)
+		(&testCluster{Cluster: c}).kill(t, n)
 	}
-	voter, inference := survivor(t, a), survivor(t, gpu)
+	voter, inference := readSurvivor(t, a), readSurvivor(t, gpu)
 	ahead := inference
 	ahead.Term, ahead.Index = voter.Term, voter.Index+1 // the lost voters may have acknowledged this entry
 	if _, err := offline.PlanRecovery(gpu.Data, []offline.Survivor{inference}); !errors.Is(err, offline.ErrRecovery) {
@@ -102,7 +102,7 @@ func TestInferenceNode(t *testing.T) {
 
 	// The inference node is now the oldest member, but the restored node takes the place of one that may vote.
 	c.Join(t, "c")
-	from := enabled(t, a, t.TempDir(), t.TempDir())
+	from := enableBackup(t, a, t.TempDir(), t.TempDir())
 	successor := c.Nodes[3]
 	testwait.For(t, "a second voter", func() bool { return a.Appliance().Members().Raft.Promote(t.Context(), successor.ID(t)) == nil })
 	testwait.For(t, "the removal", func() bool { // an election may hide the success of an earlier attempt

@@ -14,18 +14,18 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// drain turns draining of a node on or off.
-func drain(t *testing.T, through, of *appliancetest.Node, draining bool) {
+// setDraining turns draining of a node on or off.
+func setDraining(t *testing.T, through, of *appliancetest.Node, draining bool) {
 	t.Helper()
 	through.Home.Admin.Do(t, "PUT", "/v1/cluster/members/"+of.ID(t), appliancetest.JSON(map[string]bool{"draining": draining})).Want(t, 200)
 }
 
-// draining checks that a draining node gets no jobs, whichever node they are submitted to.
-func (c *threeNodes) draining(t *testing.T) {
+// testDraining checks that a draining node gets no jobs, whichever node they are submitted to.
+func (c *testCluster) testDraining(t *testing.T) {
 	of := c.Nodes[1]
 	home := c.Nodes[0].TestTenant(t, "specimens")
-	ops := c.at(home.Key(t, access.Operator))
-	drain(t, c.Nodes[0], of, true)
+	ops := c.clientPerNode(home.Key(t, access.Operator))
+	setDraining(t, c.Nodes[0], of, true)
 	for _, n := range c.Nodes {
 		testwait.For(t, "every node to learn of the drain", func() bool {
 			return slices.ContainsFunc(n.Appliance().Members().Directory.All(), func(m membership.Member) bool { return m.Node == of.ID(t) && m.Draining })
@@ -42,15 +42,15 @@ func (c *threeNodes) draining(t *testing.T) {
 		if a := ops[0].Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "approved" {
 			t.Errorf("%s", a.Body)
 		}
-		if got := row(t, c.Nodes[0], home.ID, id).Node; got == of.ID(t) {
+		if got := sessionRow(t, c.Nodes[0], home.ID, id).Node; got == of.ID(t) {
 			t.Errorf("%s was the job of a node that drains", id)
 		}
 	}
-	drain(t, of, of, false)
+	setDraining(t, of, of, false)
 }
 
-// settled waits until other nodes have decided each session exactly once.
-func (c *threeNodes) settled(t *testing.T, op *appliancetest.Client, home *appliancetest.Tenant, all []string) {
+// assertDecidedOnce waits until other nodes have decided each session exactly once.
+func (c *testCluster) assertDecidedOnce(t *testing.T, op *appliancetest.Client, home *appliancetest.Tenant, all []string) {
 	t.Helper()
 	for _, id := range all {
 		a := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200)
@@ -71,23 +71,23 @@ func (c *threeNodes) settled(t *testing.T, op *appliancetest.Client, home *appli
 	}
 }
 
-// notBy checks that other nodes decided the sessions, and that no crash was counted.
-func (c *threeNodes) notBy(t *testing.T, node, through *appliancetest.Node, home *appliancetest.Tenant, all []string) {
+// assertDecidedElsewhere checks that other nodes decided the sessions, and that no crash was counted.
+func (c *testCluster) assertDecidedElsewhere(t *testing.T, node, through *appliancetest.Node, home *appliancetest.Tenant, all []string) {
 	t.Helper()
 	for _, id := range all {
-		if r := row(t, through, home.ID, id); r.Node == node.ID(t) || r.Deaths != 0 {
+		if r := sessionRow(t, through, home.ID, id); r.Node == node.ID(t) || r.Deaths != 0 {
 			t.Errorf("decided by %s after %d deaths", r.Node, r.Deaths)
 		}
 	}
 }
 
-// waitingAt assigns a test tenant's jobs to a node whose workers do not start them.
-func (c *threeNodes) waitingAt(t *testing.T, op *appliancetest.Client, home *appliancetest.Tenant, through, at *appliancetest.Node) (all []string) {
+// queueJobsOn assigns a test tenant's jobs to a node whose workers do not start them.
+func (c *testCluster) queueJobsOn(t *testing.T, op *appliancetest.Client, home *appliancetest.Tenant, through, at *appliancetest.Node) (all []string) {
 	t.Helper()
 	at.Appliance().Jobs().Pause()
 	for range 4 {
 		id := fillWithSpecimens(t, op)
-		give(t, op, home, through, at, id)
+		submitTo(t, op, home, through, at, id)
 		all = append(all, id)
 	}
 	return all
@@ -104,59 +104,59 @@ func warnings(n *appliancetest.Node) string {
 	return strings.Join(all, "\n")
 }
 
-// stops checks that a graceful shutdown hands over queued and running jobs without counting a crash.
-func (c *threeNodes) stops(t *testing.T) {
+// testGracefulStop checks that a graceful shutdown hands over queued and running jobs without counting a crash.
+func (c *testCluster) testGracefulStop(t *testing.T) {
 	leader := c.Leader(t)
-	at := c.other(leader)
-	through := c.other(leader, at)
+	at := c.nodeOtherThan(leader)
+	through := c.nodeOtherThan(leader, at)
 	home := through.Tenant(t)
 	op := home.Key(t, access.Operator)
 	jobs := at.Appliance().Jobs()
 	jobs.Pause()
 	var all []string
 	for range 4 { // with real pictures, because a simulated job would end before the shutdown
-		all = append(all, assigned(t, op, home, through, at, "customer 1"))
+		all = append(all, submitNewSessionTo(t, op, home, through, at, "customer 1"))
 	}
 	jobs.Resume()
 	testwait.Until(t, func() bool { return jobs.Stats().Running > 0 }, func() string { return "a job is in hand" })
 	c.Stop(t, at)
 	stopped := time.Now()
 	for _, id := range all {
-		if r := row(t, leader, home.ID, id); r.State == "submitted" && r.Node == at.ID(t) {
+		if r := sessionRow(t, leader, home.ID, id); r.State == "submitted" && r.Node == at.ID(t) {
 			t.Errorf("after the stop a job is still its own:\n%s", warnings(at))
 		}
 	}
-	c.settled(t, op, home, all)
+	c.assertDecidedOnce(t, op, home, all)
 	for _, id := range all {
-		if r := row(t, leader, home.ID, id); r.Deaths != 0 {
+		if r := sessionRow(t, leader, home.ID, id); r.Deaths != 0 {
 			t.Errorf("%d deaths of an orderly stop", r.Deaths)
 		}
 	}
 	t.Logf("all are decided %v after the stop", time.Since(stopped))
-	c.back(t, at)
+	c.restart(t, at)
 }
 
-// sealed checks that other nodes take over the jobs of a reachable but sealed node.
-func (c *threeNodes) sealed(t *testing.T) {
-	at := c.other(c.Leader(t))
-	through := c.other(at)
+// testSealedNode checks that other nodes take over the jobs of a reachable but sealed node.
+func (c *testCluster) testSealedNode(t *testing.T) {
+	at := c.nodeOtherThan(c.Leader(t))
+	through := c.nodeOtherThan(at)
 	home := through.TestTenant(t, "specimens")
 	op := home.Key(t, access.Operator)
-	all := c.waitingAt(t, op, home, through, at)
+	all := c.queueJobsOn(t, op, home, through, at)
 	at.At(through.Home.Admin).Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
-	c.settled(t, op, home, all)
-	c.notBy(t, at, through, home, all)
+	c.assertDecidedOnce(t, op, home, all)
+	c.assertDecidedElsewhere(t, at, through, home, all)
 	c.Stop(t, at)
-	c.back(t, at)
+	c.restart(t, at)
 }
 
-// cutOff checks that other nodes decide a partitioned leader's jobs exactly once, including a running one.
-func (c *threeNodes) cutOff(t *testing.T) {
+// testPartitionedLeader checks that other nodes decide a partitioned leader's jobs exactly once, including a running one.
+func (c *testCluster) testPartitionedLeader(t *testing.T) {
 	lost := c.Leader(t)
-	through := c.other(lost)
+	through := c.nodeOtherThan(lost)
 	home := through.TestTenant(t, "specimens")
 	op := home.Key(t, access.Operator)
-	all := c.waitingAt(t, op, home, through, lost)
+	all := c.queueJobsOn(t, op, home, through, lost)
 	if err := lost.Appliance().CutOff(); err != nil {
 		t.Fatal(err)
 	}
@@ -165,15 +165,15 @@ func (c *threeNodes) cutOff(t *testing.T) {
 		leader := through.Appliance().Raft().Status().Leader
 		return leader != "" && leader != lost.ID(t)
 	})
-	c.settled(t, op, home, all)
-	c.notBy(t, lost, through, home, all)
+	c.assertDecidedOnce(t, op, home, all)
+	c.assertDecidedElsewhere(t, lost, through, home, all)
 	c.kill(t, lost)
-	c.back(t, lost)
-	c.settled(t, op, home, all) // it contributes no results of its own
+	c.restart(t, lost)
+	c.assertDecidedOnce(t, op, home, all) // it contributes no results of its own
 }
 
 // kill stops a node abruptly once its workers are idle, so that no model is closed while in use.
-func (c *threeNodes) kill(t *testing.T, n *appliancetest.Node) {
+func (c *testCluster) kill(t *testing.T, n *appliancetest.Node) {
 	t.Helper()
 	jobs := n.Appliance().Jobs()
 	jobs.Pause()

@@ -19,7 +19,7 @@ import (
 	"gatehouse/store/audit/trust"
 )
 
-func survivor(t *testing.T, n *appliancetest.Node) offline.Survivor {
+func readSurvivor(t *testing.T, n *appliancetest.Node) offline.Survivor {
 	t.Helper()
 	s, err := offline.ReadSurvivor(n.Data)
 	if err != nil {
@@ -28,39 +28,39 @@ func survivor(t *testing.T, n *appliancetest.Node) offline.Survivor {
 	return *s
 }
 
-// ended waits until a session is approved, or in review if its face is known.
-func ended(t *testing.T, op *appliancetest.Client, session string) {
+// waitForDecision waits until a session is approved, or in review if its face is known.
+func waitForDecision(t *testing.T, op *appliancetest.Client, session string) {
 	t.Helper()
 	if state := op.Do(t, "GET", "/v1/sessions/"+session+"?wait=30s", nil).Want(t, 200).Text(t, "state"); state != "approved" && state != "review" {
 		t.Errorf("the session is %s", state)
 	}
 }
 
-// logged returns the audit events that match a query.
-func logged(t *testing.T, c *appliancetest.Client, query string) []appliancetest.Leaf {
+// auditEvents returns the audit events that match a query.
+func auditEvents(t *testing.T, c *appliancetest.Client, query string) []appliancetest.Leaf {
 	t.Helper()
 	var page struct{ Events []appliancetest.Leaf }
 	c.Do(t, "GET", "/v1/audit/events?"+query, nil).Want(t, 200).JSON(t, &page)
 	return page.Events
 }
 
-// lost destroys two nodes and their disks, and recovers the third manually. It replaces the cluster's nodes,
+// testRecovery destroys two nodes and their disks, and recovers the third manually. It replaces the cluster's nodes,
 // so it must run last.
-func (c *threeNodes) lost(t *testing.T) {
+func (c *testCluster) testRecovery(t *testing.T) {
 	n, gone := c.Nodes[0], c.Nodes[1:]
-	c.from = enabled(t, n, c.from.Target, c.from.Keys)
+	c.backup = enableBackup(t, n, c.backup.Target, c.backup.Keys)
 	op, home := n.Home.Key(t, access.Operator), n.Home
 	session := op.Filled(t)
 	op.Do(t, "POST", "/v1/sessions/"+session+"/submit", nil).Want(t, 202)
-	ended(t, op, session)
+	waitForDecision(t, op, session)
 	gone[1].Appliance().Jobs().Pause()
-	waits := assigned(t, op, home, n, gone[1], "somebody who waits")
-	events := len(logged(t, home.Admin, "log=system&limit=200"))
+	waits := submitNewSessionTo(t, op, home, n, gone[1], "somebody who waits")
+	events := len(auditEvents(t, home.Admin, "log=system&limit=200"))
 	for _, o := range append(slices.Clone(gone), n) {
 		c.kill(t, o)
 	}
 
-	own, other := survivor(t, n), survivor(t, gone[0])
+	own, other := readSurvivor(t, n), readSurvivor(t, gone[0])
 	for what, peers := range map[string][]offline.Survivor{
 		"another one alone": {other},
 		"a majority":        {own, other},
@@ -71,7 +71,7 @@ func (c *threeNodes) lost(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if now := survivor(t, n); now != own {
+	if now := readSurvivor(t, n); now != own {
 		t.Fatalf("a recovery that was refused has changed the node from %v to %v", own, now)
 	}
 	r, err := offline.Recover(n.Data, []offline.Survivor{own}, []string{"INC-1"}, time.Now())
@@ -97,14 +97,14 @@ func (c *threeNodes) lost(t *testing.T) {
 	if s := n.ClusterStatus(t); len(s.Members) != 1 || !s.Quorum || s.Leader != own.Node || len(s.Advice) > 0 {
 		t.Errorf("the cluster after the recovery: %+v", s)
 	}
-	ended(t, op, session)
-	ended(t, op, waits) // its node is lost
-	leaves := logged(t, home.Admin, "log=system&from=0")
+	waitForDecision(t, op, session)
+	waitForDecision(t, op, waits) // its node is lost
+	leaves := auditEvents(t, home.Admin, "log=system&from=0")
 	if len(leaves) < 4 || leaves[0].Action != "log.epoch.start" || leaves[1].Action != "cluster.recover" ||
 		leaves[2].Action != "node.member.remove" || leaves[3].Action != "node.member.remove" {
 		t.Errorf("the new epoch begins with %+v", leaves[:min(4, len(leaves))])
 	}
-	closed := logged(t, home.Admin, "log=system&limit=200&epoch=1")
+	closed := auditEvents(t, home.Admin, "log=system&limit=200&epoch=1")
 	if len(closed) < events {
 		t.Errorf("the closed log has %d events, it had %d", len(closed), events)
 	}
@@ -135,8 +135,8 @@ func (c *threeNodes) lost(t *testing.T) {
 	// A new node receives all data.
 	c.Nodes = []*appliancetest.Node{n}
 	fresh := c.Join(t, "d")
-	ended(t, fresh.At(op), session)
-	if again := logged(t, fresh.At(home.Admin), "log=system&limit=200&epoch=1"); len(again) != len(closed) {
+	waitForDecision(t, fresh.At(op), session)
+	if again := auditEvents(t, fresh.At(home.Admin), "log=system&limit=200&epoch=1"); len(again) != len(closed) {
 		t.Errorf("a new node has %d events of the closed log, not %d", len(again), len(closed))
 	}
 	if a := gone[0].Home.Admin.Do(t, "GET", "/readyz", nil); a.Status == 200 {
@@ -163,11 +163,11 @@ func (c *threeNodes) lost(t *testing.T) {
 	}
 }
 
-// burnt restores from the backup alone, which was written both before and after the recovery.
-func (c *threeNodes) burnt(t *testing.T) {
+// testRestore restores from the backup alone, which was written both before and after the recovery.
+func (c *testCluster) testRestore(t *testing.T) {
 	n := c.Nodes[0]
 	data := filepath.Join(t.TempDir(), "data")
-	r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: c.from, Data: data, Watch: time.Second}, time.Now())
+	r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: c.backup, Data: data, Watch: time.Second}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -184,5 +184,5 @@ func (c *threeNodes) burnt(t *testing.T) {
 	op := n.Home.Key(t, access.Operator)
 	session := op.Filled(t)
 	op.Do(t, "POST", "/v1/sessions/"+session+"/submit", nil).Want(t, 202)
-	ended(t, op, session)
+	waitForDecision(t, op, session)
 }

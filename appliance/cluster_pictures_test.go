@@ -12,17 +12,17 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// pictures checks that a picture that is damaged or does not fit on one node is read from another, so no
+// testMissingPictures checks that a picture that is damaged or does not fit on one node is read from another, so no
 // verification fails.
-func (c *threeNodes) pictures(t *testing.T) {
-	at := c.other(c.Leader(t))
-	through := c.other(at)
+func (c *testCluster) testMissingPictures(t *testing.T) {
+	at := c.nodeOtherThan(c.Leader(t))
+	through := c.nodeOtherThan(at)
 	home := through.Tenant(t)
 	op := home.Key(t, access.Operator)
 	id := op.FilledOf(t, "customer 1")
-	for _, e := range row(t, through, home.ID, id).Evidence {
+	for _, e := range sessionRow(t, through, home.ID, id).Evidence {
 		path := filepath.Join(at.Data, "blobs", e.Blob[:2], e.Blob[2:4], e.Blob)
-		testwait.Until(t, func() bool { return names(t, at)[e.Blob] }, func() string { return "the picture on this node too" })
+		testwait.Until(t, func() bool { return blobNames(t, at)[e.Blob] }, func() string { return "the picture on this node too" })
 		b, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -36,9 +36,9 @@ func (c *threeNodes) pictures(t *testing.T) {
 	if !bytes.Equal(a.Body, appliancetest.Evidence(t).Selfie) {
 		t.Error("another picture")
 	}
-	give(t, op, home, through, at, id)
-	c.settled(t, op, home, []string{id})
-	if r := row(t, through, home.ID, id); r.Node != at.ID(t) || r.Attempt != 1 {
+	submitTo(t, op, home, through, at, id)
+	c.assertDecidedOnce(t, op, home, []string{id})
+	if r := sessionRow(t, through, home.ID, id); r.Node != at.ID(t) || r.Attempt != 1 {
 		t.Errorf("decided by %s, attempt %d", r.Node, r.Attempt)
 	}
 
@@ -65,19 +65,19 @@ func (c *threeNodes) pictures(t *testing.T) {
 	for i := range 4 {
 		id := op.FilledOf(t, "customer 1")
 		if i == 3 { // assigned to it before the others knew
-			give(t, op, home, through, at, id)
+			submitTo(t, op, home, through, at, id)
 		} else {
 			op.Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Want(t, 202)
 		}
 		all = append(all, id)
 	}
-	c.settled(t, op, home, all)
+	c.assertDecidedOnce(t, op, home, all)
 	for i, id := range all {
-		if r := row(t, through, home.ID, id); r.Node == at.ID(t) || r.Deaths != 0 || r.Attempt > 1 != (i == 3) {
+		if r := sessionRow(t, through, home.ID, id); r.Node == at.ID(t) || r.Deaths != 0 || r.Attempt > 1 != (i == 3) {
 			t.Errorf("session %d was decided by %s, attempt %d after %d deaths", i, r.Node, r.Attempt, r.Deaths)
 		}
 	}
 	c.Stop(t, at)
 	at.Change(func(c *appliance.Config) { c.Reserve = 1 << 20 })
-	c.back(t, at)
+	c.restart(t, at)
 }

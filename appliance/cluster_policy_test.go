@@ -7,10 +7,10 @@ import (
 	"gatehouse/appliance/base/access"
 )
 
-// policies checks that a policy set through one node applies to the next verification on every node.
-func (c *threeNodes) policies(t *testing.T) {
+// testPolicies checks that a policy set through one node applies to the next verification on every node.
+func (c *testCluster) testPolicies(t *testing.T) {
 	home := c.Nodes[0].TestTenant(t, "specimens")
-	admins, ops := c.at(home.Admin), c.at(home.Key(t, access.Operator))
+	admins, ops := c.clientPerNode(home.Admin), c.clientPerNode(home.Key(t, access.Operator))
 	document, selfie := appliancetest.Outcome(t, "approved"), appliancetest.Outcome(t, "review")
 	for by, change := range []struct{ path, body, state string }{
 		{"/v1/settings", `{"document":"format: 1\nthresholds: {match_fmr: 0.0001, other_person_fmr: 0.0001}\n"}`, "rejected"},

@@ -18,12 +18,12 @@ import (
 func TestDataGoesFromEveryNode(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	c := &threeNodes{Cluster: appliancetest.StartCluster(t)}
+	c := &testCluster{Cluster: appliancetest.StartCluster(t)}
 	home := c.Nodes[0].Tenant(t)
 	one, other := home.Key(t, access.Operator, access.Compliance), home.Key(t, access.TenantAdmin, access.Auditor, access.Monitor)
 	id := one.FilledOf(t, "customer 7")
 	one.Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Want(t, 202)
-	c.settled(t, one, home, []string{id})
+	c.assertDecidedOnce(t, one, home, []string{id})
 	all := func(pictures int, templates string) {
 		t.Helper()
 		var has string
@@ -31,7 +31,7 @@ func TestDataGoesFromEveryNode(t *testing.T) {
 			has = ""
 			for _, n := range c.Nodes {
 				g := n.At(other).Do(t, "GET", "/v1/gallery", nil)
-				if count := len(names(t, n)); count != pictures || g.Status != 200 || g.Text(t, "subjects.templates") != templates {
+				if count := len(blobNames(t, n)); count != pictures || g.Status != 200 || g.Text(t, "subjects.templates") != templates {
 					has += fmt.Sprintf("%d pictures, %s; ", count, g.Body)
 				}
 			}

@@ -10,8 +10,8 @@ import (
 	"gatehouse/appliance/kyc/screening/synthetic"
 )
 
-// screened is a screening response without its per-request salt.
-type screened struct {
+// screeningJSON is a screening response without its per-request salt.
+type screeningJSON struct {
 	Alerts  int
 	Missing string
 	Lists   []map[string]any
@@ -23,11 +23,13 @@ type screened struct {
 	}
 }
 
-// screenings checks that every node returns identical scores, and that new settings apply to the next request
+// testScreening checks that every node returns identical scores, and that new settings apply to the next request
 // on any node.
-func (c *threeNodes) screenings(t *testing.T) {
+func (c *testCluster) testScreening(t *testing.T) {
 	home := c.Nodes[0].Tenant(t)
-	officers, admins, ops := c.at(home.Key(t, access.Compliance)), c.at(home.Key(t, access.TenantAdmin)), c.at(home.Key(t, access.Operator))
+	officers := c.clientPerNode(home.Key(t, access.Compliance))
+	admins := c.clientPerNode(home.Key(t, access.TenantAdmin))
+	ops := c.clientPerNode(home.Key(t, access.Operator))
 	people, err := synthetic.New(1)
 	if err != nil {
 		t.Fatal(err)
@@ -46,10 +48,10 @@ func (c *threeNodes) screenings(t *testing.T) {
 	version := officers[1].Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", rows...)).Want(t, 201).Text(t, "waiting.id")
 	officers[2].Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
 	// ask each node, beginning with another one each time.
-	ask := func(first int) (all []screened) {
+	ask := func(first int) (all []screeningJSON) {
 		t.Helper()
 		for i, q := range asked {
-			var said [3]screened
+			var said [3]screeningJSON
 			for n := range ops {
 				at := (first + i + n) % len(ops)
 				ops[at].Do(t, "POST", "/v1/screenings", appliancetest.JSON(q)).Want(t, 200).JSON(t, &said[at])
@@ -61,7 +63,7 @@ func (c *threeNodes) screenings(t *testing.T) {
 		}
 		return all
 	}
-	alerts := func(all []screened) (n int) {
+	alerts := func(all []screeningJSON) (n int) {
 		for i, s := range all {
 			if i%3 == 0 && len(s.Lists) > 0 && (s.Alerts == 0 || s.Hits[0].Version != version) {
 				t.Errorf("%v is on the list: %+v", asked[i], s)

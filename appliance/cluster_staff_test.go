@@ -15,14 +15,14 @@ import (
 	"gatehouse/appliance/base/problem"
 )
 
-// staff checks that users can sign in at any node, and that a lockout applies to all nodes at once.
-func (c *threeNodes) staff(t *testing.T) {
+// testSignIn checks that users can sign in at any node, and that a lockout applies to all nodes at once.
+func (c *testCluster) testSignIn(t *testing.T) {
 	services := make([]*staff.Service, len(c.Nodes))
 	for i, n := range c.Nodes {
 		services[i] = n.Appliance().Staff()
 	}
 	home := c.Nodes[0].Home
-	admins := c.at(home.NewKey(t, access.TenantAdmin))
+	admins := c.clientPerNode(home.NewKey(t, access.TenantAdmin))
 	// at returns a node's service once it has applied all committed entries, as the API layer ensures.
 	at := func(i int) *staff.Service {
 		t.Helper()

@@ -30,34 +30,34 @@ import (
 func TestCluster(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	c := &threeNodes{Cluster: appliancetest.StartCluster(t, appliancetest.Config(toThisMachine), appliancetest.Config(savesSoon)),
-		from: offline.Source{Target: t.TempDir(), Keys: t.TempDir()}}
+	c := &testCluster{Cluster: appliancetest.StartCluster(t, appliancetest.Config(allowLocalWebhooks), appliancetest.Config(frequentBackups)),
+		backup: offline.Source{Target: t.TempDir(), Keys: t.TempDir()}}
 	for _, part := range []struct {
 		name string
-		do   func(*threeNodes, *testing.T)
+		do   func(*testCluster, *testing.T)
 	}{
-		{"evidence and decision", (*threeNodes).decision},
-		{"progress as it is watched", (*threeNodes).progress},
-		{"copies of pictures", (*threeNodes).copies},
-		{"a tenant made through a follower", (*threeNodes).tenants},
-		{"a policy of a tenant", (*threeNodes).policies},
-		{"names on screening lists", (*threeNodes).screenings},
-		{"a revoked credential", (*threeNodes).revoked},
-		{"one key on two nodes", (*threeNodes).sameKey},
-		{"one face on two nodes", (*threeNodes).sameFace},
-		{"webhooks", (*threeNodes).webhooks},
-		{"people who sign in", (*threeNodes).staff},
-		{"a draining node", (*threeNodes).draining},
-		{"signing keys", (*threeNodes).signingKeys},
-		{"erasure", (*threeNodes).erasure},
-		{"pictures that one node lacks", (*threeNodes).pictures},
-		{"a node that is sealed", (*threeNodes).sealed},
-		{"rotation of the authority", (*threeNodes).rotation},
-		{"a node that stops in order", (*threeNodes).stops},
-		{"a node that is cut off", (*threeNodes).cutOff},
-		{"a node without the others", (*threeNodes).alone},
-		{"two nodes that are lost for good", (*threeNodes).lost},
-		{"all that were left are lost", (*threeNodes).burnt},
+		{"evidence and decision", (*testCluster).testDecision},
+		{"progress as it is watched", (*testCluster).testProgressEvents},
+		{"copies of pictures", (*testCluster).testPictureReplication},
+		{"a tenant made through a follower", (*testCluster).testNewTenant},
+		{"a policy of a tenant", (*testCluster).testPolicies},
+		{"names on screening lists", (*testCluster).testScreening},
+		{"a revoked credential", (*testCluster).testRevocation},
+		{"one key on two nodes", (*testCluster).testIdempotencyKey},
+		{"one face on two nodes", (*testCluster).testConcurrentDuplicate},
+		{"webhooks", (*testCluster).testWebhooks},
+		{"people who sign in", (*testCluster).testSignIn},
+		{"a draining node", (*testCluster).testDraining},
+		{"signing keys", (*testCluster).testSigningKeyRotation},
+		{"erasure", (*testCluster).testErasure},
+		{"pictures that one node lacks", (*testCluster).testMissingPictures},
+		{"a node that is sealed", (*testCluster).testSealedNode},
+		{"rotation of the authority", (*testCluster).testAuthorityRotation},
+		{"a node that stops in order", (*testCluster).testGracefulStop},
+		{"a node that is cut off", (*testCluster).testPartitionedLeader},
+		{"a node without the others", (*testCluster).testNoQuorum},
+		{"two nodes that are lost for good", (*testCluster).testRecovery},
+		{"all that were left are lost", (*testCluster).testRestore},
 	} {
 		if !t.Run(part.name, func(t *testing.T) { part.do(c, t) }) {
 			break // it may have left the cluster as no other part expects it
@@ -65,27 +65,27 @@ func TestCluster(t *testing.T) {
 	}
 }
 
-// threeNodes is the test cluster.
-type threeNodes struct {
+// testCluster is the test cluster.
+type testCluster struct {
 	*appliancetest.Cluster
-	from offline.Source // its backup
+	backup offline.Source // its backup
 }
 
 // operators returns a client for each node, all with the same credential.
-func (c *threeNodes) operators(t *testing.T) []*appliancetest.Client {
-	return c.at(c.Nodes[0].Home.Key(t, access.Operator))
+func (c *testCluster) operators(t *testing.T) []*appliancetest.Client {
+	return c.clientPerNode(c.Nodes[0].Home.Key(t, access.Operator))
 }
 
-// at returns a copy of the client for each node.
-func (c *threeNodes) at(client *appliancetest.Client) (all []*appliancetest.Client) {
+// clientPerNode returns a copy of the client for each node.
+func (c *testCluster) clientPerNode(client *appliancetest.Client) (all []*appliancetest.Client) {
 	for _, n := range c.Nodes {
 		all = append(all, n.At(client))
 	}
 	return all
 }
 
-// row returns a session's row on a node.
-func row(t *testing.T, n *appliancetest.Node, tenant, id string) *command.Session {
+// sessionRow returns a session's row on a node.
+func sessionRow(t *testing.T, n *appliancetest.Node, tenant, id string) *command.Session {
 	t.Helper()
 	var s *command.Session
 	err := n.Appliance().State().View(func(v *state.View) (err error) { s, err = v.Session(tenant, id); return err })
@@ -95,16 +95,16 @@ func row(t *testing.T, n *appliancetest.Node, tenant, id string) *command.Sessio
 	return s
 }
 
-// assigned submits a session for a subject reference, with its job assigned to a given node.
-func assigned(t *testing.T, op *appliancetest.Client, home *appliancetest.Tenant, through, to *appliancetest.Node, reference string) string {
+// submitNewSessionTo submits a session for a subject reference, with its job assigned to a given node.
+func submitNewSessionTo(t *testing.T, op *appliancetest.Client, home *appliancetest.Tenant, through, to *appliancetest.Node, reference string) string {
 	t.Helper()
 	id := op.FilledOf(t, reference)
-	give(t, op, home, through, to, id)
+	submitTo(t, op, home, through, to, id)
 	return id
 }
 
-// give submits a session for a node.
-func give(t *testing.T, op *appliancetest.Client, home *appliancetest.Tenant, through, to *appliancetest.Node, id string) {
+// submitTo submits a session for a node.
+func submitTo(t *testing.T, op *appliancetest.Client, home *appliancetest.Tenant, through, to *appliancetest.Node, id string) {
 	t.Helper()
 	caller := callerOf(home, op)
 	_, err := through.Appliance().Records().Propose(t.Context(), caller, command.Type_SUBMIT, &command.Submit{Session: id, Node: to.ID(t)},
@@ -114,8 +114,8 @@ func give(t *testing.T, op *appliancetest.Client, home *appliancetest.Tenant, th
 	}
 }
 
-// names returns the names of the pictures on a node's disk.
-func names(t *testing.T, n *appliancetest.Node) map[string]bool {
+// blobNames returns the names of the pictures on a node's disk.
+func blobNames(t *testing.T, n *appliancetest.Node) map[string]bool {
 	t.Helper()
 	all := map[string]bool{}
 	err := filepath.WalkDir(filepath.Join(n.Data, "blobs"), func(path string, d fs.DirEntry, err error) error {
@@ -133,28 +133,28 @@ func names(t *testing.T, n *appliancetest.Node) map[string]bool {
 	return all
 }
 
-// held returns the number of disks that hold each picture.
-func (c *threeNodes) held(t *testing.T) map[string]int {
+// countCopies returns the number of disks that hold each picture.
+func (c *testCluster) countCopies(t *testing.T) map[string]int {
 	t.Helper()
 	all := map[string]int{}
 	for _, n := range c.Nodes {
-		for name := range names(t, n) {
+		for name := range blobNames(t, n) {
 			all[name]++
 		}
 	}
 	return all
 }
 
-// decision uploads evidence through two nodes, submits through the second, waits at the third, and reads
+// testDecision uploads evidence through two nodes, submits through the second, waits at the third, and reads
 // through all.
-func (c *threeNodes) decision(t *testing.T) {
+func (c *testCluster) testDecision(t *testing.T) {
 	ops := c.operators(t)
 	p := appliancetest.Evidence(t)
 	id := ops[0].Create(t)
-	before := c.held(t)
+	before := c.countCopies(t)
 	for i, picture := range [][]byte{p.Document, p.Selfie} {
 		ops[i].Put(t, id, []string{"document_front", "selfie"}[i], picture).Want(t, 200)
-		now := c.held(t) // at the time of the response
+		now := c.countCopies(t) // at the time of the response
 		fresh := 0
 		for name, n := range now {
 			if before[name] == 0 {
@@ -187,7 +187,7 @@ func (c *threeNodes) decision(t *testing.T) {
 	if told = ops[2].Decided(t, told); told.Text(t, "state") != "approved" {
 		t.Errorf("who waits at a third node was told %s", told.Body)
 	}
-	reviewers := c.at(c.Nodes[0].Home.Key(t, access.Reviewer))
+	reviewers := c.clientPerNode(c.Nodes[0].Home.Key(t, access.Reviewer))
 	var sessions, results [][]byte
 	for i := range c.Nodes { // before reading the results, which is audited and changes the log size that a session reports
 		sessions = append(sessions, ops[i].Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200).Body)
@@ -206,13 +206,13 @@ func (c *threeNodes) decision(t *testing.T) {
 			t.Errorf("node %d answers otherwise:\n%s\n%s", i, sessions[i], results[i])
 		}
 	}
-	if got := row(t, c.Nodes[0], c.Nodes[0].Home.ID, id).Node; got == c.Nodes[2].ID(t) {
+	if got := sessionRow(t, c.Nodes[0], c.Nodes[0].Home.ID, id).Node; got == c.Nodes[2].ID(t) {
 		t.Error("the node whose workers pause has decided")
 	}
 }
 
-// progress checks that a change through one node reaches a watcher on another at once.
-func (c *threeNodes) progress(t *testing.T) {
+// testProgressEvents checks that a change through one node reaches a watcher on another at once.
+func (c *testCluster) testProgressEvents(t *testing.T) {
 	ops := c.operators(t)
 	id := ops[0].Create(t)
 	watch := c.Nodes[2].Dial(t, nil)
@@ -246,29 +246,29 @@ func (c *threeNodes) progress(t *testing.T) {
 	next(`"selfie"`)
 }
 
-// copies: after healing each picture is on all disks.
-func (c *threeNodes) copies(t *testing.T) {
+// testPictureReplication checks that, after healing, each picture is on all disks.
+func (c *testCluster) testPictureReplication(t *testing.T) {
 	testwait.Until(t, func() bool {
 		for _, n := range c.Nodes {
 			n.Appliance().Replica().Wake()
 		}
-		for _, n := range c.held(t) {
+		for _, n := range c.countCopies(t) {
 			if n < len(c.Nodes) {
 				return false
 			}
 		}
 		return true
 	}, func() string {
-		return fmt.Sprintf("each picture on all nodes: %v", slices.Collect(maps.Values(c.held(t))))
+		return fmt.Sprintf("each picture on all nodes: %v", slices.Collect(maps.Values(c.countCopies(t))))
 	})
 }
 
-// revoked checks that a credential revoked on one node is rejected by all.
-func (c *threeNodes) revoked(t *testing.T) {
+// testRevocation checks that a credential revoked on one node is rejected by all.
+func (c *testCluster) testRevocation(t *testing.T) {
 	home := c.Nodes[0].Home
 	for round := range testtier.Sweep(6, 20) {
 		key := home.NewKey(t, access.Operator)
-		at := c.at(key)
+		at := c.clientPerNode(key)
 		for i := range at {
 			at[i].Do(t, "GET", "/v1/sessions", nil).Want(t, 200)
 		}
@@ -282,8 +282,8 @@ func (c *threeNodes) revoked(t *testing.T) {
 	}
 }
 
-// together sends requests concurrently.
-func together(t *testing.T, requests ...func() *appliancetest.Response) []*appliancetest.Response {
+// sendConcurrently sends requests concurrently.
+func sendConcurrently(t *testing.T, requests ...func() *appliancetest.Response) []*appliancetest.Response {
 	t.Helper()
 	all := make([]*appliancetest.Response, len(requests))
 	begin, done := make(chan struct{}), make(chan struct{})
@@ -301,8 +301,8 @@ func together(t *testing.T, requests ...func() *appliancetest.Response) []*appli
 	return all
 }
 
-// sent sends a request without Do's fatal checks.
-func sent(t *testing.T, c *appliancetest.Client, method, path string, body *appliancetest.Body, headers ...string) func() *appliancetest.Response {
+// prepareRequest sends a request without Do's fatal checks.
+func prepareRequest(t *testing.T, c *appliancetest.Client, method, path string, body *appliancetest.Body, headers ...string) func() *appliancetest.Response {
 	r := c.Request(t, method, path, body, headers...)
 	return func() *appliancetest.Response {
 		a, err := c.Send(r)
@@ -314,11 +314,11 @@ func sent(t *testing.T, c *appliancetest.Client, method, path string, body *appl
 	}
 }
 
-// sameKey checks that concurrent requests to two nodes with one idempotency key have one effect and the same
+// testIdempotencyKey checks that concurrent requests to two nodes with one idempotency key have one effect and the same
 // response.
-func (c *threeNodes) sameKey(t *testing.T) {
+func (c *testCluster) testIdempotencyKey(t *testing.T) {
 	home := c.Nodes[0].Home
-	admin, ops := c.at(home.Admin), c.operators(t)
+	admin, ops := c.clientPerNode(home.Admin), c.operators(t)
 	count := func(path string) int {
 		t.Helper()
 		var all map[string]json.RawMessage
@@ -334,7 +334,7 @@ func (c *threeNodes) sameKey(t *testing.T) {
 	}
 	one := func(what string, status int, do ...func() *appliancetest.Response) {
 		t.Helper()
-		a := together(t, do...)
+		a := sendConcurrently(t, do...)
 		if a[0].Status != status || a[1].Status != status || !bytes.Equal(a[0].Body, a[1].Body) {
 			t.Errorf("%s: %d %s\n%d %s", what, a[0].Status, a[0].Body, a[1].Status, a[1].Body)
 		}
@@ -345,10 +345,10 @@ func (c *threeNodes) sameKey(t *testing.T) {
 		a, b := i%3, (i+1)%3
 		key := fmt.Sprintf("Idempotency-Key: session-%d", i)
 		body := appliancetest.JSON(appliancetest.Request(""))
-		one("a session", 201, sent(t, ops[a], "POST", "/v1/sessions", body, key), sent(t, ops[b], "POST", "/v1/sessions", body, key))
+		one("a session", 201, prepareRequest(t, ops[a], "POST", "/v1/sessions", body, key), prepareRequest(t, ops[b], "POST", "/v1/sessions", body, key))
 		key = fmt.Sprintf("Idempotency-Key: client-%d", i)
 		body = appliancetest.JSON(map[string]any{"name": "same", "roles": []string{"operator"}})
-		one("a credential", 201, sent(t, admin[a], "POST", "/v1/clients", body, key), sent(t, admin[b], "POST", "/v1/clients", body, key))
+		one("a credential", 201, prepareRequest(t, admin[a], "POST", "/v1/clients", body, key), prepareRequest(t, admin[b], "POST", "/v1/clients", body, key))
 	}
 	if got := appliancetest.Counts(home.Leaves(t))["session.create"] - sessions; got != rounds {
 		t.Errorf("%d sessions by %d keys", got, rounds)
@@ -359,8 +359,8 @@ func (c *threeNodes) sameKey(t *testing.T) {
 	made := appliancetest.Counts(home.Leaves(t))["decision.make"]
 	p := appliancetest.Evidence(t)
 	form := appliancetest.VerificationFormOf(t, "customer of one key", p.Document, p.Selfie)
-	v := together(t, sent(t, ops[1], "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: v"),
-		sent(t, ops[2], "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: v"))
+	v := sendConcurrently(t, prepareRequest(t, ops[1], "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: v"),
+		prepareRequest(t, ops[2], "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: v"))
 	if v[0].Status != 200 || v[1].Status != 200 || v[0].Text(t, "id") != v[1].Text(t, "id") || v[0].Text(t, "state") != v[1].Text(t, "state") {
 		t.Errorf("a verification: %d %s\n%d %s", v[0].Status, v[0].Body, v[1].Status, v[1].Body)
 	}
@@ -369,15 +369,15 @@ func (c *threeNodes) sameKey(t *testing.T) {
 	}
 	tenants := count("/v1/tenants")
 	body := appliancetest.JSON(map[string]string{"organisation": "same", "name": "administrator"})
-	one("a tenant", 201, sent(t, admin[1], "POST", "/v1/tenants", body, "Idempotency-Key: t"),
-		sent(t, admin[2], "POST", "/v1/tenants", body, "Idempotency-Key: t"))
+	one("a tenant", 201, prepareRequest(t, admin[1], "POST", "/v1/tenants", body, "Idempotency-Key: t"),
+		prepareRequest(t, admin[2], "POST", "/v1/tenants", body, "Idempotency-Key: t"))
 	if got := count("/v1/tenants") - tenants; got != 1 {
 		t.Errorf("%d tenants by one key", got)
 	}
 }
 
-// sameFace checks that when two nodes verify a new face concurrently, the later finds the earlier.
-func (c *threeNodes) sameFace(t *testing.T) {
+// testConcurrentDuplicate checks that when two nodes verify a new face concurrently, the later finds the earlier.
+func (c *testCluster) testConcurrentDuplicate(t *testing.T) {
 	for round := range testtier.Sweep(3, 5) {
 		home := c.Nodes[round%3].Tenant(t) // an empty gallery
 		op := home.Key(t, access.Operator, access.Reviewer)
@@ -386,14 +386,14 @@ func (c *threeNodes) sameFace(t *testing.T) {
 			all = append(all, op.Filled(t))
 		}
 		one, other := c.Nodes[round%3], c.Nodes[(round+1)%3]
-		together(t, func() *appliancetest.Response { give(t, op, home, one, one, all[0]); return nil },
-			func() *appliancetest.Response { give(t, op, home, other, other, all[1]); return nil })
+		sendConcurrently(t, func() *appliancetest.Response { submitTo(t, op, home, one, one, all[0]); return nil },
+			func() *appliancetest.Response { submitTo(t, op, home, other, other, all[1]); return nil })
 		approved, duplicates := 0, 0
 		for _, id := range all {
-			switch state, rules := outcome(t, op, id); {
+			switch state, rules := waitForOutcome(t, op, id); {
 			case state == "approved":
 				approved++
-			case duplicate(state, rules):
+			case isDuplicate(state, rules):
 				duplicates++
 			default:
 				t.Errorf("round %d: %s %v", round, state, rules)

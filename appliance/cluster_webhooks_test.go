@@ -16,14 +16,14 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// toThisMachine lets the nodes send to the tests' own servers.
-func toThisMachine(c *appliance.Config) {
+// allowLocalWebhooks lets the nodes send to the tests' own servers.
+func allowLocalWebhooks(c *appliance.Config) {
 	c.WebhookNetworks = egress.Networks{netip.MustParsePrefix("127.0.0.1/32")}
 }
 
-// webhooks checks that every change is delivered, whichever node received it or leads. A redelivery, when a
+// testWebhooks checks that every change is delivered, whichever node received it or leads. A redelivery, when a
 // busy cluster could not commit the first, has the same id.
-func (c *threeNodes) webhooks(t *testing.T) {
+func (c *testCluster) testWebhooks(t *testing.T) {
 	var mu sync.Mutex
 	heard := map[string]string{} // body by id
 	r := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -44,7 +44,7 @@ func (c *threeNodes) webhooks(t *testing.T) {
 		return n
 	}
 	home := c.Nodes[0].Home
-	all := c.at(home.NewKey(t, access.TenantAdmin, access.Operator, access.Compliance))
+	all := c.clientPerNode(home.NewKey(t, access.TenantAdmin, access.Operator, access.Compliance))
 	hook := all[1].Do(t, "POST", "/v1/webhooks", appliancetest.JSON(map[string]string{"url": r.URL})).Want(t, 201).Text(t, "id")
 	var sessions []string
 	for range 2 {

@@ -79,7 +79,7 @@ func TestConnectorReceivesPictures(t *testing.T) {
 	if tried.Text(t, "signal.status") != "failed" || tried.Text(t, "sent.selfie") == "" {
 		t.Errorf("the test with a black picture: %s", tried.Body)
 	}
-	second := r.home.NewKey(t, access.TenantAdmin)
+	second := r.tenant.NewKey(t, access.TenantAdmin)
 	change := r.app.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": settings})).Number(t, "waiting.change")
 	second.Do(t, "POST", "/v1/settings/approval",
 		appliancetest.JSON(map[string]any{"change": uint64(change), "approve": true})).Want(t, 200)
@@ -98,7 +98,7 @@ func TestConnectorReceivesPictures(t *testing.T) {
 		{r.app.VerifyKind(t, state.KindDocument, rand.Text(), good), state.Approved, false},
 		{verify(appliancetest.Outcome(t, "document.unknown_layout")), state.InReview, true}, // no name was read
 	} {
-		if body := string(r.comes(t, c.answer.Text(t, "id"), c.state).Body); strings.Contains(body, "the selfie has") != c.live {
+		if body := string(r.waitForState(t, c.answer.Text(t, "id"), c.state).Body); strings.Contains(body, "the selfie has") != c.live {
 			t.Errorf("asked about the selfie: %v, in %s", !c.live, body)
 		}
 	}
@@ -107,7 +107,7 @@ func TestConnectorReceivesPictures(t *testing.T) {
 	if got := strings.Join(asked, ", "); got != "identity portrait document_front, document portrait document_front, identity portrait document_front" {
 		t.Errorf("the service for documents got: %s", got)
 	}
-	if log := fmt.Sprint(r.home.Leaves(t)); !strings.Contains(log, "portrait document_front") {
+	if log := fmt.Sprint(r.tenant.Leaves(t)); !strings.Contains(log, "portrait document_front") {
 		t.Error("the audit log does not name the pictures")
 	}
 }

@@ -18,7 +18,7 @@ import (
 func TestAConnector(t *testing.T) {
 	t.Parallel()
 	r := newSimulation(t)
-	second, branch := r.home.NewKey(t, access.TenantAdmin), r.home.NewKey(t, access.Operator)
+	second, branch := r.tenant.NewKey(t, access.TenantAdmin), r.tenant.NewKey(t, access.Operator)
 	var answer, asked atomic.Value
 	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		body, _ := io.ReadAll(q.Body)
@@ -40,7 +40,7 @@ func TestAConnector(t *testing.T) {
 		answer.Store(says)
 		p := appliancetest.Outcome(t, "approved")
 		id := branch.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, rand.Text(), p, p)).Text(t, "id")
-		return string(r.comes(t, id, state).Body), string(branch.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200).Body)
+		return string(r.waitForState(t, id, state).Body), string(branch.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200).Body)
 	}
 	want := func(text string, has bool, parts ...string) {
 		t.Helper()
@@ -98,7 +98,7 @@ func TestAConnector(t *testing.T) {
 	undo("rules").Want(t, 200)
 	approve(proposed)
 
-	leaves := r.home.Leaves(t)
+	leaves := r.tenant.Leaves(t)
 	if n := appliancetest.Counts(leaves); n["connector.change"] != 3 || n["connector.query"] != 4 || n["connector.test"] != 2 {
 		t.Errorf("audit events: %v", n)
 	}

@@ -87,8 +87,8 @@ func TestSubmittedSurvivesAStop(t *testing.T) {
 	}
 }
 
-// elsewhere submits a session to another node, which does not exist.
-func elsewhere(t *testing.T, n *appliancetest.Node, in *appliance.Node, node string) (id string) {
+// submitToAbsentNode submits a session to another node, which does not exist.
+func submitToAbsentNode(t *testing.T, n *appliancetest.Node, in *appliance.Node, node string) (id string) {
 	t.Helper()
 	op := n.Home.Key(t, access.Operator)
 	id = op.FilledOf(t, "customer 1")
@@ -101,8 +101,8 @@ func elsewhere(t *testing.T, n *appliancetest.Node, in *appliance.Node, node str
 	return id
 }
 
-// take reassigns a node's jobs to another node.
-func take(t *testing.T, in *appliance.Node, from, to string) {
+// reassignJobs reassigns a node's jobs to another node.
+func reassignJobs(t *testing.T, in *appliance.Node, from, to string) {
 	t.Helper()
 	if err := in.Pipeline().ReassignFrom(t.Context(), from, func() string { return to }); err != nil {
 		t.Fatal(err)
@@ -116,9 +116,9 @@ func TestLostNodes(t *testing.T) {
 	var in *appliance.Node
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }))
 	op := n.Home.Key(t, access.Operator)
-	waited, died := elsewhere(t, n, in, "nod_1"), elsewhere(t, n, in, "nod_1")
+	waited, died := submitToAbsentNode(t, n, in, "nod_1"), submitToAbsentNode(t, n, in, "nod_1")
 	for i := 1; i < 5; i++ {
-		take(t, in, fmt.Sprint("nod_", i), fmt.Sprint("nod_", i+1))
+		reassignJobs(t, in, fmt.Sprint("nod_", i), fmt.Sprint("nod_", i+1))
 	}
 	n.Restart(t, func() { // the job was running when this node was lost
 		if err := os.WriteFile(filepath.Join(n.Data, "jobs", died), nil, 0o600); err != nil {
@@ -126,15 +126,15 @@ func TestLostNodes(t *testing.T) {
 		}
 	})
 	n.Restart(t, nil) // a crash is counted once
-	if r := row(t, n, n.Home.ID, died); r.Deaths != 1 || r.Node != "nod_5" || r.State != state.Submitted {
+	if r := sessionRow(t, n, n.Home.ID, died); r.Deaths != 1 || r.Node != "nod_5" || r.State != state.Submitted {
 		t.Fatalf("%v", r)
 	}
-	take(t, in, "nod_5", in.Records().Node)
+	reassignJobs(t, in, "nod_5", in.Records().Node)
 	for id, deaths := range map[string]uint32{waited: 0, died: 1} {
 		if s := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200); s.Text(t, "state") != "approved" {
 			t.Errorf("%s", s.Body)
 		}
-		if r := row(t, n, n.Home.ID, id); r.Deaths != deaths {
+		if r := sessionRow(t, n, n.Home.ID, id); r.Deaths != deaths {
 			t.Errorf("%d deaths, want %d", r.Deaths, deaths)
 		}
 	}
@@ -143,12 +143,12 @@ func TestLostNodes(t *testing.T) {
 // A job that crashes whole hosts, and so leaves no marker, is not reassigned for ever.
 func TestPoisonThatLeavesNoWord(t *testing.T) {
 	t.Parallel()
-	n, in := inside(t)
-	id := elsewhere(t, n, in, "nod_0")
+	n, in := startWithInternals(t)
+	id := submitToAbsentNode(t, n, in, "nod_0")
 	for i := range 100 {
-		take(t, in, fmt.Sprint("nod_", i%2), fmt.Sprint("nod_", (i+1)%2))
+		reassignJobs(t, in, fmt.Sprint("nod_", i%2), fmt.Sprint("nod_", (i+1)%2))
 	}
-	if r := row(t, n, n.Home.ID, id); r.State != state.Failed || r.Failure != "node_lost" || r.Attempt < 15 {
+	if r := sessionRow(t, n, n.Home.ID, id); r.State != state.Failed || r.Failure != "node_lost" || r.Attempt < 15 {
 		t.Errorf("%v", r)
 	}
 }

@@ -28,8 +28,8 @@ func TestDemoIsOnlyForDemos(t *testing.T) {
 			t.Errorf("want %q: %v", want, err)
 		}
 	}
-	demo := backedUp(t, appliancetest.Config(func(c *appliance.Config) { c.Demo = true }))
-	demo.now(t)
+	demo := startWithBackup(t, appliancetest.Config(func(c *appliance.Config) { c.Demo = true }))
+	demo.backUpNow(t)
 	link := demo.DemoLink()
 
 	// These are checked without opening a node, so that a broken guard listens nowhere.
@@ -59,7 +59,7 @@ func TestDemoIsOnlyForDemos(t *testing.T) {
 		c.Demo = false
 		refused(c, "was created as a demo")
 		c.Demo, c.Data = true, filepath.Join(t.TempDir(), "restored")
-		if _, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: demo.from, Data: c.Data, Copy: true}, time.Now()); err != nil {
+		if _, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: demo.source, Data: c.Data, Copy: true}, time.Now()); err != nil {
 			t.Fatal(err)
 		}
 		refused(c, "was not created as a demo")

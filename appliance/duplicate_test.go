@@ -28,8 +28,8 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// waiting submits a session for a new person that no worker starts.
-func waiting(t *testing.T, in *appliance.Node, home *appliancetest.Tenant) jobs.Job {
+// submitUnstartedJob submits a session for a new person that no worker starts.
+func submitUnstartedJob(t *testing.T, in *appliance.Node, home *appliancetest.Tenant) jobs.Job {
 	t.Helper()
 	op := home.Key(t, access.Operator, access.Reviewer)
 	id := op.Filled(t)
@@ -42,8 +42,8 @@ func waiting(t *testing.T, in *appliance.Node, home *appliancetest.Tenant) jobs.
 	return jobs.Job{Tenant: home.ID, Session: id, Attempt: 1}
 }
 
-// outcome returns a decided session's outcome and the rules that led to it.
-func outcome(t *testing.T, op *appliancetest.Client, id string) (string, []string) {
+// waitForOutcome returns a decided session's outcome and the rules that led to it.
+func waitForOutcome(t *testing.T, op *appliancetest.Client, id string) (string, []string) {
 	t.Helper()
 	var s struct {
 		State    string
@@ -57,7 +57,7 @@ func outcome(t *testing.T, op *appliancetest.Client, id string) (string, []strin
 	return s.State, rules
 }
 
-func duplicate(state string, rules []string) bool {
+func isDuplicate(state string, rules []string) bool {
 	return state == "review" && slices.Equal(rules, []string{"face.unique.failed"})
 }
 
@@ -65,7 +65,7 @@ func duplicate(state string, rules []string) bool {
 func TestTwoAtOnce(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	in.Jobs().Pause() // the test runs the jobs itself
 	rounds, together := testtier.Sweep(2, 6), 3
 	for round := range rounds {
@@ -73,7 +73,7 @@ func TestTwoAtOnce(t *testing.T) {
 		op := home.Key(t, access.Operator, access.Reviewer)
 		var all []jobs.Job
 		for range together {
-			all = append(all, waiting(t, in, home))
+			all = append(all, submitUnstartedJob(t, in, home))
 		}
 		var group sync.WaitGroup
 		for _, j := range all {
@@ -86,10 +86,10 @@ func TestTwoAtOnce(t *testing.T) {
 		group.Wait()
 		approved, duplicates := 0, 0
 		for _, j := range all {
-			switch state, rules := outcome(t, op, j.Session); {
+			switch state, rules := waitForOutcome(t, op, j.Session); {
 			case state == "approved":
 				approved++
-			case duplicate(state, rules):
+			case isDuplicate(state, rules):
 				duplicates++
 			default:
 				t.Errorf("round %d: %s %v", round, state, rules)
@@ -105,11 +105,11 @@ func TestTwoAtOnce(t *testing.T) {
 // search.
 func TestSearchAgain(t *testing.T) {
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	in.Jobs().Pause()
 	home := n.Tenant(t)
 	op := home.Key(t, access.Operator, access.Reviewer)
-	first, second := waiting(t, in, home), waiting(t, in, home)
+	first, second := submitUnstartedJob(t, in, home), submitUnstartedJob(t, in, home)
 	c := in.KYCConfig()
 	loaded := make(chan struct{}, 1)
 	beyond := faces.NewManager(faces.ManagerConfig{State: c.Store.State, Keys: c.Store.Keys, Dir: t.TempDir(), HasSpace: func(uint64) bool { return true },
@@ -121,7 +121,7 @@ func TestSearchAgain(t *testing.T) {
 	c.Galleries = beyond // with its own tenant lock, as on another node
 	_, other := kyc.New(c)
 	proposals := 0
-	_, s := beside(in, func(cmd *command.Command) {
+	_, s := servicesWithHook(in, func(cmd *command.Command) {
 		if cmd.Type != command.Type_COMPLETE {
 			return
 		}
@@ -134,10 +134,10 @@ func TestSearchAgain(t *testing.T) {
 	if err := s.Work(t.Context(), second); err != nil {
 		t.Fatal(err)
 	}
-	if state, rules := outcome(t, op, first.Session); state != "approved" {
+	if state, rules := waitForOutcome(t, op, first.Session); state != "approved" {
 		t.Errorf("the first: %s %v", state, rules)
 	}
-	if state, rules := outcome(t, op, second.Session); !duplicate(state, rules) || proposals != 2 {
+	if state, rules := waitForOutcome(t, op, second.Session); !isDuplicate(state, rules) || proposals != 2 {
 		t.Errorf("the second, proposed %d times: %s %v", proposals, state, rules)
 	}
 	if counts := appliancetest.Counts(home.Leaves(t)); counts["decision.make"] != 2 || counts["template.enrol"] != 2 {
@@ -145,20 +145,20 @@ func TestSearchAgain(t *testing.T) {
 	}
 }
 
-// decided verifies the face under a new name.
-func decided(t *testing.T, op *appliancetest.Client) (string, []string) {
+// verifyNewCustomer verifies the face under a new name.
+func verifyNewCustomer(t *testing.T, op *appliancetest.Client) (string, []string) {
 	t.Helper()
 	id := op.Filled(t)
 	op.Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Want(t, 202)
-	return outcome(t, op, id)
+	return waitForOutcome(t, op, id)
 }
 
 // A sealed node has no gallery. Once unsealed, it finds earlier enrolments.
 func TestDuplicateAfterTheSeal(t *testing.T) {
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	op := n.Home.Key(t, access.Operator, access.Reviewer)
-	if state, rules := decided(t, op); state != "approved" {
+	if state, rules := verifyNewCustomer(t, op); state != "approved" {
 		t.Fatalf("%s %v", state, rules)
 	}
 	ready := func(want bool) {
@@ -177,11 +177,11 @@ func TestDuplicateAfterTheSeal(t *testing.T) {
 		t.Errorf("sealed, with %d templates of %d bytes", templates, bytes)
 	}
 	n.Home.Admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Want(t, 200)
-	if state, rules := outcome(t, op, late); !duplicate(state, rules) { // the pool resumes by itself
+	if state, rules := waitForOutcome(t, op, late); !isDuplicate(state, rules) { // the pool resumes by itself
 		t.Errorf("%s %v", state, rules)
 	}
 	ready(true)
-	if state, rules := decided(t, op); !duplicate(state, rules) {
+	if state, rules := verifyNewCustomer(t, op); !isDuplicate(state, rules) {
 		t.Errorf("%s %v", state, rules)
 	}
 }
@@ -193,7 +193,7 @@ func TestDuplicateAfterAStart(t *testing.T) {
 	var in *appliance.Node // the running instance
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }))
 	op := n.Home.Key(t, access.Operator, access.Reviewer)
-	if state, rules := decided(t, op); state != "approved" {
+	if state, rules := verifyNewCustomer(t, op); state != "approved" {
 		t.Fatalf("%s %v", state, rules)
 	}
 	folder := filepath.Join(n.Data, "gallery")
@@ -202,7 +202,7 @@ func TestDuplicateAfterAStart(t *testing.T) {
 			t.Errorf("a snapshot of one face: %v, %v", files, err)
 		}
 	})
-	if state, rules := decided(t, op); !duplicate(state, rules) {
+	if state, rules := verifyNewCustomer(t, op); !isDuplicate(state, rules) {
 		t.Errorf("from the templates: %s %v", state, rules)
 	}
 	blockMany(t, in, n.Home, 300) // enough to trigger a snapshot
@@ -211,7 +211,7 @@ func TestDuplicateAfterAStart(t *testing.T) {
 			t.Errorf("the snapshot is %v, %v", files, err)
 		}
 	})
-	if state, rules := decided(t, op); !duplicate(state, rules) {
+	if state, rules := verifyNewCustomer(t, op); !isDuplicate(state, rules) {
 		t.Errorf("from the snapshot: %s %v", state, rules)
 	}
 	if strings.Contains(n.Log(), "cannot be used") {

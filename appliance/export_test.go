@@ -14,8 +14,8 @@ import (
 	"gatehouse/appliance/ops/membership"
 )
 
-// Wrap wraps the listener of an opened node.
-func (n *Node) Wrap(by func(net.Listener) net.Listener) { n.api.Wrap(by) }
+// WrapListener wraps the listener of an opened node.
+func (n *Node) WrapListener(by func(net.Listener) net.Listener) { n.api.Wrap(by) }
 
 // KYC returns the node's services.
 func (n *Node) KYC() kyc.Services { return n.kyc }
@@ -38,8 +38,8 @@ func (n *Node) Jobs() *jobs.Pool { return n.jobs }
 // AdvanceClock advances the state's clock, as the minute tick does.
 func (n *Node) AdvanceClock(ctx context.Context) error { return n.advanceClock(ctx) }
 
-// Agree wraps the cluster that receives the node's proposals. Call it before the node runs.
-func (n *Node) Agree(by func(proposal.Cluster) proposal.Cluster) {
+// WrapCluster wraps the cluster that receives the node's proposals. Call it before the node runs.
+func (n *Node) WrapCluster(by func(proposal.Cluster) proposal.Cluster) {
 	n.proposer.Cluster = by(n.proposer.Cluster)
 }
 

@@ -19,7 +19,7 @@ import (
 // audited, since it had begun.
 func TestExportsInTheMiddle(t *testing.T) {
 	testtier.Full(t)
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	auditor := n.Home.Key(t, access.Auditor)
 	c := callerOf(n.Home, auditor)
 	// 16 MB, more than the connections' buffers take.

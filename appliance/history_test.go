@@ -16,7 +16,7 @@ import (
 	"gatehouse/store/audit"
 )
 
-func opened(t *testing.T, n *appliancetest.Node) error {
+func tryOpen(t *testing.T, n *appliancetest.Node) error {
 	t.Helper()
 	node, err := appliance.New(n.Configuration())
 	if err != nil {
@@ -30,7 +30,7 @@ func opened(t *testing.T, n *appliancetest.Node) error {
 	return err
 }
 
-func copied(t *testing.T, from, to string) {
+func copyPath(t *testing.T, from, to string) {
 	t.Helper()
 	if out, err := exec.Command("cp", "-a", from, to).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -44,37 +44,37 @@ func TestOldCopyIsRefused(t *testing.T) {
 	op, auditor := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Auditor)
 	op.Create(t)
 	old := filepath.Join(t.TempDir(), "old")
-	n.Restart(t, func() { copied(t, n.Data, old) })
+	n.Restart(t, func() { copyPath(t, n.Data, old) })
 	op.Create(t)
 	auditor.Do(t, "GET", "/v1/audit/checkpoint", nil).Want(t, 200)
 	good := filepath.Join(t.TempDir(), "good")
 	n.Restart(t, func() {
-		copied(t, n.Data, good)
+		copyPath(t, n.Data, good)
 		for _, name := range []string{"state.db", "raft"} {
 			if err := os.RemoveAll(filepath.Join(n.Data, name)); err != nil {
 				t.Fatal(err)
 			}
-			copied(t, filepath.Join(old, name), filepath.Join(n.Data, name))
+			copyPath(t, filepath.Join(old, name), filepath.Join(n.Data, name))
 		}
-		if err := opened(t, n); !errors.Is(err, audit.ErrRollback) || exitcode.Of(err) != exitcode.History {
+		if err := tryOpen(t, n); !errors.Is(err, audit.ErrRollback) || exitcode.Of(err) != exitcode.History {
 			t.Errorf("an old copy: %v, exit %d", err, exitcode.Of(err))
 		}
 		for _, gone := range []string{"node.json", filepath.Join("raft", "log"), filepath.Join("raft", "vote.db")} {
 			if err := os.RemoveAll(n.Data); err != nil {
 				t.Fatal(err)
 			}
-			copied(t, good, n.Data)
+			copyPath(t, good, n.Data)
 			if err := os.RemoveAll(filepath.Join(n.Data, gone)); err != nil {
 				t.Fatal(err)
 			}
-			if err := opened(t, n); err == nil || exitcode.Of(err) != exitcode.History {
+			if err := tryOpen(t, n); err == nil || exitcode.Of(err) != exitcode.History {
 				t.Errorf("without %s: %v", gone, err)
 			}
 		}
 		if err := os.RemoveAll(n.Data); err != nil {
 			t.Fatal(err)
 		}
-		copied(t, good, n.Data)
+		copyPath(t, good, n.Data)
 	})
 	op.Create(t)
 }
@@ -105,7 +105,7 @@ func TestCheck(t *testing.T) {
 	op.Do(t, "GET", "/v1/sessions/"+s.Text(t, "id"), nil).Want(t, 200)
 }
 
-func present(t *testing.T, path string) bool {
+func fileExists(t *testing.T, path string) bool {
 	t.Helper()
 	_, err := os.Lstat(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -123,7 +123,7 @@ func TestLostSeal(t *testing.T) {
 	id := op.Filled(t)
 	good, keyFile := filepath.Join(t.TempDir(), "good"), n.Data+".seal"
 	n.Restart(t, func() {
-		copied(t, n.Data, good)
+		copyPath(t, n.Data, good)
 		key, err := os.ReadFile(keyFile)
 		if err != nil {
 			t.Fatal(err)
@@ -137,29 +137,29 @@ func TestLostSeal(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, name := range append([]string{"node.json", "keyring"}, names...) {
-				copied(t, filepath.Join(good, name), filepath.Join(n.Data, name))
+				copyPath(t, filepath.Join(good, name), filepath.Join(n.Data, name))
 			}
 		}
 		untouched := func(what string) {
 			t.Helper()
 			now, err := os.ReadFile(keyFile)
-			if err != nil || string(now) != string(key) || present(t, keyFile+".left") || !present(t, filepath.Join(n.Data, "keyring")) {
+			if err != nil || string(now) != string(key) || fileExists(t, keyFile+".left") || !fileExists(t, filepath.Join(n.Data, "keyring")) {
 				t.Errorf("with %s: the keys were touched: %v", what, err)
 			}
 		}
 		for _, left := range []string{"blobs", "audit", "raft", "state.db", "jobs", "tls"} {
 			with(left)
-			if err := opened(t, n); !errors.Is(err, datadir.ErrData) || exitcode.Of(err) != exitcode.History {
+			if err := tryOpen(t, n); !errors.Is(err, datadir.ErrData) || exitcode.Of(err) != exitcode.History {
 				t.Errorf("with %s: %v, exit %d", left, err, exitcode.Of(err))
 			}
 			untouched(left)
 		}
 		with()
-		if err := opened(t, n); err != nil {
+		if err := tryOpen(t, n); err != nil {
 			t.Errorf("a first start that was cut off: %v", err)
 		}
 		old, err := os.ReadFile(keyFile + ".left")
-		if err != nil || string(old) != string(key) || !present(t, filepath.Join(n.Data, "keyring.left")) {
+		if err != nil || string(old) != string(key) || !fileExists(t, filepath.Join(n.Data, "keyring.left")) {
 			t.Errorf("the old key file is lost: %v", err)
 		}
 		if now, err := os.ReadFile(keyFile); err != nil || string(now) == string(key) {
@@ -171,7 +171,7 @@ func TestLostSeal(t *testing.T) {
 		if err := os.RemoveAll(n.Data); err != nil {
 			t.Fatal(err)
 		}
-		copied(t, good, n.Data)
+		copyPath(t, good, n.Data)
 	})
 	if s := op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200); s.Text(t, "state") != "approved" {
 		t.Errorf("%s", s.Body)

@@ -25,7 +25,7 @@ import (
 	"gatehouse/store/testwait"
 )
 
-func sealOf(t *testing.T, n *appliancetest.Node) (s api.Seal) {
+func getSeal(t *testing.T, n *appliancetest.Node) (s api.Seal) {
 	t.Helper()
 	if a := n.Home.Admin.Do(t, "GET", "/v1/seal", nil); a.Status == 200 {
 		a.JSON(t, &s)
@@ -36,7 +36,7 @@ func sealOf(t *testing.T, n *appliancetest.Node) (s api.Seal) {
 func waitForHSMProblem(t *testing.T, n *appliancetest.Node, text string) {
 	t.Helper()
 	testwait.For(t, "the problem: "+text, func() bool {
-		h := sealOf(t, n).Hsm
+		h := getSeal(t, n).Hsm
 		return h != nil && h.Problem != nil && strings.Contains(*h.Problem, text)
 	})
 }
@@ -45,7 +45,7 @@ func waitForHSMProblem(t *testing.T, n *appliancetest.Node, text string) {
 func replaceKeyFile(t *testing.T, n *appliancetest.Node) {
 	t.Helper()
 	n.Home.Admin.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(`{"kind":"hsm"}`)).Want(t, 201)
-	s := sealOf(t, n)
+	s := getSeal(t, n)
 	if s.Warning == nil || !strings.Contains(*s.Warning, "protects nothing") {
 		t.Errorf("no warning about the key file: %+v", s)
 	}
@@ -56,7 +56,7 @@ func TestHSMUnsealsANode(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
-	n := backedUp(t, appliancetest.Config(func(c *appliance.Config) {
+	n := startWithBackup(t, appliancetest.Config(func(c *appliance.Config) {
 		c.HSM, c.Renewals = token.Config, keyrotation.Schedule{Every: 20 * time.Millisecond, After: 1, Pause: 1, Drain: 1}
 	}))
 	admin, op, office := n.Home.Admin, n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
@@ -72,7 +72,7 @@ func TestHSMUnsealsANode(t *testing.T) {
 	t.Run("an operator's seal survives a restart", func(t *testing.T) {
 		admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
 		n.Restart(t, nil)
-		if s := sealOf(t, n.Node); !s.Sealed || s.Manual == nil {
+		if s := getSeal(t, n.Node); !s.Sealed || s.Manual == nil {
 			t.Fatalf("%+v", s)
 		}
 		admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"hsm":true}`)).Want(t, 200)
@@ -86,12 +86,12 @@ func TestHSMUnsealsANode(t *testing.T) {
 		n.Serving(t)
 	})
 	t.Run("an erasure is final only once the HSM key is replaced", func(t *testing.T) {
-		before := *sealOf(t, n.Node).Slots[0].HsmKey
+		before := *getSeal(t, n.Node).Slots[0].HsmKey
 		repair := token.Inject(hsmtest.Crash)
 		path := "/v1/subjects/" + op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
 		office.Do(t, "DELETE", path+"?reason=subject_request", nil).Want(t, 200)
 		testwait.For(t, "a key that waits for the HSM", func() bool {
-			w := sealOf(t, n.Node).Warning
+			w := getSeal(t, n.Node).Warning
 			return w != nil && strings.Contains(*w, "is not destroyed yet")
 		})
 		isWiped := func() bool {
@@ -111,12 +111,12 @@ func TestHSMUnsealsANode(t *testing.T) {
 		testwait.For(t, "the alarm", func() bool { return strings.Contains(n.Log(), "hsm_failing") })
 		repair()
 		testwait.For(t, "the certificate", isWiped)
-		if now := *sealOf(t, n.Node).Slots[0].HsmKey; now == before || token.Keys() != 1 {
+		if now := *getSeal(t, n.Node).Slots[0].HsmKey; now == before || token.Keys() != 1 {
 			t.Errorf("key %s, and %d keys in the token", now, token.Keys())
 		}
 	})
 	t.Run("a restore to another HSM", func(t *testing.T) {
-		n.until(t)
+		n.waitForBackup(t)
 		other := hsmtest.New(t)
 		n.Change(func(c *appliance.Config) { c.HSM = other.Config })
 		n.Restart(t, func() {
@@ -124,7 +124,7 @@ func TestHSMUnsealsANode(t *testing.T) {
 				t.Fatal(err)
 			}
 			restore := func() error {
-				_, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: n.Data, ClusterIsGone: true,
+				_, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: n.Data, ClusterIsGone: true,
 					HSM: offline.HSMOptions{Config: other.Config}}, time.Now())
 				return err
 			}
@@ -214,12 +214,12 @@ func TestStandbyWithAnHSM(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
-	n, people := withApprovers(t, appliancetest.Config(renewsSoon))
+	n, people := startWithApprovers(t, appliancetest.Config(frequentRenewals))
 	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
-	s := &site{config: n.Configuration()}
+	s := &testStandby{config: n.Configuration()}
 	s.Data = filepath.Join(t.TempDir(), "standby")
 	s.config.Data, s.config.HSM = s.Data, token.Config
-	options := offline.RestoreOptions{Source: n.from, Data: s.Data, HSM: offline.HSMOptions{Config: token.Config}}
+	options := offline.RestoreOptions{Source: n.source, Data: s.Data, HSM: offline.HSMOptions{Config: token.Config}}
 	if made, err := offline.InitStandby(t.Context(), options, "second site", time.Now()); err != nil || made.SealFile != "" {
 		t.Fatalf("%+v, %v", made, err)
 	}
@@ -227,11 +227,11 @@ func TestStandbyWithAnHSM(t *testing.T) {
 	plugIn := token.Inject(hsmtest.Removed)
 	subject := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
 	office.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=subject_request", nil).Want(t, 200)
-	if status := s.awaitProblem(t, "the HSM is unavailable"); status.WipedUntil != 0 {
+	if status := s.waitForProblem(t, "the HSM is unavailable"); status.WipedUntil != 0 {
 		t.Errorf("the standby counts as wiped without its HSM: %+v", status)
 	}
 	plugIn()
-	s.await(t, func(s *offline.StandbyStatus) bool { return s.WipedUntil != 0 && s.Problem == "" })
+	s.waitForStatus(t, func(s *offline.StandbyStatus) bool { return s.WipedUntil != 0 && s.Problem == "" })
 	if _, err := s.stop(); err != nil || token.Keys() != 1 {
 		t.Fatalf("%d keys in the token: %v", token.Keys(), err)
 	}

@@ -27,30 +27,30 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// inside starts a node and also returns its internals.
-func inside(t *testing.T) (*appliancetest.Node, *appliance.Node) {
+// startWithInternals starts a node and also returns its internals.
+func startWithInternals(t *testing.T) (*appliancetest.Node, *appliance.Node) {
 	t.Helper()
 	var in *appliance.Node
 	return appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n })), in
 }
 
-// proposing adapts a function to the proposal interface.
-type proposing func(context.Context, *command.Command) (*command.Answer, error)
+// proposeFunc adapts a function to the proposal interface.
+type proposeFunc func(context.Context, *command.Command) (*command.Answer, error)
 
-func (f proposing) Propose(ctx context.Context, c *command.Command) (*command.Answer, error) {
+func (f proposeFunc) Propose(ctx context.Context, c *command.Command) (*command.Answer, error) {
 	return f(ctx, c)
 }
 
-// beside returns a copy of the node's services that calls before ahead of each proposal.
-func beside(in *appliance.Node, before func(*command.Command)) (kyc.Services, *verification.Pipeline) {
-	return proposingTo(in, func(ctx context.Context, cmd *command.Command) (*command.Answer, error) {
+// servicesWithHook returns a copy of the node's services that calls before ahead of each proposal.
+func servicesWithHook(in *appliance.Node, before func(*command.Command)) (kyc.Services, *verification.Pipeline) {
+	return servicesWithProposer(in, func(ctx context.Context, cmd *command.Command) (*command.Answer, error) {
 		before(cmd)
 		return in.Records().Proposer.Cluster.Propose(ctx, cmd)
 	})
 }
 
-// proposingTo returns a copy of the node's services that sends its proposals to propose.
-func proposingTo(in *appliance.Node, propose proposing) (kyc.Services, *verification.Pipeline) {
+// servicesWithProposer returns a copy of the node's services that sends its proposals to propose.
+func servicesWithProposer(in *appliance.Node, propose proposeFunc) (kyc.Services, *verification.Pipeline) {
 	c, store, proposer := in.KYCConfig(), *in.Records(), *in.Records().Proposer
 	proposer.Cluster, store.Proposer, c.Store = propose, &proposer, &store
 	return kyc.New(c)
@@ -64,7 +64,7 @@ func callerOf(home *appliancetest.Tenant, c *appliancetest.Client) access.Caller
 func TestSubmittedIsDecided(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	op := n.Home.Key(t, access.Operator)
 	c := callerOf(n.Home, op)
 	decided := func(id string) {
@@ -77,7 +77,7 @@ func TestSubmittedIsDecided(t *testing.T) {
 		id := op.FilledOf(t, "customer 1")
 		ctx, leave := context.WithCancel(t.Context())
 		defer leave()
-		s, _ := beside(in, func(*command.Command) { leave() })
+		s, _ := servicesWithHook(in, func(*command.Command) { leave() })
 		if err := s.Sessions.Submit(ctx, c, id, nil); err != nil {
 			t.Error(err)
 		}
@@ -100,7 +100,7 @@ func TestSubmittedIsDecided(t *testing.T) {
 	t.Run("the log does not answer", func(t *testing.T) {
 		id := op.FilledOf(t, "customer 1")
 		s := in.Records()
-		_, deaf := proposingTo(in, func(context.Context, *command.Command) (*command.Answer, error) {
+		_, deaf := servicesWithProposer(in, func(context.Context, *command.Command) (*command.Answer, error) {
 			return nil, fmt.Errorf("%w: it stalls", cluster.ErrUnavailable)
 		})
 		e := proposal.Event(c, audit.SessionSubmit, "session", id)
@@ -125,7 +125,7 @@ func TestSubmittedIsDecided(t *testing.T) {
 // Nothing is returned if the subject is erased between a read and its audit event.
 func TestErasedWhileItIsRead(t *testing.T) {
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	op := n.Home.Key(t, access.Operator)
 	c := callerOf(n.Home, n.Home.Key(t, access.Reviewer))
 	p := appliancetest.Evidence(t)
@@ -158,7 +158,7 @@ func TestErasedWhileItIsRead(t *testing.T) {
 				t.Fatalf("before: %v", err)
 			}
 			erased := false
-			s, _ := beside(in, func(cmd *command.Command) {
+			s, _ := servicesWithHook(in, func(cmd *command.Command) {
 				if cmd.Type != command.Type_RECORD || erased {
 					return
 				}
@@ -179,8 +179,8 @@ func TestErasedWhileItIsRead(t *testing.T) {
 	}
 }
 
-// blobs are the files of evidence on the disk.
-func blobs(t *testing.T, n *appliancetest.Node) map[string]bool {
+// blobPaths returns the files of evidence on the disk.
+func blobPaths(t *testing.T, n *appliancetest.Node) map[string]bool {
 	t.Helper()
 	all := map[string]bool{}
 	err := filepath.WalkDir(filepath.Join(n.Data, "blobs"), func(path string, d fs.DirEntry, err error) error {
@@ -198,14 +198,14 @@ func blobs(t *testing.T, n *appliancetest.Node) map[string]bool {
 // Pictures that are no longer needed are deleted at once, however many there are.
 func TestPicturesGoAtOnce(t *testing.T) {
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	op := n.Home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
 	id := op.Create(t)
 	op.Put(t, id, "selfie", p.Selfie).Want(t, 200)
-	first := blobs(t, n)
+	first := blobPaths(t, n)
 	op.Put(t, id, "selfie", p.Stranger).Want(t, 200)
-	second := blobs(t, n)
+	second := blobPaths(t, n)
 	if len(first) != 1 || len(second) != 1 {
 		t.Fatalf("a picture that was replaced stays: %v, %v", first, second)
 	}
@@ -222,11 +222,11 @@ func TestPicturesGoAtOnce(t *testing.T) {
 		}
 	}
 	pass(31 * time.Minute)
-	if s := op.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); s.Text(t, "state") != "expired" || len(blobs(t, n)) != 1 {
+	if s := op.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); s.Text(t, "state") != "expired" || len(blobPaths(t, n)) != 1 {
 		t.Errorf("%s", s.Body)
 	}
 	pass(24 * time.Hour)
-	if left := blobs(t, n); len(left) != 0 {
+	if left := blobPaths(t, n); len(left) != 0 {
 		t.Errorf("evidence of an expired session is left: %v", left)
 	}
 }
@@ -234,7 +234,7 @@ func TestPicturesGoAtOnce(t *testing.T) {
 // All due sessions expire together, even if they need more than one command.
 func TestManyExpireAtOnce(t *testing.T) {
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	op := n.Home.Key(t, access.Operator)
 	const many = 300 // a tick does 256
 	for range many {
@@ -311,8 +311,8 @@ func TestRequestsCannotBeGuessed(t *testing.T) {
 func TestSlowInside(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) {
-		n.Agree(func(c proposal.Cluster) proposal.Cluster {
-			return proposing(func(ctx context.Context, cmd *command.Command) (*command.Answer, error) {
+		n.WrapCluster(func(c proposal.Cluster) proposal.Cluster {
+			return proposeFunc(func(ctx context.Context, cmd *command.Command) (*command.Answer, error) {
 				if cmd.Type == command.Type_CREATE_SESSION {
 					return nil, fmt.Errorf("to another node: %w", os.ErrDeadlineExceeded)
 				}

@@ -22,7 +22,7 @@ const (
 // repairKeyFile follows the runbook: it adds a key file at the path of a lost one, and removes the lost slot.
 func repairKeyFile(t *testing.T, n *appliancetest.Node) {
 	t.Helper()
-	slots := sealOf(t, n).Slots
+	slots := getSeal(t, n).Slots
 	i := slices.IndexFunc(slots, func(s api.SealSlot) bool { return s.Path != nil })
 	require.NotEqual(t, -1, i, "index of the key file's slot")
 	path := *slots[i].Path
@@ -39,12 +39,12 @@ func TestLostKeyFileIsReplacedAtItsPath(t *testing.T) {
 	shares := admin.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(`{"kind":"shamir","threshold":2,"shares":2}`)).Want(t, 201).Text(t, "slot.id")
 
 	n.LoseKeyFile(t)
-	awaitTenantAlarm(t, admin, keyFileAlarmRaised)
+	waitForMetric(t, admin, keyFileAlarmRaised)
 	assert.Contains(t, string(admin.Do(t, "GET", "/v1/go-live", nil).Want(t, 200).Body), "a key file that is missing", "go-live checklist")
 	admin.Do(t, "DELETE", "/v1/seal/slots/"+shares, nil).Refused(t, "last-one")
 
 	repairKeyFile(t, n)
-	awaitTenantAlarm(t, admin, keyFileAlarmEnded)
+	waitForMetric(t, admin, keyFileAlarmEnded)
 	admin.Do(t, "DELETE", "/v1/seal/slots/"+shares, nil).Want(t, 200)
 
 	n.Restart(t, nil)

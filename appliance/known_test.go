@@ -16,18 +16,18 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// verifiedAs verifies a person, and returns the session's state and rule codes.
-func verifiedAs(t *testing.T, home *appliancetest.Tenant, reference string, document, selfie []byte) (string, []string) {
+// verifyCustomer verifies a person, and returns the session's state and rule codes.
+func verifyCustomer(t *testing.T, home *appliancetest.Tenant, reference string, document, selfie []byte) (string, []string) {
 	t.Helper()
 	op := home.Key(t, access.Operator, access.Reviewer)
 	a := op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, reference, document, selfie)).Want(t, 200)
-	return outcome(t, op, a.Text(t, "id"))
+	return waitForOutcome(t, op, a.Text(t, "id"))
 }
 
 // If an earlier release stored two spellings of a reference as two subjects, a reviewer decides between them.
 func TestTwoPersonsWithOneReference(t *testing.T) {
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	home := n.Tenant(t)
 	s, c := in.Records(), callerOf(home, home.Key(t, access.Operator))
 	var row *command.Tenant
@@ -55,7 +55,7 @@ func TestTwoPersonsWithOneReference(t *testing.T) {
 		}
 	}
 	p := appliancetest.Evidence(t)
-	if state, rules := verifiedAs(t, home, "M\u00fcller ", p.Document, p.Selfie); state != "review" ||
+	if state, rules := verifyCustomer(t, home, "M\u00fcller ", p.Document, p.Selfie); state != "review" ||
 		!slices.Equal(rules, []string{"subject.reference.failed"}) {
 		t.Errorf("%s %v", state, rules)
 	}
@@ -66,17 +66,17 @@ func TestTwoPersonsWithOneReference(t *testing.T) {
 func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n, _ := inside(t)
+	n, _ := startWithInternals(t)
 	p := appliancetest.Evidence(t)
 	wrong, another := appliancetest.PassportOf(t, "biden", 8), appliancetest.PassportOf(t, "biden", 9)
 	home := n.Tenant(t)
-	if state, rules := verifiedAs(t, home, "customer 1", wrong, p.Selfie); state != "rejected" || !slices.Contains(rules, "face.possible_match.failed") {
+	if state, rules := verifyCustomer(t, home, "customer 1", wrong, p.Selfie); state != "rejected" || !slices.Contains(rules, "face.possible_match.failed") {
 		t.Errorf("somebody else's passport: %s %v", state, rules)
 	}
-	if state, rules := verifiedAs(t, home, "customer 2", p.Document, p.Selfie); state != "approved" {
+	if state, rules := verifyCustomer(t, home, "customer 2", p.Document, p.Selfie); state != "approved" {
 		t.Errorf("the right one: %s %v", state, rules)
 	}
-	if state, rules := verifiedAs(t, home, "customer 3", p.Document, p.Selfie); !duplicate(state, rules) {
+	if state, rules := verifyCustomer(t, home, "customer 3", p.Document, p.Selfie); !isDuplicate(state, rules) {
 		t.Errorf("under another name, once approved: %s %v", state, rules)
 	}
 
@@ -87,7 +87,7 @@ func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 	if back.Text(t, "state") != "approved" {
 		t.Errorf("without a reference: %s", back.Body)
 	}
-	if state, rules := verifiedAs(t, home, "customer 2", p.Document, p.Selfie); state != "approved" {
+	if state, rules := verifyCustomer(t, home, "customer 2", p.Document, p.Selfie); state != "approved" {
 		t.Errorf("with it again: %s %v", state, rules)
 	}
 	erased := rules.Do(t, "DELETE", "/v1/subjects/"+back.Text(t, "subject")+"?reason=legal", nil).Want(t, 200)
@@ -103,11 +103,11 @@ func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 
 	home = n.Tenant(t)
 	for _, document := range [][]byte{wrong, wrong, another} { // a repeated document counts once
-		if state, rules := verifiedAs(t, home, "", document, p.Selfie); state != "rejected" || slices.Contains(rules, "face.attempts.failed") {
+		if state, rules := verifyCustomer(t, home, "", document, p.Selfie); state != "rejected" || slices.Contains(rules, "face.attempts.failed") {
 			t.Errorf("%s %v", state, rules)
 		}
 	}
-	if state, rules := verifiedAs(t, home, "", p.Document, p.Selfie); state != "review" || !slices.Equal(rules, []string{"face.attempts.failed"}) {
+	if state, rules := verifyCustomer(t, home, "", p.Document, p.Selfie); state != "review" || !slices.Equal(rules, []string{"face.attempts.failed"}) {
 		t.Errorf("a third document: %s %v", state, rules)
 	}
 }

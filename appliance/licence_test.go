@@ -37,7 +37,7 @@ func TestLicenceByOwnLayout(t *testing.T) {
 	}
 	settings(layouts+"documents: [{type: driving_licence}]\n").Want(t, 200)
 
-	a := verdict(t, c, appliancetest.Request("1"), licence.Bytes(), "document.machine_readable.failed")
+	a := verifyExpectingRules(t, c, appliancetest.Request("1"), licence.Bytes(), "document.machine_readable.failed")
 	result := c.Do(t, "GET", "/v1/sessions/"+a.Text(t, "id")+"/result", nil, "Purpose: review").Want(t, 200)
 	for path, want := range map[string]string{"layout": "roads-office", "type": "driving_licence", "fields.birth.value": s.Fields.Birth.ISO,
 		"fields.birth.sources": "[print]", "fields.birth.agree": "true"} {

@@ -13,11 +13,11 @@ import (
 // A list that is activated between screening and the decision applies.
 func TestListedBeforeTheDecision(t *testing.T) {
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	in.Jobs().Pause()
 	home := n.Tenant(t)
 	officer := home.Key(t, access.Operator, access.Compliance)
-	first, second := waiting(t, in, home), waiting(t, in, home)
+	first, second := submitUnstartedJob(t, in, home), submitUnstartedJob(t, in, home)
 	if err := in.Pipeline().Work(t.Context(), first); err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func TestListedBeforeTheDecision(t *testing.T) {
 	activate := sync.OnceFunc(func() {
 		officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
 	})
-	_, s := beside(in, func(cmd *command.Command) {
+	_, s := servicesWithHook(in, func(cmd *command.Command) {
 		if cmd.Type == command.Type_COMPLETE {
 			activate()
 		}
@@ -37,7 +37,7 @@ func TestListedBeforeTheDecision(t *testing.T) {
 	if err := s.Work(t.Context(), second); err != nil {
 		t.Fatal(err)
 	}
-	if state, rules := outcome(t, officer, second.Session); state != "review" || !slices.Contains(rules, "screening.no_hit.failed") {
+	if state, rules := waitForOutcome(t, officer, second.Session); state != "review" || !slices.Contains(rules, "screening.no_hit.failed") {
 		t.Errorf("%s %v", state, rules)
 	}
 }

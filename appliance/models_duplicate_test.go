@@ -42,7 +42,7 @@ func (s *loadedPacks) Current() (set *packs.Set, err error) {
 func TestDuplicateAcrossPromotion(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n, in := inside(t)
+	n, in := startWithInternals(t)
 	in.Jobs().Pause()
 	home, c := n.Home, in.KYCConfig()
 	must := func(err error) {
@@ -51,7 +51,7 @@ func TestDuplicateAcrossPromotion(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	customer, alone, overtaken := waiting(t, in, home), waiting(t, in, home), waiting(t, in, home)
+	customer, alone, overtaken := submitUnstartedJob(t, in, home), submitUnstartedJob(t, in, home), submitUnstartedJob(t, in, home)
 	op := home.Key(t, access.Operator, access.Reviewer)
 	must(in.Pipeline().Work(t.Context(), customer))
 
@@ -78,7 +78,7 @@ func TestDuplicateAcrossPromotion(t *testing.T) {
 	defer c.Galleries.Drop()
 	store, proposer, decisions := *c.Store, *c.Store.Proposer, 0
 	store.Proposer, c.Store = &proposer, &store
-	proposer.Cluster = proposing(func(ctx context.Context, cmd *command.Command) (*command.Answer, error) {
+	proposer.Cluster = proposeFunc(func(ctx context.Context, cmd *command.Command) (*command.Answer, error) {
 		if cmd.Type == command.Type_COMPLETE {
 			if decisions++; decisions == 1 {
 				for _, who := range []string{"cli_a", "cli_b"} {
@@ -104,7 +104,7 @@ func TestDuplicateAcrossPromotion(t *testing.T) {
 		} `json:"likeness"`
 	}
 	op.Do(t, "GET", "/v1/sessions/"+overtaken.Session+"/result", nil, "Purpose: review").Want(t, 200).JSON(t, &result)
-	_, rules := outcome(t, op, overtaken.Session)
+	_, rules := waitForOutcome(t, op, overtaken.Session)
 	if l := result.Search; decisions != 2 || !slices.Contains(rules, "face.unique.failed") || l.Model != "second" || l.Subjects.ByOther != 1 ||
 		len(l.Subjects.Candidates) != 1 || l.Subjects.Candidates[0].Model != old.Model() {
 		t.Errorf("%d decisions, rules %v: %+v", decisions, rules, l)
@@ -112,7 +112,7 @@ func TestDuplicateAcrossPromotion(t *testing.T) {
 
 	delete(packs.byName, old.Ref.Name)
 	must(worker.Work(t.Context(), alone))
-	if state, rules := outcome(t, op, alone.Session); state == "approved" || !slices.Contains(rules, "face.unique.unavailable") {
+	if state, rules := waitForOutcome(t, op, alone.Session); state == "approved" || !slices.Contains(rules, "face.unique.unavailable") {
 		t.Errorf("without the old pack: %s %v", state, rules)
 	}
 	must(c.Store.State.View(func(v *state.View) error {

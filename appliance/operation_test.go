@@ -17,7 +17,7 @@ import (
 	"gatehouse/store/testwait"
 )
 
-func ready(t *testing.T, c *appliancetest.Client, status int) map[string]bool {
+func readinessChecks(t *testing.T, c *appliancetest.Client, status int) map[string]bool {
 	t.Helper()
 	var r struct {
 		Ready  bool
@@ -48,7 +48,7 @@ func TestFullDisk(t *testing.T) {
 	op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request(""))).Want(t, 507).Refused(t, "disk-full")
 	op.Put(t, "ses_0", "selfie", p.Selfie).Want(t, 507).Refused(t, "disk-full")
 	op.Do(t, "POST", "/v1/verifications", appliancetest.VerificationForm(t, p.Document, p.Selfie)).Want(t, 507).Refused(t, "disk-full")
-	checks := ready(t, n.Home.Admin, 503)
+	checks := readinessChecks(t, n.Home.Admin, 503)
 	if checks["disk"] || !checks["read"] || !checks["seal"] || !checks["models"] {
 		t.Errorf("%v", checks)
 	}
@@ -59,7 +59,7 @@ func TestFullDisk(t *testing.T) {
 func TestReady(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	for name, ok := range ready(t, n.Home.Key(t, access.Monitor), 200) {
+	for name, ok := range readinessChecks(t, n.Home.Key(t, access.Monitor), 200) {
 		if !ok {
 			t.Errorf("%s is not", name)
 		}
@@ -119,7 +119,7 @@ func TestMetrics(t *testing.T) {
 	stages := map[string]float64{}
 	for name, f := range families {
 		for _, m := range f.Metric {
-			labels(t, name, m, allowed, routes)
+			assertLabels(t, name, m, allowed, routes)
 			if name == "gatehouse_stage_seconds" {
 				stages[m.Label[0].GetValue()] = float64(m.Histogram.GetSampleCount())
 			}
@@ -175,7 +175,7 @@ func TestMetricsOfATenant(t *testing.T) {
 	}
 }
 
-func labels(t *testing.T, name string, m *dto.Metric, allowed, routes map[string]bool) {
+func assertLabels(t *testing.T, name string, m *dto.Metric, allowed, routes map[string]bool) {
 	t.Helper()
 	for _, l := range m.Label {
 		if strings.HasPrefix(name, "gatehouse_") && !allowed[l.GetName()] {

@@ -17,7 +17,7 @@ import (
 	"gatehouse/store/testwait"
 )
 
-func retryAfter(t *testing.T, a *appliancetest.Response) {
+func assertRetryAfter(t *testing.T, a *appliancetest.Response) {
 	t.Helper()
 	if s, err := strconv.Atoi(a.Header.Get("Retry-After")); err != nil || s < 1 || s > 60 {
 		t.Errorf("Retry-After: %q", a.Header.Get("Retry-After"))
@@ -57,7 +57,7 @@ func TestFullQueue(t *testing.T) {
 	for range 3 {
 		if a := op.Do(t, "POST", "/v1/verifications", form); a.Status == 429 {
 			a.Refused(t, "overloaded")
-			retryAfter(t, a)
+			assertRetryAfter(t, a)
 			refusedForms++
 		}
 	}
@@ -75,7 +75,7 @@ func TestFullQueue(t *testing.T) {
 		case http.StatusTooManyRequests:
 			refused++
 			a.Refused(t, "overloaded")
-			retryAfter(t, a)
+			assertRetryAfter(t, a)
 			if s := op.Do(t, "GET", "/v1/sessions/"+sessions[i], nil).Want(t, 200); s.Text(t, "state") != "collecting" {
 				t.Errorf("a refused session is %s", s.Body)
 			}
@@ -109,7 +109,7 @@ func TestRate(t *testing.T) {
 		a := op.Do(t, "GET", "/v1/sessions", nil)
 		if a.Status == 429 {
 			a.Refused(t, "too-many-requests")
-			retryAfter(t, a)
+			assertRetryAfter(t, a)
 			break
 		}
 		if a.Want(t, 200); let > 1000 {
@@ -155,7 +155,7 @@ func TestConcurrency(t *testing.T) {
 	}
 	for a := range refused {
 		a.Refused(t, "too-many-requests")
-		retryAfter(t, a)
+		assertRetryAfter(t, a)
 	}
 	op.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200)
 }
@@ -184,7 +184,7 @@ func TestSingleCapabilities(t *testing.T) {
 			defer mu.Unlock()
 			status[a.Status]++
 			if a.Status == 429 {
-				retryAfter(t, a)
+				assertRetryAfter(t, a)
 			} else if !strings.Contains(string(a.Body), `"match":false`) {
 				t.Errorf("%s", a.Body)
 			}

@@ -53,7 +53,7 @@ func waitForPack(t *testing.T, n *appliancetest.Node, name string) (ref *command
 	return ref
 }
 
-func wantComparedBy(t *testing.T, c *appliancetest.Client, model string) {
+func assertComparedBy(t *testing.T, c *appliancetest.Client, model string) {
 	t.Helper()
 	selfie := appliancetest.Evidence(t).Selfie
 	form := appliancetest.Form(t, appliancetest.Part{Name: "a", Bytes: selfie}, appliancetest.Part{Name: "b", Bytes: selfie})
@@ -77,7 +77,7 @@ func TestPackReachesNodeThatWasDown(t *testing.T) {
 	ref := promoteFile(t, first, enginetest.NewBankPack(t).File(t))
 	c.StartAgain(t, away)
 	waitForPack(t, away, "bank-1")
-	wantComparedBy(t, away.At(operator), ref.Model)
+	assertComparedBy(t, away.At(operator), ref.Model)
 
 	c.Stop(t, away)
 	part := blobFile(away.Data, ref.Blobs[0])
@@ -91,23 +91,23 @@ func TestPackReachesNodeThatWasDown(t *testing.T) {
 	abandonPack(t, first)
 	for _, n := range c.Nodes {
 		waitForPack(t, n, n.Configuration().Builtin[0].Name())
-		testwait.For(t, "the retired pack's file is deleted", func() bool { return len(files(t, filepath.Join(n.Data, "blobs"))) == 0 })
+		testwait.For(t, "the retired pack's file is deleted", func() bool { return len(listFiles(t, filepath.Join(n.Data, "blobs"))) == 0 })
 	}
 }
 
 func TestRestoreWithImportedPack(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := backedUp(t)
+	n := startWithBackup(t)
 	operator := n.Home.Key(t, access.Operator)
 	file := enginetest.NewBankPack(t).File(t)
 	ref := promoteFile(t, n.Node, file)
-	n.until(t)
-	if _, err := offline.VerifyBackup(t.Context(), n.from, t.TempDir(), time.Now()); err != nil {
+	n.waitForBackup(t)
+	if _, err := offline.VerifyBackup(t.Context(), n.source, t.TempDir(), time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	restore := func(until time.Time) (*offline.RestoreResult, error) {
-		return offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: filepath.Join(t.TempDir(), "data"), Copy: true, Until: until},
+		return offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "data"), Copy: true, Until: until},
 			time.Now())
 	}
 	open := func(out *offline.RestoreResult) *appliancetest.Node {
@@ -117,7 +117,7 @@ func TestRestoreWithImportedPack(t *testing.T) {
 	// A restore to an earlier time brings back a pack that was retired since.
 	then := time.Now()
 	abandonPack(t, n.Node)
-	n.until(t)
+	n.waitForBackup(t)
 	out, err := restore(then)
 	if err != nil || out.MissingPacks != nil || out.Pictures != 0 {
 		t.Fatalf("%+v, %v", out, err)
@@ -127,10 +127,10 @@ func TestRestoreWithImportedPack(t *testing.T) {
 	}
 	restored := open(out)
 	waitForPack(t, restored, "bank-1")
-	wantComparedBy(t, restored.At(operator), ref.Model)
+	assertComparedBy(t, restored.At(operator), ref.Model)
 
 	// Without its file, the node says why it is not ready, and accepts the original from --models.
-	if err := os.Truncate(filepath.Join(n.from.Target, "pictures", ref.Blobs[0][:2], ref.Blobs[0]), 100); err != nil {
+	if err := os.Truncate(filepath.Join(n.source.Target, "pictures", ref.Blobs[0][:2], ref.Blobs[0]), 100); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := restore(then); !errors.Is(err, backup.ErrMissing) || !strings.Contains(fmt.Sprint(err), "active model pack bank-1") {

@@ -17,35 +17,35 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// asked records the latest read deadline that was set.
-type asked struct {
+// deadlineRecorder records the latest read deadline that was set.
+type deadlineRecorder struct {
 	net.Listener
-	mu  sync.Mutex
-	far time.Duration
+	mu      sync.Mutex
+	longest time.Duration
 }
 
-func (a *asked) Accept() (net.Conn, error) {
+func (a *deadlineRecorder) Accept() (net.Conn, error) {
 	c, err := a.Listener.Accept()
-	return askedConn{c, a}, err
+	return recordingConn{c, a}, err
 }
 
 // reset returns the latest deadline since the previous call.
-func (a *asked) reset() (far time.Duration) {
+func (a *deadlineRecorder) reset() (far time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	far, a.far = a.far, 0
+	far, a.longest = a.longest, 0
 	return far
 }
 
-type askedConn struct {
+type recordingConn struct {
 	net.Conn
-	of *asked
+	recorder *deadlineRecorder
 }
 
-func (c askedConn) SetReadDeadline(at time.Time) error {
-	c.of.mu.Lock()
-	c.of.far = max(c.of.far, time.Until(at))
-	c.of.mu.Unlock()
+func (c recordingConn) SetReadDeadline(at time.Time) error {
+	c.recorder.mu.Lock()
+	c.recorder.longest = max(c.recorder.longest, time.Until(at))
+	c.recorder.mu.Unlock()
 	return c.Conn.SetReadDeadline(at)
 }
 
@@ -55,11 +55,11 @@ func TestPatience(t *testing.T) {
 	testtier.Full(t)
 	const limit = time.Second
 	var in *appliance.Node
-	listener := &asked{}
+	listener := &deadlineRecorder{}
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) {
 		in = n
-		n.Wrap(func(l net.Listener) net.Listener {
-			listener.Listener = hurried{l, limit}
+		n.WrapListener(func(l net.Listener) net.Listener {
+			listener.Listener = shortDeadlineListener{l, limit}
 			return listener
 		})
 	}))
@@ -68,7 +68,7 @@ func TestPatience(t *testing.T) {
 		for name, credential := range map[string]string{"nobody": "", "somebody unknown": "Authorization: Bearer gh_x\r\n"} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				conn := raw(t, n)
+				conn := dialHTTP1(t, n)
 				// So small that net/http waits for it before it answers.
 				fmt.Fprintf(conn, "POST /v1/sessions HTTP/1.1\r\nHost: x\r\n%sContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{", credential)
 				all := bufio.NewReader(conn)
@@ -89,21 +89,21 @@ func TestPatience(t *testing.T) {
 	if far := listener.reset(); far <= 0 || far > 11*time.Second {
 		t.Errorf("whoever shows no credential may take %v", far)
 	}
-	t.Run("after it", func(t *testing.T) { patient(t, n, in, limit) })
+	t.Run("after it", func(t *testing.T) { testSlowResponses(t, n, in, limit) })
 }
 
-// patient checks that a response may take longer than its request's body deadline.
-func patient(t *testing.T, n *appliancetest.Node, in *appliance.Node, limit time.Duration) {
+// testSlowResponses checks that a response may take longer than its request's body deadline.
+func testSlowResponses(t *testing.T, n *appliancetest.Node, in *appliance.Node, limit time.Duration) {
 	op := n.Home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
 	form := appliancetest.VerificationForm(t, p.Document, p.Selfie)
 	t.Run("a wait", func(t *testing.T) {
 		t.Parallel()
 		id := op.Create(t)
-		conn := raw(t, n)
+		conn := dialHTTP1(t, n)
 		start := time.Now()
 		fmt.Fprintf(conn, "GET /v1/sessions/%s?wait=1500ms HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n\r\n", id, op.Key)
-		if a := said(t, conn); a == nil || a.Status != 200 || time.Since(start) < limit {
+		if a := readResponse(t, conn); a == nil || a.Status != 200 || time.Since(start) < limit {
 			t.Errorf("after %v: %+v", time.Since(start), a)
 		}
 	})
@@ -111,12 +111,12 @@ func patient(t *testing.T, n *appliancetest.Node, in *appliance.Node, limit time
 		t.Parallel()
 		in.Jobs().Pause()
 		defer in.Jobs().Resume()
-		conn := raw(t, n)
+		conn := dialHTTP1(t, n)
 		start := time.Now()
 		fmt.Fprintf(conn, "POST /v1/verifications?wait=30s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",
 			op.Key, form.Kind, len(form.Bytes), form.Bytes)
 		time.AfterFunc(3*limit/2, in.Jobs().Resume)
-		a := said(t, conn)
+		a := readResponse(t, conn)
 		if a == nil || a.Status != 200 || time.Since(start) < 3*limit/2 {
 			t.Fatalf("after %v: %+v", time.Since(start), a)
 		}
@@ -127,7 +127,7 @@ func patient(t *testing.T, n *appliancetest.Node, in *appliance.Node, limit time
 	t.Run("events", func(t *testing.T) {
 		t.Parallel()
 		id := op.Create(t)
-		conn := raw(t, n)
+		conn := dialHTTP1(t, n)
 		fmt.Fprintf(conn, "GET /v1/sessions/%s/events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n\r\n", id, op.Key)
 		res, err := http.ReadResponse(bufio.NewReader(conn), nil)
 		if err != nil {

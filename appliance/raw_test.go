@@ -24,8 +24,8 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// raw speaks HTTP/1.1 by hand.
-func raw(t *testing.T, n *appliancetest.Node) *tls.Conn {
+// dialHTTP1 opens a connection on which the test writes HTTP/1.1 itself.
+func dialHTTP1(t *testing.T, n *appliancetest.Node) *tls.Conn {
 	t.Helper()
 	c, err := tls.Dial("tcp", n.Address(), &tls.Config{RootCAs: n.Roots(t), MinVersion: tls.VersionTLS13, NextProtos: []string{"http/1.1"}})
 	if err != nil {
@@ -38,8 +38,8 @@ func raw(t *testing.T, n *appliancetest.Node) *tls.Conn {
 	return c
 }
 
-// said reads the response. It returns nil if the connection was closed.
-func said(t *testing.T, c net.Conn) *appliancetest.Response {
+// readResponse reads the response. It returns nil if the connection was closed.
+func readResponse(t *testing.T, c net.Conn) *appliancetest.Response {
 	t.Helper()
 	res, err := http.ReadResponse(bufio.NewReader(c), nil)
 	if err != nil {
@@ -87,13 +87,13 @@ func TestBodyThatLies(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			id := op.Create(t)
-			conn := raw(t, n)
+			conn := dialHTTP1(t, n)
 			fmt.Fprintf(conn, "PUT /v1/sessions/%s/evidence/selfie HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: image/jpeg\r\n%s\r\n%s",
 				id, op.Key, c.headers, c.body)
 			if err := conn.CloseWrite(); err != nil {
 				t.Log(err) // the node was faster
 			}
-			a := said(t, conn)
+			a := readResponse(t, conn)
 			if a == nil {
 				t.Fatal("no answer")
 			}
@@ -118,7 +118,7 @@ func TestBodyLongerThanItsLength(t *testing.T) {
 	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
 	id := op.Create(t)
-	conn := raw(t, n)
+	conn := dialHTTP1(t, n)
 	picture := appliancetest.Evidence(t).Selfie
 	fmt.Fprintf(conn,
 		"PUT /v1/sessions/%s/evidence/selfie HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: image/jpeg\r\nContent-Length: 1000\r\n\r\n%s",
@@ -137,19 +137,19 @@ func TestBodyLongerThanItsLength(t *testing.T) {
 	}
 }
 
-// hurried lets a read that has a deadline block for at most limit. The time between two reads does not count,
+// shortDeadlineListener lets a read that has a deadline block for at most limit. The time between two reads does not count,
 // because the node spends it on its own work.
-type hurried struct {
+type shortDeadlineListener struct {
 	net.Listener
 	limit time.Duration
 }
 
-func (h hurried) Accept() (net.Conn, error) {
+func (h shortDeadlineListener) Accept() (net.Conn, error) {
 	c, err := h.Listener.Accept()
-	return &hurriedConn{Conn: c, limit: h.limit}, err
+	return &shortDeadlineConn{Conn: c, limit: h.limit}, err
 }
 
-type hurriedConn struct {
+type shortDeadlineConn struct {
 	net.Conn
 	limit time.Duration
 
@@ -157,25 +157,25 @@ type hurriedConn struct {
 	deadline time.Time // as the node has set it
 }
 
-func (c *hurriedConn) SetDeadline(at time.Time) error {
+func (c *shortDeadlineConn) SetDeadline(at time.Time) error {
 	return errors.Join(c.SetReadDeadline(at), c.SetWriteDeadline(at))
 }
 
-func (c *hurriedConn) SetReadDeadline(at time.Time) error {
+func (c *shortDeadlineConn) SetReadDeadline(at time.Time) error {
 	c.mu.Lock()
 	c.deadline = at
 	c.mu.Unlock()
 	return c.restartLimit()
 }
 
-func (c *hurriedConn) Read(b []byte) (int, error) {
+func (c *shortDeadlineConn) Read(b []byte) (int, error) {
 	if err := c.restartLimit(); err != nil {
 		return 0, err
 	}
 	return c.Conn.Read(b)
 }
 
-func (c *hurriedConn) restartLimit() error {
+func (c *shortDeadlineConn) restartLimit() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if soon := time.Now().Add(c.limit); c.deadline.After(soon) {
@@ -189,7 +189,7 @@ func TestSlowBody(t *testing.T) {
 	testtier.Full(t)
 	const limit = time.Second
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) {
-		n.Wrap(func(l net.Listener) net.Listener { return hurried{l, limit} })
+		n.WrapListener(func(l net.Listener) net.Listener { return shortDeadlineListener{l, limit} })
 	}))
 	op := n.Home.Key(t, access.Operator)
 	id := op.Create(t)
@@ -201,7 +201,7 @@ func TestSlowBody(t *testing.T) {
 	}
 	evidence := "/v1/sessions/" + id + "/evidence/selfie"
 	t.Run("at once", func(t *testing.T) {
-		slow(t, n, map[string]string{
+		testStalledRequests(t, n, map[string]string{
 			"a picture, nothing":  head("PUT", evidence, "image/jpeg", 1000),
 			"a picture, a bit":    head("PUT", evidence, "image/jpeg", 1000) + string(p.Selfie[:100]),
 			"a picture, half":     head("PUT", evidence, "image/jpeg", 100000) + string(p.Selfie[:50000]),
@@ -218,18 +218,18 @@ func TestSlowBody(t *testing.T) {
 	}
 }
 
-// slow sends the beginning of each request, and checks that the node gives up on it. All time out together.
-func slow(t *testing.T, n *appliancetest.Node, all map[string]string) {
+// testStalledRequests sends the beginning of each request, and checks that the node gives up on it. All time out together.
+func testStalledRequests(t *testing.T, n *appliancetest.Node, all map[string]string) {
 	conns := map[string]net.Conn{}
 	for name, sent := range all {
-		conns[name] = raw(t, n)
+		conns[name] = dialHTTP1(t, n)
 		_, err := io.WriteString(conns[name], sent)
 		require.NoError(t, err, "sending %s", name)
 	}
 	for name, sent := range all {
 		t.Run(name, func(t *testing.T) {
 			conn := conns[name]
-			a := said(t, conn)
+			a := readResponse(t, conn)
 			if a == nil {
 				if strings.Contains(sent, "Content-Length") {
 					t.Error("no answer")

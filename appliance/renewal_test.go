@@ -25,12 +25,12 @@ func TestKeysEnd(t *testing.T) {
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) {
 		c.Renewals = keyrotation.Schedule{Every: 20 * time.Millisecond, After: 1, Pause: 1, Drain: 1}
 	}))
-	t.Run("an erasure is certified", func(t *testing.T) { certified(t, n) })
-	t.Run("all keys are replaced", func(t *testing.T) { replaced(t, n) })
+	t.Run("an erasure is certified", func(t *testing.T) { testErasureCertificate(t, n) })
+	t.Run("all keys are replaced", func(t *testing.T) { testKeyRotation(t, n) })
 }
 
-// replaced checks that sign-ins, known subjects and their data survive key rotation.
-func replaced(t *testing.T, n *appliancetest.Node) {
+// testKeyRotation checks that sign-ins, known subjects and their data survive key rotation.
+func testKeyRotation(t *testing.T, n *appliancetest.Node) {
 	admin, op, office := n.Home.Admin, n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
 	reference := "customer 4711"
 	session := func() *appliancetest.Response {
@@ -75,9 +75,9 @@ func replaced(t *testing.T, n *appliancetest.Node) {
 	}
 }
 
-// certified checks that the certificate states when the keys were destroyed and that nothing is left, and
+// testErasureCertificate checks that the certificate states when the keys were destroyed and that nothing is left, and
 // that it verifies against the log's policy.
-func certified(t *testing.T, n *appliancetest.Node) {
+func testErasureCertificate(t *testing.T, n *appliancetest.Node) {
 	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
 	subject := func() string {
 		return op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")

@@ -9,9 +9,9 @@ import (
 	"gatehouse/store/audit"
 )
 
-// reports checks that a node restored from the backup of 0.3.0 finds a person's events in the closed epoch, and
+// assertReports checks that a node restored from the backup of 0.3.0 finds a person's events in the closed epoch, and
 // has the restore among the evidence.
-func (b *releasedBackup) reports(t *testing.T, n *appliancetest.Node) {
+func (b *releasedBackup) assertReports(t *testing.T, n *appliancetest.Node) {
 	t.Helper()
 	officer := n.As(n.As(b.Admin).Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"x","roles":["compliance"]}`)).Want(t, 201).Text(t, "key"))
 	officer.Do(t, "GET", "/v1/subjects/"+b.People["erased"].Subject+"/report", nil, "Purpose: audit").Want(t, 410)

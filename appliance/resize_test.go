@@ -76,12 +76,12 @@ func TestResize(t *testing.T) {
 		host.mu.Unlock()
 	}
 	for _, session := range sessions {
-		ended(t, op, session)
+		waitForDecision(t, op, session)
 	}
 	for _, bad := range []string{`{}`, `{"workers":0}`, `{"workers":1025}`, `{"devices":[]}`, `{"devices":["gpu"]}`, `{"devices":["cpu","cpu"]}`} {
 		resize(bad).Want(t, 400)
 	}
-	events := slices.DeleteFunc(logged(t, n.Home.Admin, "log=system&limit=200"), func(l appliancetest.Leaf) bool { return l.Action != "node.resize" })
+	events := slices.DeleteFunc(auditEvents(t, n.Home.Admin, "log=system&limit=200"), func(l appliancetest.Leaf) bool { return l.Action != "node.resize" })
 	if len(events) != 3 {
 		t.Errorf("the audit log has %+v", events)
 	}

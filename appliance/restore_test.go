@@ -24,25 +24,26 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// saved is a node with a backup.
-type saved struct {
+// backedUpNode is a node with a backup.
+type backedUpNode struct {
 	*appliancetest.Node
-	in   *appliance.Node
-	from offline.Source
+	internals *appliance.Node
+	source    offline.Source
 }
 
-func backedUp(t *testing.T, options ...appliancetest.Option) *saved {
+func startWithBackup(t *testing.T, options ...appliancetest.Option) *backedUpNode {
 	t.Helper()
-	s := &saved{}
-	s.Node = appliancetest.Start(t, append(options, appliancetest.Opened(func(in *appliance.Node) { s.in = in }), appliancetest.Config(savesSoon))...)
-	s.from = enabled(t, s.Node, t.TempDir(), t.TempDir())
+	s := &backedUpNode{}
+	s.Node = appliancetest.Start(t, append(options, appliancetest.Opened(func(in *appliance.Node) { s.internals = in }),
+		appliancetest.Config(frequentBackups))...)
+	s.source = enableBackup(t, s.Node, t.TempDir(), t.TempDir())
 	return s
 }
 
-func savesSoon(c *appliance.Config) { c.BackupEvery = 50 * time.Millisecond }
+func frequentBackups(c *appliance.Config) { c.BackupEvery = 50 * time.Millisecond }
 
-// enabled enables the backup of a node's cluster.
-func enabled(t *testing.T, n *appliancetest.Node, target, keys string) offline.Source {
+// enableBackup enables the backup of a node's cluster.
+func enableBackup(t *testing.T, n *appliancetest.Node, target, keys string) offline.Source {
 	t.Helper()
 	secret, err := backup.NewSecret(rand.Reader)
 	if err != nil {
@@ -53,7 +54,7 @@ func enabled(t *testing.T, n *appliancetest.Node, target, keys string) offline.S
 	return s
 }
 
-func files(t *testing.T, dir string) (all []string) {
+func listFiles(t *testing.T, dir string) (all []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
@@ -70,31 +71,31 @@ func files(t *testing.T, dir string) (all []string) {
 	return all
 }
 
-// until waits until the backup has the current state and every picture.
-func (s *saved) until(t *testing.T) {
+// waitForBackup waits until the backup has the current state and every picture.
+func (s *backedUpNode) waitForBackup(t *testing.T) {
 	t.Helper()
-	want := s.in.Applied()
-	pictures := files(t, filepath.Join(s.Data, "blobs"))
+	want := s.internals.Applied()
+	pictures := listFiles(t, filepath.Join(s.Data, "blobs"))
 	testwait.Until(t, func() bool {
-		if s.in.Backup().Index < want {
+		if s.internals.Backup().Index < want {
 			return false
 		}
 		has := map[string]bool{} // by name: the archive keeps those of the erased too
-		for _, path := range files(t, filepath.Join(s.from.Target, "pictures")) {
+		for _, path := range listFiles(t, filepath.Join(s.source.Target, "pictures")) {
 			has[filepath.Base(path)] = true
 		}
 		return !slices.ContainsFunc(pictures, func(path string) bool { return !has[filepath.Base(path)] })
 	}, func() string {
-		return fmt.Sprintf("the backup has %+v, not entry %d and %d pictures:\n%s", s.in.Backup(), want, len(pictures), s.Log())
+		return fmt.Sprintf("the backup has %+v, not entry %d and %d pictures:\n%s", s.internals.Backup(), want, len(pictures), s.Log())
 	})
 }
 
-// says waits until the backup reports the given problem.
-func (s *saved) says(t *testing.T, problem string) {
+// waitForBackupProblem waits until the backup reports the given problem.
+func (s *backedUpNode) waitForBackupProblem(t *testing.T, problem string) {
 	t.Helper()
 	testwait.Until(t, func() bool {
-		return strings.Contains(s.in.Backup().Problem, problem)
-	}, func() string { return fmt.Sprintf("not %q: %+v", problem, s.in.Backup()) })
+		return strings.Contains(s.internals.Backup().Problem, problem)
+	}, func() string { return fmt.Sprintf("not %q: %+v", problem, s.internals.Backup()) })
 }
 
 func rename(t *testing.T, from, to string) {
@@ -107,7 +108,7 @@ func rename(t *testing.T, from, to string) {
 // A restore from the backup alone brings back everything except erased subjects.
 func TestRestore(t *testing.T) {
 	t.Parallel()
-	n := backedUp(t, appliancetest.Port())
+	n := startWithBackup(t, appliancetest.Port())
 	p := appliancetest.Evidence(t)
 	op, compliance := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
 	verified := func(name string) *appliancetest.Response {
@@ -115,39 +116,39 @@ func TestRestore(t *testing.T) {
 		return op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, name, p.Document, p.Selfie)).Want(t, 200)
 	}
 	customer := verified("one")
-	n.until(t)
+	n.waitForBackup(t)
 	erased := verified("another")
 	revoked := n.Home.NewKey(t, access.Operator)
-	n.until(t) // the archive has the erased person, and the client
+	n.waitForBackup(t) // the archive has the erased person, and the client
 	then := time.Now()
 	compliance.Do(t, "DELETE", "/v1/subjects/"+erased.Text(t, "subject")+"?reason=legal", nil).Want(t, 200)
 	n.Home.Admin.Do(t, "DELETE", "/v1/clients/"+revoked.ID, nil).Want(t, 200)
-	away := n.from.Target + ".away" // the backup's server is gone for a moment
-	rename(t, n.from.Target, away)
+	away := n.source.Target + ".away" // the backup's server is gone for a moment
+	rename(t, n.source.Target, away)
 	open := op.Filled(t)
-	n.says(t, "mounted")
-	rename(t, away, n.from.Target)
-	n.until(t)
+	n.waitForBackupProblem(t, "mounted")
+	rename(t, away, n.source.Target)
+	n.waitForBackup(t)
 
-	d, err := offline.Drill(t.Context(), n.from, filepath.Join(t.TempDir(), "scratch"), time.Now())
+	d, err := offline.Drill(t.Context(), n.source, filepath.Join(t.TempDir(), "scratch"), time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if d.Logs == 0 || d.Proved != d.Logs || d.Pictures == 0 || d.Hash == "" {
 		t.Errorf("%+v", d)
 	}
-	n.goesBack(t, then, customer, erased)
+	n.assertPointInTimeRestore(t, then, customer, erased)
 	former := filepath.Join(t.TempDir(), "former")
 	var r *offline.RestoreResult
 	n.Restart(t, func() {
-		copied(t, n.Data, former)
-		copied(t, n.Data+".seal", former+".seal")
+		copyPath(t, n.Data, former)
+		copyPath(t, n.Data+".seal", former+".seal")
 		for _, gone := range []string{n.Data, n.Data + ".seal"} {
 			if err := os.RemoveAll(gone); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if r, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: n.Data, Watch: time.Millisecond, Approved: []string{"INC-1"}},
+		if r, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: n.Data, Watch: time.Millisecond, Approved: []string{"INC-1"}},
 			time.Now()); err != nil {
 			t.Fatal(err)
 		}
@@ -166,7 +167,7 @@ func TestRestore(t *testing.T) {
 	compliance.Do(t, "GET", "/v1/sessions/"+erased.Text(t, "id")+"/evidence/selfie", nil, "Purpose: review").Refused(t, "subject-erased")
 	revoked.Do(t, "GET", "/v1/sessions", nil).Want(t, 401)
 	testwait.Until(t, func() bool {
-		return len(files(t, filepath.Join(n.Data, "blobs"))) == r.Pictures
+		return len(listFiles(t, filepath.Join(n.Data, "blobs"))) == r.Pictures
 	}, func() string { return "the pictures that nobody asks for" })
 	op.Do(t, "POST", "/v1/sessions/"+open+"/submit?wait=30s", nil).Want(t, 200)
 	verified("a third")
@@ -174,29 +175,29 @@ func TestRestore(t *testing.T) {
 	if counts := appliancetest.Counts(begins); begins[0].Action != "log.epoch.start" || begins[0].Reason != "restored" || counts["backup.restore"] != 1 {
 		t.Errorf("%v", counts)
 	}
-	n.until(t) // in a branch of its own
+	n.waitForBackup(t) // in a branch of its own
 
 	n.Restart(t, func() {
 		n.Change(func(c *appliance.Config) { c.Data, c.SealFile = former, former+".seal" })
 	})
-	n.says(t, "taken it over")
+	n.waitForBackupProblem(t, "taken it over")
 }
 
-// disable stops the node's writes to its backup. A copy of a folder that is being written may fail, or be
+// disableBackup stops the node's writes to its backup. A copy of a folder that is being written may fail, or be
 // older than the keys.
-func (s *saved) disable(t *testing.T) {
+func (s *backedUpNode) disableBackup(t *testing.T) {
 	t.Helper()
 	s.Home.Admin.Do(t, "DELETE", "/v1/backup", nil).Want(t, 200)
 }
 
-// missesPictures runs a drill against an archive without pictures. Recent ones may still arrive.
-func (s *saved) missesPictures(t *testing.T) {
-	from := s.from
+// assertDrillMissesPictures runs a drill against an archive without pictures. Recent ones may still arrive.
+func (s *backedUpNode) assertDrillMissesPictures(t *testing.T) {
+	from := s.source
 	drill := func() (*offline.DrillResult, error) {
 		from.Target = filepath.Join(t.TempDir(), "target")
-		s.disable(t)
-		defer func() { enableAt(t, s.Home.Admin, s.from, false).Want(t, 200) }()
-		copied(t, s.from.Target, from.Target)
+		s.disableBackup(t)
+		defer func() { requestBackup(t, s.Home.Admin, s.source, false).Want(t, 200) }()
+		copyPath(t, s.source.Target, from.Target)
 		if err := os.RemoveAll(filepath.Join(from.Target, "pictures")); err != nil {
 			t.Fatal(err)
 		}
@@ -207,21 +208,21 @@ func (s *saved) missesPictures(t *testing.T) {
 	}
 	s.Clock.Advance(archiver.MaxPictureLag)
 	s.Home.Key(t, access.Reviewer)
-	s.until(t)
+	s.waitForBackup(t)
 	if _, err := drill(); !errors.Is(err, backup.ErrMissing) {
 		t.Errorf("pictures have been missing for ten minutes: %v", err)
 	}
 }
 
-// goesBack restores to a time before any erasure. The current keys decrypt only the subjects that were not
+// assertPointInTimeRestore restores to a time before any erasure. The current keys decrypt only the subjects that were not
 // erased since.
-func (s *saved) goesBack(t *testing.T, then time.Time, living, erased *appliancetest.Response) {
-	r := offline.RestoreOptions{Source: s.from, Data: filepath.Join(t.TempDir(), "data"), Until: then, Copy: true}
+func (s *backedUpNode) assertPointInTimeRestore(t *testing.T, then time.Time, living, erased *appliancetest.Response) {
+	r := offline.RestoreOptions{Source: s.source, Data: filepath.Join(t.TempDir(), "data"), Until: then, Copy: true}
 	out, err := offline.Restore(t.Context(), r, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if out.Until.After(then) || !out.Erased.After(then) || out.Index >= s.in.Applied() {
+	if out.Until.After(then) || !out.Erased.After(then) || out.Index >= s.internals.Applied() {
 		t.Errorf("back to %v: %+v", then, out)
 	}
 	if c, err := offline.Check(t.Context(), r.Data, func(string, int, int) {}); err != nil || len(c.Findings) != 0 {
@@ -261,17 +262,17 @@ func (s *saved) goesBack(t *testing.T, then time.Time, living, erased *appliance
 // An impossible restore is refused and leaves nothing behind.
 func TestRestoreRefuses(t *testing.T) {
 	t.Parallel()
-	n := backedUp(t)
+	n := startWithBackup(t)
 	n.Home.Key(t, access.Operator).Filled(t)
-	n.until(t)
-	n.missesPictures(t)
+	n.waitForBackup(t)
+	n.assertDrillMissesPictures(t)
 	if err := n.RestartAfterFailure(t, func() {}); err != nil { // starts a new log epoch
 		t.Fatal(err)
 	}
-	n.until(t)
-	n.disable(t)
-	other := backedUp(t)
-	other.until(t)
+	n.waitForBackup(t)
+	n.disableBackup(t)
+	other := startWithBackup(t)
+	other.waitForBackup(t)
 	full := t.TempDir()
 	if err := os.WriteFile(filepath.Join(full, "x"), nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -279,9 +280,9 @@ func TestRestoreRefuses(t *testing.T) {
 	damage := func(folder string, by func([]byte) []byte) func(*testing.T, *offline.RestoreOptions) {
 		return func(t *testing.T, r *offline.RestoreOptions) {
 			to := filepath.Join(t.TempDir(), "target")
-			copied(t, r.Target, to)
+			copyPath(t, r.Target, to)
 			r.Target = to
-			all := files(t, filepath.Join(to, folder))
+			all := listFiles(t, filepath.Join(to, folder))
 			path := all[len(all)/2]
 			b, err := os.ReadFile(path)
 			if err == nil {
@@ -303,8 +304,8 @@ func TestRestoreRefuses(t *testing.T) {
 		"not mounted":            {func(_ *testing.T, r *offline.RestoreOptions) { r.Target += "/none" }, backup.ErrNoArchive},
 		"exchanged folders":      {func(_ *testing.T, r *offline.RestoreOptions) { r.Target, r.Keys = r.Keys, r.Target }, backup.ErrSwapped},
 		"no secret":              {func(_ *testing.T, r *offline.RestoreOptions) { r.Secret = "secret" }, backup.ErrMalformedSecret},
-		"another secret":         {func(_ *testing.T, r *offline.RestoreOptions) { r.Secret = other.from.Secret }, backup.ErrSecret},
-		"another cluster's keys": {func(_ *testing.T, r *offline.RestoreOptions) { r.Keys = other.from.Keys }, backup.ErrCluster},
+		"another secret":         {func(_ *testing.T, r *offline.RestoreOptions) { r.Secret = other.source.Secret }, backup.ErrSecret},
+		"another cluster's keys": {func(_ *testing.T, r *offline.RestoreOptions) { r.Keys = other.source.Keys }, backup.ErrCluster},
 		"a directory in use":     {func(_ *testing.T, r *offline.RestoreOptions) { r.Data = full }, datadir.ErrData},
 		"a truncated state":      {damage("state", func(b []byte) []byte { return b[:len(b)-1] }), backup.ErrDamaged},
 		"a truncated log":        {damage("log", func(b []byte) []byte { return b[:len(b)/2] }), backup.ErrDamaged},
@@ -326,13 +327,13 @@ func TestRestoreRefuses(t *testing.T) {
 		}, backup.ErrTruncated},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := offline.RestoreOptions{Source: n.from, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true}
+			r := offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true}
 			c.change(t, &r)
-			before := files(t, r.Data)
+			before := listFiles(t, r.Data)
 			if _, err := offline.Restore(t.Context(), r, time.Now()); !errors.Is(err, c.want) {
 				t.Errorf("%v, want %v", err, c.want)
 			}
-			if after := files(t, r.Data); len(after) != len(before) {
+			if after := listFiles(t, r.Data); len(after) != len(before) {
 				t.Errorf("it left %q", after)
 			}
 			if _, err := os.Stat(r.Data + ".seal"); err == nil {
@@ -341,7 +342,7 @@ func TestRestoreRefuses(t *testing.T) {
 		})
 	}
 	t.Run("crashed", func(t *testing.T) {
-		r := offline.RestoreOptions{Source: n.from, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true}
+		r := offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true}
 		crashed := filepath.Join(t.TempDir(), "crashed")
 		for step := 0; ; step++ {
 			left, steps := 0, 0
@@ -350,10 +351,10 @@ func TestRestoreRefuses(t *testing.T) {
 					return
 				}
 				if steps++; steps == step+1 {
-					copied(t, r.Data, crashed)
+					copyPath(t, r.Data, crashed)
 					if _, err := os.Stat(r.Data + ".seal"); err == nil {
 						left++
-						copied(t, r.Data+".seal", crashed+".seal")
+						copyPath(t, r.Data+".seal", crashed+".seal")
 					}
 				}
 			}

@@ -29,8 +29,8 @@ import (
 // trialNode is a node that has imported a next pack.
 type trialNode struct {
 	*appliancetest.Node
-	parts kyc.Config
-	op    *appliancetest.Client
+	kycConfig kyc.Config
+	operator  *appliancetest.Client
 }
 
 // startTrial starts a node whose next pack is the default one with a changed calibration or, if change is nil, the
@@ -51,8 +51,8 @@ func startTrial(t *testing.T, change func(*pack.MatchCalibration)) *trialNode {
 		change(&next.Calibration.Match)
 		c.Builtin = append(slices.Clone(c.Builtin), next)
 	}))}
-	n.parts, n.op = n.Appliance().KYCConfig(), n.Home.Key(t, access.Operator, access.Reviewer)
-	ref, err := n.parts.Models.(*packs.Registry).Builtin(t.Context(), next.Name())
+	n.kycConfig, n.operator = n.Appliance().KYCConfig(), n.Home.Key(t, access.Operator, access.Reviewer)
+	ref, err := n.kycConfig.Models.(*packs.Registry).Builtin(t.Context(), next.Name())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func startTrial(t *testing.T, change func(*pack.MatchCalibration)) *trialNode {
 
 func (n *trialNode) packs(t *testing.T) *packs.Set {
 	t.Helper()
-	set, err := n.parts.Models.Current()
+	set, err := n.kycConfig.Models.Current()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,13 +73,13 @@ func (n *trialNode) packs(t *testing.T) *packs.Set {
 func (n *trialNode) propose(t *testing.T, who string, typ command.Type, p proto.Message) {
 	t.Helper()
 	c := access.Caller{Client: who, Authn: access.ByKey}
-	if _, err := n.parts.Store.Propose(t.Context(), c, typ, p, nil, proposal.Event(c, audit.ModelPropose, "", "")); err != nil {
+	if _, err := n.kycConfig.Store.Propose(t.Context(), c, typ, p, nil, proposal.Event(c, audit.ModelPropose, "", "")); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// enter takes a step as two administrators. The budget is out of reach, so that a busy machine causes no rollback.
-func (n *trialNode) enter(t *testing.T, step string) {
+// enterStage takes a step as two administrators. The budget is out of reach, so that a busy machine causes no rollback.
+func (n *trialNode) enterStage(t *testing.T, step string) {
 	t.Helper()
 	for _, who := range []string{"cli_one", "cli_other"} {
 		p := &command.ChangeModels{Step: step, Revision: n.packs(t).Row.Revision, Tenant: n.Home.ID}
@@ -94,23 +94,23 @@ func (n *trialNode) enter(t *testing.T, step string) {
 func (n *trialNode) verify(t *testing.T, selfie []byte) string {
 	t.Helper()
 	for set := n.packs(t); ; {
-		id := n.op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request(rand.Text()))).Want(t, 201).Text(t, "id")
+		id := n.operator.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request(rand.Text()))).Want(t, 201).Text(t, "id")
 		if deciding, _ := set.ForSession(id); set.Row.Stage == state.StageCanary && deciding == set.Active {
 			continue
 		}
-		n.op.Put(t, id, "document_front", appliancetest.Evidence(t).Document).Want(t, 200)
-		n.op.Put(t, id, "selfie", selfie).Want(t, 200)
-		return n.op.Decided(t, n.op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)).Text(t, "state")
+		n.operator.Put(t, id, "document_front", appliancetest.Evidence(t).Document).Want(t, 200)
+		n.operator.Put(t, id, "selfie", selfie).Want(t, 200)
+		return n.operator.Decided(t, n.operator.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)).Text(t, "state")
 	}
 }
 
-// observed waits until the state has the figures of this number of sessions.
-func (n *trialNode) observed(t *testing.T, sessions int64) (s *models.Statistics) {
+// waitForStatistics waits until the state has the figures of this number of sessions.
+func (n *trialNode) waitForStatistics(t *testing.T, sessions int64) (s *models.Statistics) {
 	t.Helper()
 	testwait.For(t, "the figures", func() bool {
-		err := n.parts.Rollout.Flush(t.Context())
+		err := n.kycConfig.Rollout.Flush(t.Context())
 		if err == nil {
-			s, err = n.parts.Rollout.Statistics()
+			s, err = n.kycConfig.Rollout.Statistics()
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -122,7 +122,7 @@ func (n *trialNode) observed(t *testing.T, sessions int64) (s *models.Statistics
 
 func (n *trialNode) dryRun(t *testing.T) models.TenantDryRun {
 	t.Helper()
-	all, err := n.parts.Rollout.DryRun(t.Context())
+	all, err := n.kycConfig.Rollout.DryRun(t.Context())
 	if err != nil || len(all) != 1 {
 		t.Fatal(all, err)
 	}
@@ -137,16 +137,16 @@ func TestShadowAndCanaryOfTheNewestPack(t *testing.T) {
 	if d := n.dryRun(t); len(d.Warnings) != 1 || !strings.Contains(d.Warnings[0], "no evidence") {
 		t.Errorf("%+v", d)
 	}
-	n.enter(t, state.StepShadow)
+	n.enterStage(t, state.StepShadow)
 	for i, selfie := range [][]byte{pictures.Selfie, pictures.Selfie, pictures.Stranger} {
 		n.verify(t, selfie)
-		n.observed(t, int64(i+1))
+		n.waitForStatistics(t, int64(i+1))
 	}
-	n.enter(t, state.StepCanary)
+	n.enterStage(t, state.StepCanary)
 	if got := n.verify(t, pictures.Stranger); got != "rejected" {
 		t.Errorf("the canary's outcome for an impostor: %s", got)
 	}
-	s, d := n.observed(t, 4), n.dryRun(t)
+	s, d := n.waitForStatistics(t, 4), n.dryRun(t)
 	if e := d.Evidence; e.Compared != 4 || e.Different+e.Errors+e.DuplicateOnlyActive+e.DuplicateOnlyNext+e.MatchOnlyActive+e.MatchOnlyNext != 0 ||
 		len(e.Outcomes) != 3 || s.Canary.Decided != 1 || len(d.Warnings) != 0 || d.Faces != 1 {
 		t.Errorf("%+v\n%+v", s, d)
@@ -159,7 +159,7 @@ func TestShadowAndCanaryOfTheNewestPack(t *testing.T) {
 	}
 }
 
-func (n *trialNode) wantRollback(t *testing.T, says string) {
+func (n *trialNode) waitForRollback(t *testing.T, says string) {
 	t.Helper()
 	testwait.For(t, "the rollback", func() bool { return n.packs(t).Row.Stage == state.StageShadow })
 	if r := n.packs(t).Row.Rollback; !strings.Contains(r.GetReason(), says) {
@@ -172,23 +172,23 @@ func TestCanaryThatMatchesEverybody(t *testing.T) {
 	t.Parallel()
 	n, pictures := startTrial(t, func(m *pack.MatchCalibration) { m.Match, m.Review = -1, -1 }), appliancetest.Evidence(t)
 	n.verify(t, pictures.Stranger)
-	n.enter(t, state.StepCanary)
+	n.enterStage(t, state.StepCanary)
 	for i := range 4 {
 		n.verify(t, [][]byte{pictures.Selfie, pictures.Stranger}[i%2])
-		n.observed(t, int64(i+1))
+		n.waitForStatistics(t, int64(i+1))
 	}
-	n.wantRollback(t, "matched the selfie with another customer")
+	n.waitForRollback(t, "matched the selfie with another customer")
 }
 
 func TestActivePackStandsInForAFailingCanary(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	n, pictures := startTrial(t, func(m *pack.MatchCalibration) { m.SafetyFactor = math.NaN() }), appliancetest.Evidence(t)
-	n.enter(t, state.StepCanary)
+	n.enterStage(t, state.StepCanary)
 	for _, want := range []string{"approved", "review", "review"} {
 		if got := n.verify(t, pictures.Selfie); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	n.wantRollback(t, "errors above 1 %")
+	n.waitForRollback(t, "errors above 1 %")
 }

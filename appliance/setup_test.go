@@ -27,7 +27,7 @@ func TestSetup(t *testing.T) {
 	n.Clock.Stop(t) // a wrong code delays the next attempt by only a second
 	try("0000").Want(t, 401).Refused(t, "wrong-setup-code")
 	a := try(first).Want(t, 429)
-	retryAfter(t, a)
+	assertRetryAfter(t, a)
 	n.Restart(t, nil) // prints a new code and invalidates the first
 	if n.SetupCode() == first || n.SetupCode() == "" {
 		t.Fatalf("code %q after %q", n.SetupCode(), first)
@@ -72,7 +72,7 @@ func TestShares(t *testing.T) {
 	afterDelay := func(share string) (a *appliancetest.Response) {
 		testwait.For(t, "the delay after a wrong share to end", func() bool {
 			if a = open(share); a.Status == 429 {
-				retryAfter(t, a)
+				assertRetryAfter(t, a)
 			}
 			return a.Status != 429
 		})

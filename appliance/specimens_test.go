@@ -30,19 +30,19 @@ func TestSpecimensNeedTheWaiver(t *testing.T) {
 		}
 	}
 	status(false)
-	verdict(t, key(n.Home), appliancetest.Request("1"), passport, "document.not_specimen.failed")
+	verifyExpectingRules(t, key(n.Home), appliancetest.Request("1"), passport, "document.not_specimen.failed")
 
 	lax := key(n.Tenant(t))
 	lax.Do(t, "POST", "/v1/rules", appliancetest.JSON(map[string]string{
 		"document": "format: 1\nname: bank\nversion: 1\nextends: default\nwithout: [document.not_specimen.failed]\n"})).Want(t, 200)
-	verdict(t, lax, appliancetest.Request("1"), passport, "duty.specimen")
+	verifyExpectingRules(t, lax, appliancetest.Request("1"), passport, "duty.specimen")
 
-	verdict(t, key(n.TestTenant(t, "load")), appliancetest.Request("1"), passport)
+	verifyExpectingRules(t, key(n.TestTenant(t, "load")), appliancetest.Request("1"), passport)
 
 	n.Restart(t, func() { n.Change(func(c *appliance.Config) { c.AcceptSpecimens = true }) })
 	status(true)
 	home := n.Tenant(t)
-	if a := verdict(t, key(home), appliancetest.Request("1"), passport); a.Text(t, "decision.assurance.waived") != "[specimen]" {
+	if a := verifyExpectingRules(t, key(home), appliancetest.Request("1"), passport); a.Text(t, "decision.assurance.waived") != "[specimen]" {
 		t.Errorf("assurance: %s", a.Text(t, "decision.assurance"))
 	}
 	if !slices.ContainsFunc(home.Leaves(t), func(l appliancetest.Leaf) bool { return l.Data["waived"] == "specimen" }) {

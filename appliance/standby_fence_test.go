@@ -23,13 +23,13 @@ func TestFenceInTheKeysFolderAlone(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
-	n, people := withApprovers(t, appliancetest.Config(func(c *appliance.Config) { c.HSM = token.Config }))
-	own, _ := linked(t, n.from)
+	n, people := startWithApprovers(t, appliancetest.Config(func(c *appliance.Config) { c.HSM = token.Config }))
+	own, _ := symlinkBackup(t, n.source)
 	noHSM := func(c *appliance.Config) { c.HSM = appliance.Config{}.HSM }
-	first, second := newSite(t, &saved{Node: n.Node, from: own}, noHSM), newSite(t, n, noHSM)
+	first, second := startStandby(t, &backedUpNode{Node: n.Node, source: own}, noHSM), startStandby(t, n, noHSM)
 	replaceKeyFile(t, n.Node)
-	first.awaitAll(t, n)
-	second.awaitAll(t, n)
+	first.waitUntilCaughtUp(t, n)
+	second.waitUntilCaughtUp(t, n)
 	if err := n.End(); err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestFenceInTheKeysFolderAlone(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	second.approve(t, backup.OldSiteIsolated, people[:]...)
-	second.refuses(t, offline.PromoteOptions{}, "was promoted first")
+	second.requirePromotionRefused(t, offline.PromoteOptions{}, "was promoted first")
 
 	old, err := appliance.New(n.Configuration())
 	if err == nil {
@@ -55,9 +55,9 @@ func TestFenceInTheKeysFolderAlone(t *testing.T) {
 // A node that crashes has acknowledged entries that are in its log, but not in its state's file.
 func TestLostWorkOfACrashedNode(t *testing.T) {
 	t.Parallel()
-	n := backedUp(t)
+	n := startWithBackup(t)
 	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
-	subject, after := subjectOf(t, op, op.Create(t)), n.in.Applied()
+	subject, after := subjectOf(t, op, op.Create(t)), n.internals.Applied()
 	file, earlier := filepath.Join(n.Data, "state.db"), filepath.Join(t.TempDir(), "state.db")
 	n.Restart(t, func() {
 		if err := disk.CopyFile(file, earlier, 0o600); err != nil {

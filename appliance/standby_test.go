@@ -30,36 +30,36 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// site is a standby that runs in this process.
-type site struct {
+// testStandby is a standby that runs in this process.
+type testStandby struct {
 	offline.StandbyControl
 	id, address string
 	config      appliance.Config
 	stop        func() (*offline.PromotionResult, error)
 }
 
-func renewsSoon(c *appliance.Config) {
+func frequentRenewals(c *appliance.Config) {
 	c.Renewals = keyrotation.Schedule{Every: 50 * time.Millisecond, After: 1, Pause: 1, Drain: 1}
 }
 
-// withApprovers returns a node with a backup, and the keys of two people who may promote its standby.
-func withApprovers(t *testing.T, options ...appliancetest.Option) (*saved, [2]*appliancetest.Client) {
+// startWithApprovers returns a node with a backup, and the keys of two people who may promote its standby.
+func startWithApprovers(t *testing.T, options ...appliancetest.Option) (*backedUpNode, [2]*appliancetest.Client) {
 	t.Helper()
-	n := backedUp(t, options...)
+	n := startWithBackup(t, options...)
 	people := [2]*appliancetest.Client{n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin)}
-	n.until(t)
+	n.waitForBackup(t)
 	return n, people
 }
 
-func newSite(t *testing.T, of *saved, changes ...func(*appliance.Config)) *site {
+func startStandby(t *testing.T, of *backedUpNode, changes ...func(*appliance.Config)) *testStandby {
 	t.Helper()
-	s := &site{config: of.Configuration()}
+	s := &testStandby{config: of.Configuration()}
 	s.Data = filepath.Join(t.TempDir(), "standby")
 	s.config.Data, s.config.Log = s.Data, slog.New(slog.DiscardHandler)
 	for _, change := range changes {
 		change(&s.config)
 	}
-	made, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: of.from, Data: s.Data}, "second site", time.Now())
+	made, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: of.source, Data: s.Data}, "second site", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func newSite(t *testing.T, of *saved, changes ...func(*appliance.Config)) *site 
 	return s
 }
 
-func (s *site) start(t *testing.T) {
+func (s *testStandby) start(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	listening, ended := make(chan string, 1), make(chan struct{})
@@ -90,8 +90,8 @@ func (s *site) start(t *testing.T) {
 	}
 }
 
-// await returns the first status that is as wanted.
-func (s *site) await(t *testing.T, wanted func(*offline.StandbyStatus) bool) (status *offline.StandbyStatus) {
+// waitForStatus returns the first status that is as wanted.
+func (s *testStandby) waitForStatus(t *testing.T, wanted func(*offline.StandbyStatus) bool) (status *offline.StandbyStatus) {
 	t.Helper()
 	var err error
 	testwait.Until(t, func() bool {
@@ -101,23 +101,23 @@ func (s *site) await(t *testing.T, wanted func(*offline.StandbyStatus) bool) (st
 	return status
 }
 
-// awaitAll waits until the standby has all that the node has now.
-func (s *site) awaitAll(t *testing.T, n *saved) {
+// waitUntilCaughtUp waits until the standby has all that the node has now.
+func (s *testStandby) waitUntilCaughtUp(t *testing.T, n *backedUpNode) {
 	t.Helper()
-	want := n.in.Applied()
-	s.await(t, func(s *offline.StandbyStatus) bool {
+	want := n.internals.Applied()
+	s.waitForStatus(t, func(s *offline.StandbyStatus) bool {
 		return s.Index >= want && s.Condition == offline.Following && s.PicturesCounted && s.PicturesMissing == 0 && s.Problem == ""
 	})
 }
 
-func (s *site) awaitProblem(t *testing.T, text string) *offline.StandbyStatus {
+func (s *testStandby) waitForProblem(t *testing.T, text string) *offline.StandbyStatus {
 	t.Helper()
-	return s.await(t, func(s *offline.StandbyStatus) bool { return strings.Contains(s.Problem, text) })
+	return s.waitForStatus(t, func(s *offline.StandbyStatus) bool { return strings.Contains(s.Problem, text) })
 }
 
-func (s *site) approve(t *testing.T, oldSite string, people ...*appliancetest.Client) {
+func (s *testStandby) approve(t *testing.T, oldSite string, people ...*appliancetest.Client) {
 	t.Helper()
-	s.await(t, func(*offline.StandbyStatus) bool { return true })
+	s.waitForStatus(t, func(*offline.StandbyStatus) bool { return true })
 	for _, p := range people {
 		if _, err := s.Approve(t.Context(), p.Key, oldSite); err != nil {
 			t.Fatal(err)
@@ -125,7 +125,7 @@ func (s *site) approve(t *testing.T, oldSite string, people ...*appliancetest.Cl
 	}
 }
 
-func (s *site) refuses(t *testing.T, opts offline.PromoteOptions, reason string) {
+func (s *testStandby) requirePromotionRefused(t *testing.T, opts offline.PromoteOptions, reason string) {
 	t.Helper()
 	if _, err := s.Promote(t.Context(), opts); err == nil || !strings.Contains(err.Error(), reason) {
 		t.Fatalf("promotion: %v, want %q", err, reason)
@@ -133,7 +133,7 @@ func (s *site) refuses(t *testing.T, opts offline.PromoteOptions, reason string)
 }
 
 // promote promotes the standby, and starts the node that it has become.
-func (s *site) promote(t *testing.T, opts offline.PromoteOptions, old *saved) (*saved, *offline.PromotionResult) {
+func (s *testStandby) promote(t *testing.T, opts offline.PromoteOptions, old *backedUpNode) (*backedUpNode, *offline.PromotionResult) {
 	t.Helper()
 	r, err := s.Promote(t.Context(), opts)
 	if _, stopped := s.stop(); err != nil || stopped != nil {
@@ -142,10 +142,10 @@ func (s *site) promote(t *testing.T, opts offline.PromoteOptions, old *saved) (*
 	return s.openNode(t, old), r
 }
 
-func (s *site) openNode(t *testing.T, old *saved) *saved {
+func (s *testStandby) openNode(t *testing.T, old *backedUpNode) *backedUpNode {
 	t.Helper()
-	n := &saved{from: old.from}
-	n.Node = appliancetest.Open(t, appliancetest.Opened(func(in *appliance.Node) { n.in = in }), appliancetest.Config(func(c *appliance.Config) {
+	n := &backedUpNode{source: old.source}
+	n.Node = appliancetest.Open(t, appliancetest.Opened(func(in *appliance.Node) { n.internals = in }), appliancetest.Config(func(c *appliance.Config) {
 		log := c.Log
 		*c = s.config
 		c.Log = log
@@ -154,7 +154,7 @@ func (s *site) openNode(t *testing.T, old *saved) *saved {
 	return n
 }
 
-func (s *site) get(t *testing.T, path, key string) (int, string) {
+func (s *testStandby) get(t *testing.T, path, key string) (int, string) {
 	t.Helper()
 	pem, err := os.ReadFile(filepath.Join(s.Data, "tls", "cert.pem"))
 	if err != nil {
@@ -173,15 +173,15 @@ func (s *site) get(t *testing.T, path, key string) (int, string) {
 	return a.StatusCode, string(body)
 }
 
-func awaitFile(t *testing.T, path string) {
+func waitForFile(t *testing.T, path string) {
 	t.Helper()
 	testwait.For(t, path, func() bool { _, err := os.Stat(path); return err == nil })
 }
 
-// awaitFenced waits until the node has stopped for good, and checks that it does not start again.
-func awaitFenced(t *testing.T, n *appliancetest.Node) *offline.LostWork {
+// waitUntilFenced waits until the node has stopped for good, and checks that it does not start again.
+func waitUntilFenced(t *testing.T, n *appliancetest.Node) *offline.LostWork {
 	t.Helper()
-	awaitFile(t, filepath.Join(n.Data, offline.LostWorkFile))
+	waitForFile(t, filepath.Join(n.Data, offline.LostWorkFile))
 	if err := n.End(); exitcode.Of(err) != exitcode.Fenced {
 		t.Fatalf("the old node ended with %v", err)
 	}
@@ -204,7 +204,7 @@ func subjectOf(t *testing.T, op *appliancetest.Client, session string) string {
 	return op.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200).Text(t, "subject")
 }
 
-func standbysOf(t *testing.T, n *saved) []api.Standby {
+func standbysOf(t *testing.T, n *backedUpNode) []api.Standby {
 	t.Helper()
 	var b api.Backup
 	n.Home.Admin.Do(t, "GET", "/v1/backup", nil).Want(t, 200).JSON(t, &b)
@@ -214,8 +214,8 @@ func standbysOf(t *testing.T, n *saved) []api.Standby {
 	return *b.Standbys
 }
 
-// linked gives a site its own paths to the backup, so that a test can cut it off.
-func linked(t *testing.T, from offline.Source) (own offline.Source, dir string) {
+// symlinkBackup gives a site its own paths to the backup, so that a test can cut it off.
+func symlinkBackup(t *testing.T, from offline.Source) (own offline.Source, dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "mounts")
 	own = offline.Source{Target: filepath.Join(dir, "data"), Keys: filepath.Join(dir, "keys"), Secret: from.Secret}
@@ -226,9 +226,9 @@ func linked(t *testing.T, from offline.Source) (own offline.Source, dir string) 
 }
 
 // losePicture damages a picture in the backup, deletes the stopped standby's copy, and returns the backup's file.
-func losePicture(t *testing.T, n *saved, s *site) string {
+func losePicture(t *testing.T, n *backedUpNode, s *testStandby) string {
 	t.Helper()
-	own, archived := files(t, filepath.Join(s.Data, "blobs"))[0], files(t, n.from.Target)
+	own, archived := listFiles(t, filepath.Join(s.Data, "blobs"))[0], listFiles(t, n.source.Target)
 	i := slices.IndexFunc(archived, func(path string) bool { return strings.HasSuffix(filepath.Base(path), filepath.Base(own)) })
 	if i < 0 {
 		t.Fatalf("the backup lacks %s", own)
@@ -243,20 +243,21 @@ func losePicture(t *testing.T, n *saved, s *site) string {
 // reconnected. Then the same procedure leads back.
 func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 	t.Parallel()
-	a := &saved{from: newSource(t)}
-	a.Node = appliancetest.Start(t, appliancetest.Port(), appliancetest.Config(savesSoon), appliancetest.Opened(func(in *appliance.Node) { a.in = in }))
-	own, mounts := linked(t, a.from)
-	enableAt(t, a.Home.Admin, own, false).Want(t, 200)
+	a := &backedUpNode{source: newSource(t)}
+	a.Node = appliancetest.Start(t, appliancetest.Port(), appliancetest.Config(frequentBackups),
+		appliancetest.Opened(func(in *appliance.Node) { a.internals = in }))
+	own, mounts := symlinkBackup(t, a.source)
+	requestBackup(t, a.Home.Admin, own, false).Want(t, 200)
 	first, second := a.Home.NewKey(t, access.PlatformAdmin), a.Home.NewKey(t, access.PlatformAdmin)
 	revoked := a.Home.NewKey(t, access.PlatformAdmin)
 	op, office := a.Home.Key(t, access.Operator), a.Home.Key(t, access.Compliance)
 	before := op.Filled(t)
-	a.until(t)
-	b, rival := newSite(t, a), newSite(t, a)
+	a.waitForBackup(t)
+	b, rival := startStandby(t, a), startStandby(t, a)
 	after := op.Filled(t)
 	erased := subjectOf(t, op, after)
-	b.awaitAll(t, a)
-	if got, want := len(files(t, filepath.Join(b.Data, "blobs"))), len(files(t, filepath.Join(a.Data, "blobs"))); got != want {
+	b.waitUntilCaughtUp(t, a)
+	if got, want := len(listFiles(t, filepath.Join(b.Data, "blobs"))), len(listFiles(t, filepath.Join(a.Data, "blobs"))); got != want {
 		t.Errorf("the standby has %d pictures, want %d", got, want)
 	}
 	for _, r := range []struct {
@@ -271,26 +272,26 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 		t.Error(body)
 	}
 
-	b.refuses(t, offline.PromoteOptions{}, "has 0")
+	b.requirePromotionRefused(t, offline.PromoteOptions{}, "has 0")
 	if _, err := b.Approve(t.Context(), op.Key, backup.OldSiteStopped); !errors.Is(err, offline.ErrNotApproved) {
 		t.Errorf("an operator approved: %v", err)
 	}
 	b.approve(t, backup.OldSiteIsolated, revoked, revoked)
-	b.refuses(t, offline.PromoteOptions{}, "has 1")
+	b.requirePromotionRefused(t, offline.PromoteOptions{}, "has 1")
 	b.approve(t, backup.OldSiteIsolated, a.Home.Admin)
-	b.refuses(t, offline.PromoteOptions{}, "do not count as two people") // the administrator has just issued the other key
+	b.requirePromotionRefused(t, offline.PromoteOptions{}, "do not count as two people") // the administrator has just issued the other key
 	if s, err := b.Status(t.Context()); err != nil || !strings.Contains(s.NotApproved, "do not count as two people") {
 		t.Errorf("the status accepts the pair: %+v, %v", s, err)
 	}
 	a.Home.Admin.Do(t, "DELETE", "/v1/clients/"+revoked.ID, nil).Want(t, 200)
-	b.awaitAll(t, a)
-	b.refuses(t, offline.PromoteOptions{}, "has 1")
+	b.waitUntilCaughtUp(t, a)
+	b.requirePromotionRefused(t, offline.PromoteOptions{}, "has 1")
 
 	rename(t, mounts, mounts+".cut")
-	a.says(t, "mounted")
+	a.waitForBackupProblem(t, "mounted")
 	lost := op.Create(t)
 	office.Do(t, "DELETE", "/v1/subjects/"+erased+"?reason=legal", nil).Want(t, 200)
-	if s := b.awaitProblem(t, "has not changed"); s.Condition != offline.Silent {
+	if s := b.waitForProblem(t, "has not changed"); s.Condition != offline.Silent {
 		t.Errorf("%+v", s)
 	}
 	b.approve(t, backup.OldSiteStopped, first, second)
@@ -299,7 +300,7 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 	if _, stopped := b.stop(); err != nil || stopped != nil || !r.Fenced || r.Epoch != 2 || r.Loss != nil {
 		t.Fatalf("%+v, %v, %v", r, err, stopped)
 	}
-	rival.refuses(t, offline.PromoteOptions{}, "was promoted first")
+	rival.requirePromotionRefused(t, offline.PromoteOptions{}, "was promoted first")
 	nb := b.openNode(t, a)
 	nb.At(op).Do(t, "GET", "/v1/sessions/"+lost, nil).Refused(t, "not-found")
 	nb.At(op).Do(t, "POST", "/v1/sessions/"+before+"/submit?wait=30s", nil).Want(t, 200)
@@ -311,7 +312,7 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 	}
 
 	rename(t, mounts+".cut", mounts)
-	work := awaitFenced(t, a.Node)
+	work := waitUntilFenced(t, a.Node)
 	lists := func(action audit.Action, object string) bool {
 		return slices.ContainsFunc(work.Items, func(i offline.WorkItem) bool {
 			return i.Action == action && i.Object == object && i.Tenant == a.Home.ID
@@ -335,19 +336,19 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 
 	// The other standby follows the new site, and its approvals were about the old one.
 	latest := nb.At(op).Create(t)
-	rival.awaitAll(t, nb)
-	rival.refuses(t, offline.PromoteOptions{}, "has 0")
+	rival.waitUntilCaughtUp(t, nb)
+	rival.requirePromotionRefused(t, offline.PromoteOptions{}, "has 0")
 	testwait.For(t, "the new site to know only the other standby", func() bool {
 		all := standbysOf(t, nb)
 		return len(all) == 1 && all[0].Id == rival.id && all[0].LagSeconds != nil
 	})
 
-	back := newSite(t, nb, func(c *appliance.Config) { c.BackupEvery = 5 * time.Second }) // it watches for long enough on a busy machine
+	back := startStandby(t, nb, func(c *appliance.Config) { c.BackupEvery = 5 * time.Second }) // it watches for long enough on a busy machine
 	back.approve(t, backup.OldSiteStopped, first, second)
-	back.refuses(t, offline.PromoteOptions{}, "the old site has not stopped")
+	back.requirePromotionRefused(t, offline.PromoteOptions{}, "the old site has not stopped")
 	back.approve(t, backup.OldSiteIsolated, first, second)
 	na, r := back.promote(t, offline.PromoteOptions{}, nb)
-	awaitFenced(t, nb.Node)
+	waitUntilFenced(t, nb.Node)
 	if _, err := b.Status(t.Context()); err == nil || !strings.Contains(err.Error(), "stopped for good") {
 		t.Errorf("the status of a promoted node that was fenced: %v", err)
 	}
@@ -367,11 +368,11 @@ func TestStandbyErases(t *testing.T) {
 	t.Parallel()
 	for name, options := range map[string][]appliancetest.Option{"single node": nil, "cluster": {appliancetest.Port()}} {
 		t.Run(name, func(t *testing.T) {
-			n, _ := withApprovers(t, append(options, appliancetest.Config(renewsSoon))...)
+			n, _ := startWithApprovers(t, append(options, appliancetest.Config(frequentRenewals))...)
 			op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
 			gone := subjectOf(t, op, op.Filled(t))
-			s := newSite(t, n)
-			s.awaitAll(t, n)
+			s := startStandby(t, n)
+			s.waitUntilCaughtUp(t, n)
 			testwait.For(t, "the cluster to know the standby", func() bool { return len(standbysOf(t, n)) == 1 })
 			s.stop()
 			read := func(path string) string { b, _ := os.ReadFile(path); return string(b) }
@@ -402,7 +403,8 @@ func TestStandbyErases(t *testing.T) {
 			s.start(t)
 			awaitNote(func() bool { return strings.Contains(note, "\nnode "+s.id+" 2") })
 			testwait.For(t, "the standby to have the cluster's key-ring, and no picture", func() bool {
-				return read(filepath.Join(s.Data, "keyring")) == read(filepath.Join(n.Data, "keyring")) && len(files(t, filepath.Join(s.Data, "blobs"))) == 0
+				return read(filepath.Join(s.Data, "keyring")) == read(filepath.Join(n.Data, "keyring")) &&
+					len(listFiles(t, filepath.Join(s.Data, "blobs"))) == 0
 			})
 			if read(s.Data+".seal") == oldKey {
 				t.Error("the standby's key file still opens old copies of its keys")
@@ -416,7 +418,7 @@ func TestStandbyErases(t *testing.T) {
 			})
 			s.stop()
 			s.start(t)
-			s.awaitAll(t, n)
+			s.waitUntilCaughtUp(t, n)
 		})
 	}
 }
@@ -424,14 +426,14 @@ func TestStandbyErases(t *testing.T) {
 func TestStandbySurvivesItsBackup(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n, people := withApprovers(t)
+	n, people := startWithApprovers(t)
 	op := n.Home.Key(t, access.Operator)
-	own, mounts := linked(t, n.from)
-	s := newSite(t, &saved{Node: n.Node, from: own})
-	s.awaitAll(t, n)
+	own, mounts := symlinkBackup(t, n.source)
+	s := startStandby(t, &backedUpNode{Node: n.Node, source: own})
+	s.waitUntilCaughtUp(t, n)
 
 	// A forged fence stops nobody.
-	forged := filepath.Join(n.from.Target, "fence", fmt.Sprintf("%020d", 2))
+	forged := filepath.Join(n.source.Target, "fence", fmt.Sprintf("%020d", 2))
 	if err := errors.Join(os.Mkdir(filepath.Dir(forged), 0o700), os.WriteFile(forged, []byte("gatehouse fence 1\n{\"epoch\":2}\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
@@ -439,10 +441,10 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 
 	// The standby asks for a new copy of the state if it meets a damaged piece.
 	rename(t, mounts, mounts+".cut")
-	good := s.awaitProblem(t, "the backup cannot be read").Index
+	good := s.waitForProblem(t, "the backup cannot be read").Index
 	op.Create(t)
-	n.until(t)
-	for _, path := range files(t, filepath.Join(n.from.Target, "log")) {
+	n.waitForBackup(t)
+	for _, path := range listFiles(t, filepath.Join(n.source.Target, "log")) {
 		var first, last uint64
 		if _, err := fmt.Sscanf(strings.Replace(filepath.Base(path), "-", " ", 1), "%d %d", &first, &last); err == nil && last > good {
 			if err := os.Truncate(path, 60); err != nil {
@@ -452,28 +454,28 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 	}
 	kept := op.Filled(t)
 	rename(t, mounts+".cut", mounts)
-	s.awaitAll(t, n)
+	s.waitUntilCaughtUp(t, n)
 
 	// The cluster writes a damaged picture again.
 	s.stop()
 	losePicture(t, n, s)
 	s.start(t)
-	s.awaitAll(t, n)
+	s.waitUntilCaughtUp(t, n)
 
 	// A new recovery secret needs init again.
 	own.Secret = newSecret(t)
 	n.Home.Admin.Do(t, "PUT", "/v1/backup/secret", appliancetest.JSON(map[string]string{"secret": own.Secret})).Want(t, 200)
-	if status := s.awaitProblem(t, "recovery secret was changed"); status.Blocker == "" {
+	if status := s.waitForProblem(t, "recovery secret was changed"); status.Blocker == "" {
 		t.Errorf("the status offers a promotion: %+v", status)
 	}
 	s.approve(t, backup.OldSiteIsolated, people[:]...)
-	s.refuses(t, offline.PromoteOptions{}, "recovery secret was changed")
+	s.requirePromotionRefused(t, offline.PromoteOptions{}, "recovery secret was changed")
 	s.stop()
 	if r, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: own, Data: s.Data}, "", time.Now()); err != nil || !r.Updated {
 		t.Fatal(r, err)
 	}
 	s.start(t)
-	s.awaitAll(t, n)
+	s.waitUntilCaughtUp(t, n)
 
 	// It starts, and can be promoted, with the backup lost too. The empty mount points are no place for a fence.
 	s.stop()
@@ -483,9 +485,9 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 	}
 	s.start(t)
 	s.approve(t, backup.OldSiteStopped, people[:]...)
-	s.refuses(t, offline.PromoteOptions{}, "--without-backup")
+	s.requirePromotionRefused(t, offline.PromoteOptions{}, "--without-backup")
 	promoted, r := s.promote(t, offline.PromoteOptions{WithoutBackup: true}, n)
-	if written := files(t, mounts); r.Fenced || r.ReadOnly == "" || r.Pictures != 0 || !r.LastHeartbeat.IsZero() || len(written) > 0 {
+	if written := listFiles(t, mounts); r.Fenced || r.ReadOnly == "" || r.Pictures != 0 || !r.LastHeartbeat.IsZero() || len(written) > 0 {
 		t.Errorf("%+v, files %v", r, written)
 	}
 	promoted.At(op).Do(t, "POST", "/v1/sessions/"+kept+"/submit?wait=30s", nil).Want(t, 200) // it has the pictures itself
@@ -503,10 +505,10 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 // finds the fence before it serves.
 func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
 	t.Parallel()
-	n, people := withApprovers(t, appliancetest.Port())
+	n, people := startWithApprovers(t, appliancetest.Port())
 	session := n.Home.Key(t, access.Operator).Filled(t)
-	s := newSite(t, n)
-	s.awaitAll(t, n)
+	s := startStandby(t, n)
+	s.waitUntilCaughtUp(t, n)
 	if err := n.End(); err != nil {
 		t.Fatal(err)
 	}
@@ -514,24 +516,24 @@ func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
 	// A damaged picture holds up the promotion until it is repaired.
 	s.stop()
 	intact := filepath.Join(t.TempDir(), "intact")
-	if err := os.CopyFS(intact, os.DirFS(n.from.Target)); err != nil {
+	if err := os.CopyFS(intact, os.DirFS(n.source.Target)); err != nil {
 		t.Fatal(err)
 	}
 	damaged := losePicture(t, n, s)
 	s.start(t)
-	if status := s.await(t, func(s *offline.StandbyStatus) bool { return s.PicturesLost == 1 }); status.Problem == "" {
+	if status := s.waitForStatus(t, func(s *offline.StandbyStatus) bool { return s.PicturesLost == 1 }); status.Problem == "" {
 		t.Errorf("%+v", status)
 	}
 	s.approve(t, backup.OldSiteStopped, people[:]...)
-	s.refuses(t, offline.PromoteOptions{}, "1 picture is damaged or missing")
-	rename(t, filepath.Join(intact, strings.TrimPrefix(damaged, n.from.Target)), damaged)
+	s.requirePromotionRefused(t, offline.PromoteOptions{}, "1 picture is damaged or missing")
+	rename(t, filepath.Join(intact, strings.TrimPrefix(damaged, n.source.Target)), damaged)
 
 	occupied := filepath.Join(s.Data, "node.json")
 	if err := os.MkdirAll(filepath.Join(occupied, "in the way"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	s.approve(t, backup.OldSiteStopped, people[:]...)
-	s.refuses(t, offline.PromoteOptions{}, "continues when the standby is started again")
+	s.requirePromotionRefused(t, offline.PromoteOptions{}, "continues when the standby is started again")
 	s.stop()
 	if err := os.RemoveAll(occupied); err != nil {
 		t.Fatal(err)
@@ -541,8 +543,8 @@ func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
 	}
 	promoted := s.openNode(t, n)
 	promoted.At(n.Home.Key(t, access.Operator)).Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200)
-	promoted.until(t)
-	mustVerify(t, n.from, 2)
+	promoted.waitForBackup(t)
+	mustVerify(t, n.source, 2)
 
 	old, err := appliance.New(n.Configuration())
 	if err == nil {
@@ -556,19 +558,19 @@ func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
 func TestFenceStopsEveryNode(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	c := appliancetest.StartCluster(t, appliancetest.Config(savesSoon))
-	n := &saved{Node: c.Nodes[0], in: c.Nodes[0].Appliance()}
+	c := appliancetest.StartCluster(t, appliancetest.Config(frequentBackups))
+	n := &backedUpNode{Node: c.Nodes[0], internals: c.Nodes[0].Appliance()}
 	people := []*appliancetest.Client{n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin)}
-	n.from = enabled(t, n.Node, t.TempDir(), t.TempDir())
-	n.until(t)
-	s := newSite(t, n, func(c *appliance.Config) { c.Peer, c.PeerListen = "127.0.0.1:1", "127.0.0.1:0" })
+	n.source = enableBackup(t, n.Node, t.TempDir(), t.TempDir())
+	n.waitForBackup(t)
+	s := startStandby(t, n, func(c *appliance.Config) { c.Peer, c.PeerListen = "127.0.0.1:1", "127.0.0.1:0" })
 	s.approve(t, backup.OldSiteIsolated, people...)
 	promoted, r := s.promote(t, offline.PromoteOptions{}, n)
 	if len(r.Former) != 2 {
 		t.Errorf("%+v", r)
 	}
 	for _, old := range c.Nodes {
-		awaitFenced(t, old)
+		waitUntilFenced(t, old)
 	}
 	promoted.Serving(t)
 	promoted.Home.NewKey(t, access.Operator)

@@ -34,59 +34,59 @@ import (
 
 // movingTenant is a tenant that has used every feature, and what its API has shown before its export.
 type movingTenant struct {
-	id      string
-	staff   *appliancetest.Client // has all roles of a tenant
-	have    map[string]string     // ids, by the names that they have in paths
-	shown   map[string]string     // responses by path
-	bundle  []byte
-	relayed []byte // a bundle of the first cluster's log that the second has made
-	cluster string
+	id        string
+	staff     *appliancetest.Client // has all roles of a tenant
+	ids       map[string]string     // ids, by the names that they have in paths
+	responses map[string]string     // responses by path
+	bundle    []byte
+	relayed   []byte // a bundle of the first cluster's log that the second has made
+	cluster   string
 }
 
 // fillTenant creates a tenant that first makes a number of audited reads, and then uses every feature.
 func fillTenant(t *testing.T, n *appliancetest.Node, reads int) *movingTenant {
 	home, p := n.Tenant(t), appliancetest.Evidence(t)
-	m := &movingTenant{id: home.ID, staff: home.NewKey(t, access.Roles()[1:]...), have: map[string]string{"slot": "selfie", "list": "watch"}}
+	m := &movingTenant{id: home.ID, staff: home.NewKey(t, access.Roles()[1:]...), ids: map[string]string{"slot": "selfie", "list": "watch"}}
 	c := m.staff
 	for range reads {
 		c.Do(t, "GET", "/v1/audit/events?limit=1", nil).Want(t, 200)
 	}
-	m.have["webhook"] = c.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
+	m.ids["webhook"] = c.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
 	version := c.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Want(t, 201).Text(t, "waiting.id")
 	c.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
 	c.AwaitRescreening(t, "watch")
 	first := c.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 4711", p.Document, p.Selfie)).Want(t, 200)
 	second := c.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "another name", p.Document, p.Selfie)).Want(t, 200)
-	m.have["session"], m.have["subject"] = first.Text(t, "id"), first.Text(t, "subject")
-	m.have["case"], m.have["held"] = second.Text(t, "case"), second.Text(t, "subject")
-	m.have["entry"] = c.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Stranger},
+	m.ids["session"], m.ids["subject"] = first.Text(t, "id"), first.Text(t, "subject")
+	m.ids["case"], m.ids["held"] = second.Text(t, "case"), second.Text(t, "subject")
+	m.ids["entry"] = c.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Stranger},
 		appliancetest.Part{Name: "reason", Bytes: []byte("forgery")})).Want(t, 201).Text(t, "id")
 	for _, r := range appliancetest.Routes() {
 		if slices.Contains([]string{"inviteUser", "setProvider", "changeRules", "changeTrust", "setTariff", "setHold", "noteCase", "setRetention",
 			"addConnectorSecret"}, r.Operation) {
-			path, body, headers := appliancetest.Example(t, r, m.have)
+			path, body, headers := appliancetest.Example(t, r, m.ids)
 			if a := c.Do(t, r.Method, path, body, headers...); a.Status >= 300 {
 				t.Fatalf("%s: %s", r.Operation, a.Body)
 			}
 		}
 	}
-	m.have["filled"] = c.FilledOf(t, "customer 3")
-	m.have["erased"] = c.Do(t, "GET", "/v1/sessions/"+c.Create(t), nil).Want(t, 200).Text(t, "subject")
-	c.Do(t, "DELETE", "/v1/subjects/"+m.have["erased"]+"?reason=subject_request", nil).Want(t, 200)
-	m.shown = m.read(t, c)
+	m.ids["filled"] = c.FilledOf(t, "customer 3")
+	m.ids["erased"] = c.Do(t, "GET", "/v1/sessions/"+c.Create(t), nil).Want(t, 200).Text(t, "subject")
+	c.Do(t, "DELETE", "/v1/subjects/"+m.ids["erased"]+"?reason=subject_request", nil).Want(t, 200)
+	m.responses = m.readAll(t, c)
 	m.bundle = c.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(`{}`)).Want(t, 200).Body
 	m.cluster, _, _ = strings.Cut(string(c.Do(t, "GET", "/v1/audit/key", nil).Want(t, 200).Body), "/")
 	return m
 }
 
-// read returns everything that the API shows of the tenant and that does not depend on the node or the time.
-func (m *movingTenant) read(t *testing.T, c *appliancetest.Client) map[string]string {
+// readAll returns everything that the API shows of the tenant and that does not depend on the node or the time.
+func (m *movingTenant) readAll(t *testing.T, c *appliancetest.Client) map[string]string {
 	all, logHead := map[string]string{}, regexp.MustCompile(`"audit":\{"origin":"[^"]*","size":\d+\}`)
 	for _, path := range strings.Fields(`clients users provider connectors rules settings tariff retention trust holds holds/{held} sessions
 		sessions/{session} sessions/{session}/result sessions/{session}/evidence/{slot} sessions/{filled} subjects/{subject} subjects/{erased}
 		subjects/{subject}/screening blocklist blocklist/{entry} cases cases/{case} lists lists/{list}/entries/w-1`) {
 		at := "/v1/" + path
-		for name, id := range m.have {
+		for name, id := range m.ids {
 			at = strings.Replace(at, "{"+name+"}", id, 1)
 		}
 		all[path] = logHead.ReplaceAllString(string(c.Do(t, "GET", at, nil, "Purpose: review").Want(t, 200).Body), "")
@@ -94,8 +94,8 @@ func (m *movingTenant) read(t *testing.T, c *appliancetest.Client) map[string]st
 	return all
 }
 
-// exportOf has two administrators export a tenant, and returns the decrypted file.
-func exportOf(t *testing.T, n *appliancetest.Node, tenant string) *appliancetest.Body {
+// exportTenant has two administrators export a tenant, and returns the decrypted file.
+func exportTenant(t *testing.T, n *appliancetest.Node, tenant string) *appliancetest.Body {
 	identity, recipient, err := tenantfile.GenerateIdentity(false)
 	if err != nil {
 		t.Fatal(err)
@@ -117,12 +117,12 @@ func exportOf(t *testing.T, n *appliancetest.Node, tenant string) *appliancetest
 	return &appliancetest.Body{Kind: "application/octet-stream", Bytes: b}
 }
 
-// losesAnswers makes a node lose the answer to the first command of each type that carries an import on, as it does when
+// loseImportResponses makes a node lose the answer to the first command of each type that carries an import on, as it does when
 // the leader changes.
-func losesAnswers(lost *atomic.Int32) appliancetest.Option {
+func loseImportResponses(lost *atomic.Int32) appliancetest.Option {
 	return appliancetest.Opened(func(n *appliance.Node) {
-		n.Agree(func(raft proposal.Cluster) proposal.Cluster {
-			return proposing(func(ctx context.Context, c *command.Command) (*command.Answer, error) {
+		n.WrapCluster(func(raft proposal.Cluster) proposal.Cluster {
+			return proposeFunc(func(ctx context.Context, c *command.Command) (*command.Answer, error) {
 				a, err := raft.Propose(ctx, c)
 				if c.Type == command.Type_IMPORT_ROWS && lost.CompareAndSwap(0, 1) || c.Type == command.Type_FINISH_IMPORT && lost.CompareAndSwap(1, 2) {
 					return nil, fmt.Errorf("%w: leadership was lost", cluster.ErrUnavailable)
@@ -139,48 +139,48 @@ func TestTenantMoves(t *testing.T) {
 	t.Parallel()
 	source := appliancetest.Start(t)
 	m := fillTenant(t, source, 300) // the target will have fewer entries
-	file, at := exportOf(t, source, m.id), "/v1/tenant-imports/"+m.id
+	file, at := exportTenant(t, source, m.id), "/v1/tenant-imports/"+m.id
 	source.Home.Admin.Do(t, "PUT", at, file).Refused(t, "exists")
 
 	var lost atomic.Int32
-	target := appliancetest.FoundCluster(t, losesAnswers(&lost), appliancetest.Config(savesSoon), appliancetest.Config(func(c *appliance.Config) {
+	target := appliancetest.FoundCluster(t, loseImportResponses(&lost), appliancetest.Config(frequentBackups), appliancetest.Config(func(c *appliance.Config) {
 		c.Renewals = keyrotation.Schedule{Every: 50 * time.Millisecond, After: 1, Pause: 1, Drain: 1}
 	}))
 	first, follower := target.Nodes[0], target.Join(t, "b")
-	backup := &saved{Node: first, in: first.Appliance(), from: enabled(t, first, t.TempDir(), t.TempDir())}
+	backup := &backedUpNode{Node: first, internals: first.Appliance(), source: enableBackup(t, first, t.TempDir(), t.TempDir())}
 	admin, staff := follower.Home.Admin, first.At(m.staff)
 
 	damaged := &appliancetest.Body{Kind: file.Kind, Bytes: bytes.Replace(file.Bytes, []byte(`"session.create"`), []byte(`"session.submit"`), 1)}
 	admin.Do(t, "PUT", at, damaged).Refused(t, "not-an-export")
 	admin.Do(t, "PUT", "/v1/tenant-imports/ten_short", appliancetest.EmptyExport(t, "ten_short")).Refused(t, "not-an-export")
-	wantImports(t, admin, 0)
+	assertImportCount(t, admin, 0)
 	admin.CutImport(t, m.id, file)
-	wantImports(t, admin, 1)
+	assertImportCount(t, admin, 1)
 	staff.Do(t, "GET", "/v1/sessions", nil).Want(t, 401)
-	rotateAll(t, first)
+	rotateAllKeys(t, first)
 	var tenants api.Tenants
 	admin.Do(t, "GET", "/v1/tenants", nil).Want(t, 200).JSON(t, &tenants)
 	admin.Do(t, "PUT", at+"?name="+strings.ReplaceAll(tenants.Tenants[0].Organisation, " ", "+"), file).Refused(t, "exists")
 	if a := admin.Do(t, "PUT", at+"?name=Moved", file).Want(t, 201); a.Text(t, "cluster") != m.cluster || a.Number(t, "sessions") != 4 || lost.Load() != 2 {
 		t.Errorf("%d answers were lost: %s", lost.Load(), a.Body)
 	}
-	wantImports(t, admin, 0)
+	assertImportCount(t, admin, 0)
 	admin.Do(t, "PUT", at+"?name=Again", file).Refused(t, "exists")
-	if left := files(t, filepath.Join(follower.Data, "import")); len(left) > 0 {
+	if left := listFiles(t, filepath.Join(follower.Data, "import")); len(left) > 0 {
 		t.Errorf("left: %v", left)
 	}
 	staff.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request(""))).Refused(t, "tenant-suspended")
 	admin.Do(t, "DELETE", "/v1/tenants/"+m.id+"/suspension", nil).Want(t, 200)
 
-	m.wantSame(t, staff)
-	m.wantAuditTrail(t, staff)
-	rotateAll(t, first)
-	m.wantSame(t, staff)
-	m.goOn(t, staff)
+	m.assertUnchanged(t, staff)
+	m.assertAuditTrail(t, staff)
+	rotateAllKeys(t, first)
+	m.assertUnchanged(t, staff)
+	m.continueWork(t, staff)
 
-	backup.until(t)
+	backup.waitForBackup(t)
 	data := filepath.Join(t.TempDir(), "restored")
-	restore := offline.RestoreOptions{Source: backup.from, Data: data, Copy: true}
+	restore := offline.RestoreOptions{Source: backup.source, Data: data, Copy: true}
 	if _, err := offline.Restore(t.Context(), restore, time.Now()); err != nil {
 		t.Fatal(err)
 	}
@@ -190,11 +190,11 @@ func TestTenantMoves(t *testing.T) {
 
 	m.relayed = staff.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(map[string]any{"cluster": m.cluster})).Want(t, 200).Body
 	third := appliancetest.Start(t)
-	third.Home.Admin.Do(t, "PUT", at, exportOf(t, first, m.id)).Want(t, 201)
-	m.wantAuditTrail(t, third.At(m.staff))
+	third.Home.Admin.Do(t, "PUT", at, exportTenant(t, first, m.id)).Want(t, 201)
+	m.assertAuditTrail(t, third.At(m.staff))
 }
 
-func wantImports(t *testing.T, admin *appliancetest.Client, want int) {
+func assertImportCount(t *testing.T, admin *appliancetest.Client, want int) {
 	t.Helper()
 	var all api.TenantImports
 	if admin.Do(t, "GET", "/v1/tenant-imports", nil).Want(t, 200).JSON(t, &all); len(all.Imports) != want {
@@ -202,8 +202,8 @@ func wantImports(t *testing.T, admin *appliancetest.Client, want int) {
 	}
 }
 
-// rotateAll replaces every key of a cluster.
-func rotateAll(t *testing.T, n *appliancetest.Node) {
+// rotateAllKeys replaces every key of a cluster.
+func rotateAllKeys(t *testing.T, n *appliancetest.Node) {
 	n.Home.Admin.Do(t, "POST", "/v1/keys/rotate", nil).Want(t, 200)
 	var last *appliancetest.Response
 	testwait.Until(t, func() bool {
@@ -212,20 +212,20 @@ func rotateAll(t *testing.T, n *appliancetest.Node) {
 	}, func() string { return string(last.Body) })
 }
 
-func (m *movingTenant) wantSame(t *testing.T, c *appliancetest.Client) {
+func (m *movingTenant) assertUnchanged(t *testing.T, c *appliancetest.Client) {
 	t.Helper()
-	for path, body := range m.read(t, c) {
-		if body != m.shown[path] {
-			t.Errorf("%s was\n%.3000s\nand is\n%.3000s", path, m.shown[path], body)
+	for path, body := range m.readAll(t, c) {
+		if body != m.responses[path] {
+			t.Errorf("%s was\n%.3000s\nand is\n%.3000s", path, m.responses[path], body)
 		}
 	}
 }
 
-// wantAuditTrail checks that the first cluster's log can be searched and exported, and that a bundle made there verifies
+// assertAuditTrail checks that the first cluster's log can be searched and exported, and that a bundle made there verifies
 // with this cluster's policy.
-func (m *movingTenant) wantAuditTrail(t *testing.T, c *appliancetest.Client) {
+func (m *movingTenant) assertAuditTrail(t *testing.T, c *appliancetest.Client) {
 	t.Helper()
-	query := map[string]string{"cluster": m.cluster, "session": m.have["session"], "action": "decision.make"}
+	query := map[string]string{"cluster": m.cluster, "session": m.ids["session"], "action": "decision.make"}
 	if a := c.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(query)).Want(t, 200); a.Number(t, "total") != 1 {
 		t.Errorf("%s", a.Body)
 	}
@@ -253,27 +253,27 @@ func (m *movingTenant) wantAuditTrail(t *testing.T, c *appliancetest.Client) {
 	}
 }
 
-// goOn does the tenant's work in its new cluster.
-func (m *movingTenant) goOn(t *testing.T, c *appliancetest.Client) {
-	c.Do(t, "POST", "/v1/sessions/"+m.have["filled"]+"/submit?wait=30s", nil).Want(t, 200)
-	if state, rules := outcome(t, c, m.have["filled"]); state != "review" || !slices.Contains(rules, "face.unique.failed") {
+// continueWork does the tenant's work in its new cluster.
+func (m *movingTenant) continueWork(t *testing.T, c *appliancetest.Client) {
+	c.Do(t, "POST", "/v1/sessions/"+m.ids["filled"]+"/submit?wait=30s", nil).Want(t, 200)
+	if state, rules := waitForOutcome(t, c, m.ids["filled"]); state != "review" || !slices.Contains(rules, "face.unique.failed") {
 		t.Errorf("a known face under a new name: %s, %v", state, rules)
 	}
 	again := c.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 4711"))).Want(t, 201)
-	if again.Text(t, "subject") != m.have["subject"] {
+	if again.Text(t, "subject") != m.ids["subject"] {
 		t.Errorf("the customer is somebody new: %s", again.Body)
 	}
-	report := c.Do(t, "GET", "/v1/sessions/"+m.have["session"]+"/report?format=json", nil, "Purpose: review").Want(t, 200)
+	report := c.Do(t, "GET", "/v1/sessions/"+m.ids["session"]+"/report?format=json", nil, "Purpose: review").Want(t, 200)
 	if !bytes.Contains(report.Body, []byte(m.cluster+"/"+m.id)) {
 		t.Errorf("the report lacks the events before the import: %.2000s", report.Body)
 	}
-	c.Do(t, "POST", "/v1/cases/"+m.have["case"]+"/claim", nil).Want(t, 200)
-	c.Do(t, "POST", "/v1/cases/"+m.have["case"]+"/decision", appliancetest.JSON(`{"outcome":"approved","reason":"same_person"}`)).Want(t, 200)
-	c.Do(t, "DELETE", "/v1/subjects/"+m.have["held"]+"?reason=subject_request", nil).Refused(t, "on-hold")
-	c.Do(t, "DELETE", "/v1/holds/"+m.have["held"], nil).Want(t, 200)
-	c.Do(t, "DELETE", "/v1/subjects/"+m.have["subject"]+"?reason=subject_request", nil).Want(t, 200)
-	c.Do(t, "GET", "/v1/sessions/"+m.have["session"]+"/evidence/selfie", nil, "Purpose: review").Refused(t, "subject-erased")
-	for _, subject := range []string{m.have["subject"], m.have["erased"]} {
+	c.Do(t, "POST", "/v1/cases/"+m.ids["case"]+"/claim", nil).Want(t, 200)
+	c.Do(t, "POST", "/v1/cases/"+m.ids["case"]+"/decision", appliancetest.JSON(`{"outcome":"approved","reason":"same_person"}`)).Want(t, 200)
+	c.Do(t, "DELETE", "/v1/subjects/"+m.ids["held"]+"?reason=subject_request", nil).Refused(t, "on-hold")
+	c.Do(t, "DELETE", "/v1/holds/"+m.ids["held"], nil).Want(t, 200)
+	c.Do(t, "DELETE", "/v1/subjects/"+m.ids["subject"]+"?reason=subject_request", nil).Want(t, 200)
+	c.Do(t, "GET", "/v1/sessions/"+m.ids["session"]+"/evidence/selfie", nil, "Purpose: review").Refused(t, "subject-erased")
+	for _, subject := range []string{m.ids["subject"], m.ids["erased"]} {
 		var last *appliancetest.Response
 		testwait.Until(t, func() bool {
 			c.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(`{"to":1}`)).Want(t, 200) // proposes a TICK
@@ -285,16 +285,16 @@ func (m *movingTenant) goOn(t *testing.T, c *appliancetest.Client) {
 
 func TestTenantThatARestoreHasEmptiedStaysSuspended(t *testing.T) {
 	t.Parallel()
-	n, tenant := backedUp(t, appliancetest.Port()), appliancetest.UnfinishedImport
+	n, tenant := startWithBackup(t, appliancetest.Port()), appliancetest.UnfinishedImport
 	n.Home.Admin.Do(t, "POST", "/v1/backup/run", nil).Want(t, 200)
-	n.until(t)
+	n.waitForBackup(t)
 	before := time.Now()
 	n.Home.Admin.Do(t, "PUT", "/v1/tenant-imports/"+tenant, appliancetest.EmptyExport(t, tenant)).Want(t, 201)
-	n.until(t)
+	n.waitForBackup(t)
 	n.Restart(t, func() {
 		err := errors.Join(os.RemoveAll(n.Data), os.Remove(n.Data+".seal"))
 		if err == nil {
-			_, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: n.Data, Until: before, ClusterIsGone: true}, time.Now())
+			_, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: n.Data, Until: before, ClusterIsGone: true}, time.Now())
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -307,16 +307,16 @@ func TestTenantThatARestoreHasEmptiedStaysSuspended(t *testing.T) {
 
 func TestBlocklistPictureGoesWhereItsEntryGoes(t *testing.T) {
 	t.Parallel()
-	source, picture := backedUp(t), appliancetest.Evidence(t).Stranger
+	source, picture := startWithBackup(t), appliancetest.Evidence(t).Stranger
 	home := source.Tenant(t)
 	office := home.NewKey(t, access.Compliance)
 	entry := office.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: picture},
 		appliancetest.Part{Name: "reason", Bytes: []byte("forgery")})).Want(t, 201).Text(t, "id")
-	source.until(t)
-	export, target := exportOf(t, source.Node, home.ID), appliancetest.Start(t)
+	source.waitForBackup(t)
+	export, target := exportTenant(t, source.Node, home.ID), appliancetest.Start(t)
 	target.Home.Admin.Do(t, "PUT", "/v1/tenant-imports/"+home.ID, export).Want(t, 201)
-	for _, dir := range []string{filepath.Join(source.Data, "blobs"), filepath.Join(source.from.Target, "pictures"), filepath.Join(target.Data, "blobs")} {
-		all := files(t, dir)
+	for _, dir := range []string{filepath.Join(source.Data, "blobs"), filepath.Join(source.source.Target, "pictures"), filepath.Join(target.Data, "blobs")} {
+		all := listFiles(t, dir)
 		if len(all) != 1 {
 			t.Fatalf("%s has %v", dir, all)
 		}
@@ -325,7 +325,7 @@ func TestBlocklistPictureGoesWhereItsEntryGoes(t *testing.T) {
 		}
 	}
 	office.Do(t, "DELETE", "/v1/blocklist/"+entry+"?reason=error", nil).Want(t, 200)
-	if left := files(t, filepath.Join(source.Data, "blobs")); len(left) > 0 {
+	if left := listFiles(t, filepath.Join(source.Data, "blobs")); len(left) > 0 {
 		t.Errorf("left: %v", left)
 	}
 }

@@ -25,17 +25,18 @@ type leafChecker struct {
 	sent   int
 }
 
-// do checks that a request is refused, with nothing but the refusal in the response, in each of the failing modes. It then
+// requireAudited checks that a request is refused, with nothing but the refusal in the response, in each of the failing modes. It then
 // checks that the request succeeds, and that the system log has the event which its route declares.
-func (l *leafChecker) do(t *testing.T, c *appliancetest.Client, operation, path string, body *appliancetest.Body, failing ...int32) *appliancetest.Response {
+func (l *leafChecker) requireAudited(t *testing.T, c *appliancetest.Client, operation, path string, body *appliancetest.Body,
+	failing ...int32) *appliancetest.Response {
 	t.Helper()
 	routes := access.Routes()
 	route := routes[slices.IndexFunc(routes, func(r access.Route) bool { return r.Operation == operation })]
 	for _, mode := range failing {
-		l.quorum.setAt(mode, route.Audit)
+		l.quorum.setModeAt(mode, route.Audit)
 		c.Do(t, route.Method, path, body).Want(t, 503).Refused(t, "unavailable")
 	}
-	l.quorum.set(had)
+	l.quorum.setMode(withQuorum)
 	l.sent++
 	name := fmt.Sprint("good-", l.sent)
 	a := c.Do(t, route.Method, path, body, "X-Request-Id: "+name).Want(t, 200)
@@ -53,7 +54,7 @@ func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
 	t.Parallel()
 	l := &leafChecker{}
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) {
-		n.Agree(func(c proposal.Cluster) proposal.Cluster {
+		n.WrapCluster(func(c proposal.Cluster) proposal.Cluster {
 			l.quorum.Cluster = c
 			return &l.quorum
 		})
@@ -63,13 +64,13 @@ func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
 	at := "/v1/tenants/" + m.id
 	requestAndApprove := func(request map[string]any) string {
 		var tenant api.Tenant
-		l.do(t, anna, "requestTenantAction", at+"/requests", appliancetest.JSON(request), late).JSON(t, &tenant)
+		l.requireAudited(t, anna, "requestTenantAction", at+"/requests", appliancetest.JSON(request), failAtEvent).JSON(t, &tenant)
 		id := (*tenant.Requests)[0].Id
-		l.do(t, ben, "approveTenantAction", at+"/approval", appliancetest.JSON(map[string]any{"request": id, "approve": true}), late)
+		l.requireAudited(t, ben, "approveTenantAction", at+"/approval", appliancetest.JSON(map[string]any{"request": id, "approve": true}), failAtEvent)
 		return id
 	}
-	l.do(t, anna, "suspendTenant", at+"/suspension", nil, late)
-	l.do(t, anna, "resumeTenant", at+"/suspension", nil, late)
+	l.requireAudited(t, anna, "suspendTenant", at+"/suspension", nil, failAtEvent)
+	l.requireAudited(t, anna, "resumeTenant", at+"/suspension", nil, failAtEvent)
 
 	identity, recipient, err := tenantfile.GenerateIdentity(false)
 	if err != nil {
@@ -77,21 +78,22 @@ func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
 	}
 	exportAs := map[string]any{"action": "export", "recipients": []string{recipient}}
 	export := requestAndApprove(exportAs)
-	file := l.do(t, anna, "downloadTenantExport", at+"/exports/"+export, nil, late, lost).Body
+	file := l.requireAudited(t, anna, "downloadTenantExport", at+"/exports/"+export, nil, failAtEvent, loseResponse).Body
 	receipt := appliancetest.JSON(map[string]string{"sha256": fmt.Sprintf("%x", sha256.Sum256(file))})
-	l.do(t, anna, "confirmTenantExport", at+"/exports/"+export+"/receipt", receipt, late)
+	l.requireAudited(t, anna, "confirmTenantExport", at+"/exports/"+export+"/receipt", receipt, failAtEvent)
 	anna.Do(t, "GET", at+"/exports/"+export, nil).Refused(t, "not-found")
-	checkUnpacksWhole(t, file, identity, m.have["subject"])
+	checkUnpacksWhole(t, file, identity, m.ids["subject"])
 
 	// A suspended tenant can still end the access of its identity provider and the deliveries to its webhooks.
 	anna.Do(t, "PUT", at+"/suspension", nil).Want(t, 200)
-	for _, path := range []string{"/v1/provider", "/v1/webhooks/" + m.have["webhook"]} {
+	for _, path := range []string{"/v1/provider", "/v1/webhooks/" + m.ids["webhook"]} {
 		if a := m.staff.Do(t, "DELETE", path, nil); a.Status >= 300 {
 			t.Errorf("%s: %s", path, a.Body)
 		}
 	}
-	m.staff.Do(t, "DELETE", "/v1/subjects/"+m.have["subject"]+"?reason=subject_request", nil).Want(t, 200)
-	if list := l.do(t, anna, "listTenantErasures", at+"/erasures", nil, late, lost); !bytes.Contains(list.Body, []byte(m.have["subject"])) {
+	m.staff.Do(t, "DELETE", "/v1/subjects/"+m.ids["subject"]+"?reason=subject_request", nil).Want(t, 200)
+	if list := l.requireAudited(t, anna, "listTenantErasures", at+"/erasures", nil, failAtEvent, loseResponse); !bytes.Contains(list.Body,
+		[]byte(m.ids["subject"])) {
 		t.Errorf("the erasures are %s", list.Body)
 	}
 
@@ -99,7 +101,7 @@ func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
 	export = requestAndApprove(exportAs)
 	file = anna.Do(t, "GET", at+"/exports/"+export, nil).Want(t, 200).Body
 	receipt = appliancetest.JSON(map[string]string{"sha256": fmt.Sprintf("%x", sha256.Sum256(file))})
-	l.do(t, anna, "confirmTenantExport", at+"/exports/"+export+"/receipt", receipt)
+	l.requireAudited(t, anna, "confirmTenantExport", at+"/exports/"+export+"/receipt", receipt)
 	anna.Do(t, "PUT", at+"/suspension", nil).Want(t, 200)
 	requestAndApprove(map[string]any{"action": "delete"})
 	if note := anna.Do(t, "GET", at+"/certificate", nil).Want(t, 200).Text(t, "note"); !strings.Contains(note, "\nexport "+export+" ") {

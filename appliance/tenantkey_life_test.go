@@ -19,7 +19,7 @@ import (
 func protectTenant(t *testing.T, admin *appliancetest.Client, tenant string) {
 	t.Helper()
 	admin.Do(t, "PUT", "/v1/tenants/"+tenant+"/key", appliancetest.JSON(`{"hsm_key":"bank","create":true}`)).Want(t, 200)
-	awaitTenantKey(t, admin, "unlocked")
+	waitForTenantKey(t, admin, "unlocked")
 }
 
 // approveTenantRequest has one person request an action, and the other approve it.
@@ -42,32 +42,32 @@ func TestProtectedTenantMoves(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
-	n, people := withApprovers(t, withTenantKeys(token))
+	n, people := startWithApprovers(t, withTenantKeys(token))
 	m, admin := fillTenant(t, n.Node, 0), n.Home.Admin
 	protectTenant(t, admin, m.id)
 
 	end := token.Inject(hsmtest.Forbidden)
-	awaitTenantKey(t, admin, "locked")
-	m.staff.Do(t, "PUT", "/v1/holds/"+m.have["held"], appliancetest.JSON(`{"reason":"placed during the lock"}`)).Want(t, 200)
+	waitForTenantKey(t, admin, "locked")
+	m.staff.Do(t, "PUT", "/v1/holds/"+m.ids["held"], appliancetest.JSON(`{"reason":"placed during the lock"}`)).Want(t, 200)
 	tier := t.TempDir()
 	admin.Do(t, "PUT", "/v1/tier", appliancetest.JSON(map[string]any{"target": tier, "after_days": 0})).Want(t, 200)
 	testwait.For(t, "pictures move to the tier", func() bool { return len(picturesIn(t, tier)) == 2 }) // the case is still open
 	end()
-	awaitTenantKey(t, admin, "unlocked")
-	m.shown = m.read(t, m.staff)
-	file := exportOf(t, n.Node, m.id)
+	waitForTenantKey(t, admin, "unlocked")
+	m.responses = m.readAll(t, m.staff)
+	file := exportTenant(t, n.Node, m.id)
 
 	var all api.TenantExports
 	admin.Do(t, "GET", "/v1/tenants/"+m.id+"/exports", nil).Want(t, 200).JSON(t, &all)
 	export := all.Exports[0].Id // without a receipt it is still approved
 	token.Inject(hsmtest.Forbidden)
-	awaitTenantKey(t, admin, "locked")
+	waitForTenantKey(t, admin, "locked")
 	people[0].Do(t, "GET", "/v1/tenants/"+m.id+"/exports/"+export, nil).Refused(t, "tenant-locked")
 
-	target := appliancetest.Start(t, appliancetest.Config(renewsSoon))
+	target := appliancetest.Start(t, appliancetest.Config(frequentRenewals))
 	target.Home.Admin.Do(t, "PUT", "/v1/tenant-imports/"+m.id+"?name=Moved", file).Want(t, 201)
 	target.Home.Admin.Do(t, "DELETE", "/v1/tenants/"+m.id+"/suspension", nil).Want(t, 200)
-	m.wantSame(t, target.At(m.staff))
+	m.assertUnchanged(t, target.At(m.staff))
 
 	// There it can get a key again.
 	other := hsmtest.New(t)
@@ -75,7 +75,7 @@ func TestProtectedTenantMoves(t *testing.T) {
 		target.Change(func(c *appliance.Config) { c.HSM, c.TenantKeyEvery = other.Config, 240*time.Millisecond })
 	})
 	protectTenant(t, target.Home.Admin, m.id)
-	m.wantSame(t, target.At(m.staff))
+	m.assertUnchanged(t, target.At(m.staff))
 }
 
 // A standby takes over while a tenant is locked. The tenant comes back with its key, and can be deleted without it.
@@ -83,17 +83,17 @@ func TestProtectedTenantFailsOverAndIsDeleted(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
-	old, people := withApprovers(t, withTenantKeys(token))
+	old, people := startWithApprovers(t, withTenantKeys(token))
 	bank := old.Tenant(t)
 	office := bank.Key(t, access.Compliance)
 	selfie := "/v1/sessions/" + bank.Key(t, access.Operator).Filled(t) + "/evidence/selfie"
-	old.until(t)
-	s := newSite(t, old)
+	old.waitForBackup(t)
+	s := startStandby(t, old)
 	protectTenant(t, old.Home.Admin, bank.ID)
 	end := token.Inject(hsmtest.Forbidden)
-	awaitTenantKey(t, old.Home.Admin, "locked")
-	all := old.in.Applied()
-	s.await(t, func(s *offline.StandbyStatus) bool {
+	waitForTenantKey(t, old.Home.Admin, "locked")
+	all := old.internals.Applied()
+	s.waitForStatus(t, func(s *offline.StandbyStatus) bool {
 		return s.Index >= all && s.PicturesCounted && s.PicturesMissing == 0 && strings.Contains(s.Problem, "would be locked")
 	})
 	if err := old.End(); err != nil {
@@ -109,11 +109,11 @@ func TestProtectedTenantFailsOverAndIsDeleted(t *testing.T) {
 	admin, at := people[0], "/v1/tenants/"+bank.ID
 	office.Do(t, "GET", selfie, nil, "Purpose: review").Refused(t, "tenant-locked")
 	end()
-	awaitTenantKey(t, admin, "unlocked")
+	waitForTenantKey(t, admin, "unlocked")
 	office.Do(t, "GET", selfie, nil, "Purpose: review").Want(t, 200)
 
 	token.Inject(hsmtest.Forbidden)
-	awaitTenantKey(t, admin, "locked")
+	waitForTenantKey(t, admin, "locked")
 	admin.Do(t, "PUT", at+"/suspension", nil).Want(t, 200)
 	approveTenantRequest(t, people, bank.ID, map[string]any{"action": "delete"})
 	var last *appliancetest.Response
@@ -124,7 +124,7 @@ func TestProtectedTenantFailsOverAndIsDeleted(t *testing.T) {
 		last.JSON(t, &c)
 		return last.Text(t, "keys_destroyed_at") != "" && len(c.Nodes) == 1 && !c.Nodes[0].At.IsZero()
 	}, func() string { return string(last.Body) })
-	awaitTenantAlarm(t, admin, `gatehouse_alarm{alarm="tenant_locked"} 0`)
+	waitForMetric(t, admin, `gatehouse_alarm{alarm="tenant_locked"} 0`)
 	var left api.TenantKeys
 	if admin.Do(t, "GET", "/v1/tenant-keys", nil).Want(t, 200).JSON(t, &left); len(left.Tenants) > 0 || token.Keys() != 1 {
 		t.Errorf("%+v, and %d keys in the token", left, token.Keys())

@@ -21,13 +21,13 @@ func TestRestoreRefusesATenantKeyForTheSeal(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
-	n := backedUp(t, withTenantKeys(token))
+	n := startWithBackup(t, withTenantKeys(token))
 	bank := n.Tenant(t)
 	n.Home.Admin.Do(t, "PUT", "/v1/tenants/"+bank.ID+"/key", appliancetest.JSON(`{"hsm_key":"bank","create":true}`)).Want(t, 200)
-	awaitTenantKey(t, n.Home.Admin, "unlocked")
-	n.now(t)
+	waitForTenantKey(t, n.Home.Admin, "unlocked")
+	n.backUpNow(t)
 	data := filepath.Join(t.TempDir(), "data")
-	_, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: data, Copy: true,
+	_, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: data, Copy: true,
 		HSM: offline.HSMOptions{Config: token.Config, Key: "bank"}}, time.Now())
 	if err == nil || !strings.Contains(err.Error(), "protects the tenant "+bank.ID) {
 		t.Errorf("the restore: %v", err)
@@ -59,5 +59,5 @@ func TestJoinedNodeReportsItsHSMProblems(t *testing.T) {
 	}
 	n.Restart(t, func() { n.Change(func(c *appliance.Config) { c.HSM = token.Config }) })
 	waitForHSMProblem(t, n, "uses the key of tenant "+bank.ID)
-	awaitTenantAlarm(t, n.Home.Admin, `gatehouse_alarm{alarm="hsm_failing"} 1`)
+	waitForMetric(t, n.Home.Admin, `gatehouse_alarm{alarm="hsm_failing"} 1`)
 }

@@ -28,8 +28,8 @@ func withTenantKeys(token *hsmtest.Token) appliancetest.Option {
 	})
 }
 
-// awaitTenantKey waits until the only protected tenant has these states on the nodes, and is completely protected.
-func awaitTenantKey(t *testing.T, admin *appliancetest.Client, states string) {
+// waitForTenantKey waits until the only protected tenant has these states on the nodes, and is completely protected.
+func waitForTenantKey(t *testing.T, admin *appliancetest.Client, states string) {
 	t.Helper()
 	var last *appliancetest.Response
 	testwait.Until(t, func() bool {
@@ -44,7 +44,7 @@ func awaitTenantKey(t *testing.T, admin *appliancetest.Client, states string) {
 	}, func() string { return states + ": " + string(last.Body) })
 }
 
-func awaitTenantAlarm(t *testing.T, admin *appliancetest.Client, line string) {
+func waitForMetric(t *testing.T, admin *appliancetest.Client, line string) {
 	t.Helper()
 	testwait.Until(t, func() bool { return strings.Contains(string(admin.Do(t, "GET", "/metrics", nil).Body), line) }, func() string { return line })
 }
@@ -56,7 +56,7 @@ func TestTenantKey(t *testing.T) {
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { heard.Add(1) }))
 	defer receiver.Close()
 	token := hsmtest.New(t)
-	n := backedUp(t, withTenantKeys(token), appliancetest.Config(toThisMachine))
+	n := startWithBackup(t, withTenantKeys(token), appliancetest.Config(allowLocalWebhooks))
 	admin, bank, p := n.Home.Admin, n.Tenant(t), appliancetest.Evidence(t)
 	op, office, path := bank.Key(t, access.Operator), bank.Key(t, access.Compliance), "/v1/tenants/"+bank.ID+"/key"
 	verify := func(c *appliancetest.Client, reference string) *appliancetest.Response {
@@ -75,12 +75,12 @@ func TestTenantKey(t *testing.T) {
 	admin.Do(t, "PUT", "/v1/tenants/"+n.Home.ID+"/key", appliancetest.JSON(`{"hsm_key":"bank"}`)).Refused(t, "exists")
 	admin.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(`{"kind":"hsm","hsm_key":"bank"}`)).Refused(t, "bad-value")
 	office.Do(t, "GET", selfie, nil, "Purpose: review").Want(t, 200)
-	awaitTenantKey(t, admin, "unlocked")
+	waitForTenantKey(t, admin, "unlocked")
 
 	// A missing HSM is no withdrawal.
 	end := token.Inject(hsmtest.Removed)
-	awaitTenantKey(t, admin, "unchecked")
-	awaitTenantAlarm(t, admin, `gatehouse_alarm{alarm="tenant_key_unchecked"} 1`)
+	waitForTenantKey(t, admin, "unchecked")
+	waitForMetric(t, admin, `gatehouse_alarm{alarm="tenant_key_unchecked"} 1`)
 	office.Do(t, "GET", selfie, nil, "Purpose: review").Want(t, 200)
 	end()
 
@@ -88,9 +88,9 @@ func TestTenantKey(t *testing.T) {
 	n.Appliance().Jobs().Pause()
 	op.Do(t, "POST", "/v1/sessions/"+waiting+"/submit", nil).Want(t, 202)
 	end = token.Inject(hsmtest.Forbidden)
-	awaitTenantKey(t, admin, "locked")
+	waitForTenantKey(t, admin, "locked")
 	n.Appliance().Jobs().Resume()
-	awaitTenantAlarm(t, admin, `gatehouse_alarm{alarm="tenant_locked"} 1`)
+	waitForMetric(t, admin, `gatehouse_alarm{alarm="tenant_locked"} 1`)
 	if faces, _ := n.Appliance().KYCConfig().Galleries.Size(); faces != 0 {
 		t.Errorf("%d templates are still in memory", faces)
 	}
@@ -109,16 +109,16 @@ func TestTenantKey(t *testing.T) {
 		return strings.Count(string(keys.Body), `"old":`) == strings.Count(string(keys.Body), `"old":0`) &&
 			strings.Contains(string(keys.Body), "tenant "+bank.ID+" is locked")
 	}, func() string { return string(keys.Body) })
-	n.now(t)
+	n.backUpNow(t)
 	n.Restart(t, func() {
 		if r, err := offline.Check(t.Context(), n.Data, func(string, int, int) {}); err != nil || len(r.Findings) > 0 {
 			t.Errorf("the check: %+v, %v", r, err)
 		}
-		if d, err := offline.Drill(t.Context(), n.from, t.TempDir(), time.Now()); err != nil || d.Pictures == 0 ||
+		if d, err := offline.Drill(t.Context(), n.source, t.TempDir(), time.Now()); err != nil || d.Pictures == 0 ||
 			len(d.TenantKeys) != 1 || d.TenantKeys[0] != (offline.TenantKey{Tenant: bank.ID, Label: "bank"}) {
 			t.Errorf("the drill: %+v, %v", d, err)
 		}
-		r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true},
+		r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true},
 			time.Now())
 		if err != nil {
 			t.Fatal(err)
@@ -133,7 +133,7 @@ func TestTenantKey(t *testing.T) {
 	}
 
 	end()
-	awaitTenantKey(t, admin, "unlocked")
+	waitForTenantKey(t, admin, "unlocked")
 	if a := op.Do(t, "GET", "/v1/sessions/"+waiting+"?wait=30s", nil).Want(t, 200); op.Decided(t, a).Text(t, "state") != "review" {
 		t.Errorf("the job that waited must find the first face again: %s", a.Body)
 	}
@@ -194,10 +194,10 @@ func TestTenantKeyNeedsEveryNode(t *testing.T) {
 	restart(token.Config)
 	set().Want(t, 200)
 	op.Create(t) // the probe has unlocked it
-	awaitTenantKey(t, a.Home.Admin, "unlocked unlocked")
+	waitForTenantKey(t, a.Home.Admin, "unlocked unlocked")
 
 	restart(hsm.Config{})
-	awaitTenantKey(t, a.Home.Admin, "unlocked locked")
+	waitForTenantKey(t, a.Home.Admin, "unlocked locked")
 	op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("x"))).Refused(t, "tenant-locked")
 	a.At(op).Create(t)
 	b.At(a.Home.Key(t, access.Operator)).Create(t)

@@ -21,13 +21,13 @@ import (
 // simulation is a test tenant and its client.
 type simulation struct {
 	*appliancetest.Node
-	home *appliancetest.Tenant
-	app  *appliancetest.Client
+	tenant *appliancetest.Tenant
+	app    *appliancetest.Client
 }
 
 func newSimulation(t *testing.T) *simulation {
 	t.Helper()
-	n := appliancetest.Start(t, appliancetest.Config(toThisMachine))
+	n := appliancetest.Start(t, appliancetest.Config(allowLocalWebhooks))
 	home := n.TestTenant(t, "specimens")
 	return &simulation{n, home, home.Key(t, access.TenantAdmin, access.Operator, access.Reviewer, access.Compliance)}
 }
@@ -42,8 +42,8 @@ func fillWithSpecimens(t *testing.T, op *appliancetest.Client) string {
 	return id
 }
 
-// begin creates and submits a session with specimens.
-func (r *simulation) begin(t *testing.T, document, selfie string) (id string) {
+// submit creates and submits a session with specimens.
+func (r *simulation) submit(t *testing.T, document, selfie string) (id string) {
 	t.Helper()
 	id = r.app.Create(t)
 	r.app.Put(t, id, "document_front", appliancetest.Outcome(t, document)).Want(t, 200)
@@ -56,8 +56,8 @@ func (r *simulation) begin(t *testing.T, document, selfie string) (id string) {
 	return id
 }
 
-// comes waits until a session reaches a state.
-func (r *simulation) comes(t *testing.T, id, state string) *appliancetest.Response {
+// waitForState waits until a session reaches a state.
+func (r *simulation) waitForState(t *testing.T, id, state string) *appliancetest.Response {
 	t.Helper()
 	var a *appliancetest.Response
 	testwait.Until(t, func() bool {
@@ -71,21 +71,21 @@ func (r *simulation) comes(t *testing.T, id, state string) *appliancetest.Respon
 func TestATestTenant(t *testing.T) {
 	t.Parallel()
 	r := newSimulation(t)
-	t.Run("retakes", r.retakes)
-	t.Run("other slots", r.slots)
-	t.Run("the last try", r.lastTry)
-	t.Run("a rejection", r.rejection)
-	t.Run("a slow one", r.slow)
-	t.Run("a person's decision", r.person)
-	t.Run("matches", r.matches)
-	t.Run("other pictures", r.others)
-	t.Run("single capabilities", r.singles)
-	t.Run("a real tenant", r.real)
-	t.Run("a client of version 1", r.released)
-	t.Run("what is left", r.traces)
+	t.Run("retakes", r.testRetakes)
+	t.Run("other slots", r.testRetakeSlots)
+	t.Run("the last try", r.testLastTry)
+	t.Run("a rejection", r.testRejection)
+	t.Run("a slow one", r.testSlowOutcome)
+	t.Run("a person's decision", r.testReviewerDecision)
+	t.Run("matches", r.testMatches)
+	t.Run("other pictures", r.testOtherPictures)
+	t.Run("single capabilities", r.testSingleCapabilities)
+	t.Run("a real tenant", r.testRealTenant)
+	t.Run("a client of version 1", r.testAPIVersion1)
+	t.Run("what is left", r.testAuditLogAndMetrics)
 }
 
-func (r *simulation) retakes(t *testing.T) {
+func (r *simulation) testRetakes(t *testing.T) {
 	id := r.app.Create(t)
 	r.app.Put(t, id, "document_front", appliancetest.Outcome(t, "document.hidden")).Want(t, 200)
 	a := r.app.Put(t, id, "selfie", appliancetest.Outcome(t, "selfie.no_face"), "Accept-Language: de").Want(t, 200)
@@ -110,8 +110,8 @@ func (r *simulation) retakes(t *testing.T) {
 	}
 }
 
-// slots checks that a retake is requested for the side or frame that has the defect.
-func (r *simulation) slots(t *testing.T) {
+// testRetakeSlots checks that a retake is requested for the side or frame that has the defect.
+func (r *simulation) testRetakeSlots(t *testing.T) {
 	for slot, fault := range map[string]string{"document_back": "document.check_digits", "liveness_frame_2": "picture_damaged"} {
 		id := r.app.Create(t)
 		for _, other := range []string{"document_front", "selfie", "liveness_frame_1"} {
@@ -130,8 +130,8 @@ func (r *simulation) slots(t *testing.T) {
 	}
 }
 
-// lastTry checks that a session with no attempts left goes to review, as usual.
-func (r *simulation) lastTry(t *testing.T) {
+// testLastTry checks that a session with no attempts left goes to review, as usual.
+func (r *simulation) testLastTry(t *testing.T) {
 	id := r.app.Create(t)
 	r.app.Put(t, id, "document_front", appliancetest.Outcome(t, "approved")).Want(t, 200)
 	for _, fault := range []string{"selfie.blurred", "selfie.light", "selfie.too_small"} {
@@ -141,11 +141,11 @@ func (r *simulation) lastTry(t *testing.T) {
 		!strings.Contains(string(a.Body), "too small") {
 		t.Errorf("%s", a.Body)
 	}
-	r.told(t, id, "We need a little longer to look at your pictures.")
+	r.assertCustomerText(t, id, "We need a little longer to look at your pictures.")
 }
 
-// told checks the complete customer-facing text of a session's current decision.
-func (r *simulation) told(t *testing.T, id string, want ...string) {
+// assertCustomerText checks the complete customer-facing text of a session's current decision.
+func (r *simulation) assertCustomerText(t *testing.T, id string, want ...string) {
 	t.Helper()
 	var s struct {
 		Decision struct{ Reasons []struct{ Customer string } }
@@ -162,26 +162,26 @@ func (r *simulation) told(t *testing.T, id string, want ...string) {
 	}
 }
 
-// rejection checks that a rejected customer is not asked to wait or to retake a picture.
-func (r *simulation) rejection(t *testing.T) {
-	id := r.begin(t, "approved", "rejected")
-	r.comes(t, id, "rejected")
-	r.told(t, id, "We cannot go on with your request. Please ask at the branch.")
+// testRejection checks that a rejected customer is not asked to wait or to retake a picture.
+func (r *simulation) testRejection(t *testing.T) {
+	id := r.submit(t, "approved", "rejected")
+	r.waitForState(t, id, "rejected")
+	r.assertCustomerText(t, id, "We cannot go on with your request. Please ask at the branch.")
 }
 
-func (r *simulation) slow(t *testing.T) {
+func (r *simulation) testSlowOutcome(t *testing.T) {
 	r.Clock.Stop(t) // the delay is 35 seconds
-	id := r.begin(t, "slow", "approved")
+	id := r.submit(t, "slow", "approved")
 	r.Clock.Advance(34 * time.Second)
 	if a := r.app.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); a.Text(t, "state") != "submitted" && a.Text(t, "state") != "processing" {
 		t.Errorf("%s", a.Body)
 	}
 	r.Clock.Advance(time.Minute)
-	r.comes(t, id, "approved")
+	r.waitForState(t, id, "approved")
 }
 
-// person checks that the client is notified of a reviewer's later decision.
-func (r *simulation) person(t *testing.T) {
+// testReviewerDecision checks that the client is notified of a reviewer's later decision.
+func (r *simulation) testReviewerDecision(t *testing.T) {
 	var mu sync.Mutex
 	var heard []string
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, in *http.Request) {
@@ -202,14 +202,14 @@ func (r *simulation) person(t *testing.T) {
 	t.Cleanup(receiver.Close)
 	hook := r.app.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(map[string]string{"url": receiver.URL})).Want(t, 201).Text(t, "id")
 	for state, told := range map[string][]string{"approved": nil, "rejected": {"We cannot go on with your request. Please ask at the branch."}} {
-		id := r.begin(t, "approved", "review."+state)
-		r.comes(t, id, "review")
+		id := r.submit(t, "approved", "review."+state)
+		r.waitForState(t, id, "review")
 		if a := r.app.Do(t, "GET", "/v1/cases", nil).Want(t, 200); !strings.Contains(string(a.Body), `"test":true`) {
 			t.Errorf("%s", a.Body)
 		}
 		r.Clock.Advance(time.Minute)
-		r.comes(t, id, state)
-		r.told(t, id, told...)
+		r.waitForState(t, id, state)
+		r.assertCustomerText(t, id, told...)
 		testwait.Until(t, func() bool {
 			mu.Lock()
 			defer mu.Unlock()
@@ -219,12 +219,12 @@ func (r *simulation) person(t *testing.T) {
 	r.app.Do(t, "DELETE", "/v1/webhooks/"+hook, nil).Want(t, 200)
 }
 
-// matches checks that an alert, a duplicate and a blocklist match need no preparation, and can be decided.
-func (r *simulation) matches(t *testing.T) {
-	reviewers := []*appliancetest.Client{r.app, r.home.Key(t, access.Reviewer, access.Compliance)}
+// testMatches checks that an alert, a duplicate and a blocklist match need no preparation, and can be decided.
+func (r *simulation) testMatches(t *testing.T) {
+	reviewers := []*appliancetest.Client{r.app, r.tenant.Key(t, access.Reviewer, access.Compliance)}
 	for _, reason := range []string{"screening.hit", "duplicate.face", "blocklist.face"} {
-		id := r.begin(t, "approved", reason)
-		path := "/v1/cases/" + r.comes(t, id, "review").Text(t, "case")
+		id := r.submit(t, "approved", reason)
+		path := "/v1/cases/" + r.waitForState(t, id, "review").Text(t, "case")
 		if a := r.app.Do(t, "GET", path, nil, "Purpose: review").Want(t, 200); !strings.Contains(string(a.Body), `"`+reason+`"`) {
 			t.Errorf("%s: %s", reason, a.Body)
 		}
@@ -239,12 +239,12 @@ func (r *simulation) matches(t *testing.T) {
 			}
 			reviewer.Do(t, "POST", path+"/decision", appliancetest.JSON(map[string]string{"outcome": "approved", "reason": "confirmed"})).Want(t, 200)
 		}
-		r.comes(t, id, "approved")
+		r.waitForState(t, id, "approved")
 	}
 }
 
-// others checks that a picture that encodes no outcome is refused with advice, and not stored.
-func (r *simulation) others(t *testing.T) {
+// testOtherPictures checks that a picture that encodes no outcome is refused with advice, and not stored.
+func (r *simulation) testOtherPictures(t *testing.T) {
 	id, p := r.app.Create(t), appliancetest.Evidence(t)
 	a := r.app.Put(t, id, "selfie", p.Selfie).Want(t, 422).Refused(t, "not-a-specimen")
 	if a.Text(t, "field") != "selfie" || !strings.Contains(a.Text(t, "next"), "gatehouse specimen test") {
@@ -264,7 +264,7 @@ func (r *simulation) others(t *testing.T) {
 	}
 }
 
-func (r *simulation) singles(t *testing.T) {
+func (r *simulation) testSingleCapabilities(t *testing.T) {
 	part := func(name, outcome string) appliancetest.Part {
 		return appliancetest.Part{Name: name, Kind: "image/jpeg", Bytes: appliancetest.Outcome(t, outcome)}
 	}
@@ -291,8 +291,8 @@ func (r *simulation) singles(t *testing.T) {
 		"Purpose: review").Refused(t, "not-a-specimen")
 }
 
-// real customers and specimens never meet.
-func (r *simulation) real(t *testing.T) {
+// testRealTenant checks that real customers and specimens never meet.
+func (r *simulation) testRealTenant(t *testing.T) {
 	branch := r.Home.Key(t, access.Operator)
 	mine, theirs := r.app.Create(t), branch.Create(t)
 	r.app.Do(t, "GET", "/v1/sessions/"+theirs, nil).Want(t, 404)
@@ -305,7 +305,7 @@ func (r *simulation) real(t *testing.T) {
 	}
 }
 
-func (r *simulation) released(t *testing.T) {
+func (r *simulation) testAPIVersion1(t *testing.T) {
 	old := *r.app
 	old.Released = true
 	approved := appliancetest.Outcome(t, "approved")
@@ -315,9 +315,9 @@ func (r *simulation) released(t *testing.T) {
 	}
 }
 
-// traces checks that every audit event is marked as a test, and that the node's statistics exclude them.
-func (r *simulation) traces(t *testing.T) {
-	leaves := r.home.Leaves(t)
+// testAuditLogAndMetrics checks that every audit event is marked as a test, and that the node's statistics exclude them.
+func (r *simulation) testAuditLogAndMetrics(t *testing.T) {
+	leaves := r.tenant.Leaves(t)
 	for _, l := range leaves {
 		if l.Data["test"] != true {
 			t.Errorf("%+v", l)
@@ -329,7 +329,7 @@ func (r *simulation) traces(t *testing.T) {
 			t.Errorf("no %s in %v", action, counts)
 		}
 	}
-	if a := r.Home.Admin.Do(t, "GET", "/metrics", nil).Want(t, 200); strings.Contains(string(a.Body), r.home.ID) ||
+	if a := r.Home.Admin.Do(t, "GET", "/metrics", nil).Want(t, 200); strings.Contains(string(a.Body), r.tenant.ID) ||
 		!strings.Contains(string(a.Body), "gatehouse_jobs_done 0\n") {
 		t.Errorf("the metrics know of a test: %s", a.Body)
 	}
@@ -377,8 +377,8 @@ func TestDiscardedSelfie(t *testing.T) {
 	t.Parallel()
 	r := newSimulation(t)
 	r.app.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\ndiscard: {selfie: true}\n"})).Want(t, 200)
-	id := r.begin(t, "approved", "approved")
-	r.comes(t, id, "approved")
+	id := r.submit(t, "approved", "approved")
+	r.waitForState(t, id, "approved")
 	if err := r.Appliance().AdvanceClock(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -25,13 +25,13 @@ func tierStatus(t *testing.T, admin *appliancetest.Client) (s api.Tier) {
 
 // picturesIn returns the files below dir that are named like a blob.
 func picturesIn(t *testing.T, dir string) []string {
-	return slices.DeleteFunc(files(t, dir), func(f string) bool { return len(filepath.Base(f)) != 64 })
+	return slices.DeleteFunc(listFiles(t, dir), func(f string) bool { return len(filepath.Base(f)) != 64 })
 }
 
 func TestTierInACluster(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	c := appliancetest.StartCluster(t, appliancetest.Config(savesSoon))
+	c := appliancetest.StartCluster(t, appliancetest.Config(frequentBackups))
 	home, dir := c.Nodes[0].Home, t.TempDir()
 	bank := c.Nodes[0].TestTenant(t, "specimens")
 	picture := appliancetest.Outcome(t, "approved")
@@ -45,7 +45,7 @@ func TestTierInACluster(t *testing.T) {
 		}
 	}
 	onNodes(1)
-	enabled(t, c.Nodes[0], t.TempDir(), t.TempDir())
+	enableBackup(t, c.Nodes[0], t.TempDir(), t.TempDir())
 	home.Admin.Do(t, "PUT", "/v1/tier", appliancetest.JSON(map[string]any{"target": dir, "after_days": 0})).Want(t, 200)
 	onNodes(0)
 	for _, n := range c.Nodes {
@@ -61,7 +61,7 @@ func TestTierInACluster(t *testing.T) {
 	}
 
 	// A new backup gets the picture from the tier, and the node's own check does not miss it.
-	moved := enabled(t, c.Nodes[0], t.TempDir(), t.TempDir())
+	moved := enableBackup(t, c.Nodes[0], t.TempDir(), t.TempDir())
 	testwait.For(t, "the new backup has the picture", func() bool { return len(picturesIn(t, moved.Target)) == 1 })
 	follower := c.Nodes[2]
 	follower.Restart(t, func() {

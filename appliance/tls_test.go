@@ -40,8 +40,8 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// certificate creates a self-signed certificate.
-func certificate(t *testing.T, name string, until time.Time) (tls.Certificate, string) {
+// newCertificate creates a self-signed certificate.
+func newCertificate(t *testing.T, name string, until time.Time) (tls.Certificate, string) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -121,9 +121,9 @@ func TestClientCertificate(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
-	mine, text := certificate(t, "branch", time.Now().Add(time.Hour))
-	other, _ := certificate(t, "branch", time.Now().Add(time.Hour))
-	old, oldText := certificate(t, "old", time.Now().Add(-time.Hour))
+	mine, text := newCertificate(t, "branch", time.Now().Add(time.Hour))
+	other, _ := newCertificate(t, "branch", time.Now().Add(time.Hour))
+	old, oldText := newCertificate(t, "old", time.Now().Add(-time.Hour))
 	var id string
 	for _, pem := range []string{text, oldText} {
 		a := home.Admin.Do(t, "POST", "/v1/clients",
@@ -192,12 +192,12 @@ func TestCertificateIsReadAgain(t *testing.T) {
 		defer c.Close()
 		return c.ConnectionState().PeerCertificates[0].Subject.CommonName
 	}
-	write(certificate(t, "first", time.Now().Add(time.Hour)))
+	write(newCertificate(t, "first", time.Now().Add(time.Hour)))
 	var lost atomic.Bool
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Certificate, c.Key = certFile, keyFile }),
 		appliancetest.Opened(func(n *appliance.Node) {
-			n.Agree(func(c proposal.Cluster) proposal.Cluster {
-				return proposing(func(ctx context.Context, cmd *command.Command) (*command.Answer, error) {
+			n.WrapCluster(func(c proposal.Cluster) proposal.Cluster {
+				return proposeFunc(func(ctx context.Context, cmd *command.Command) (*command.Answer, error) {
 					a, err := c.Propose(ctx, cmd)
 					if len(cmd.Events) > 0 && cmd.Events[0].Action == string(audit.NodeAlarm) && lost.CompareAndSwap(false, true) {
 						return nil, fmt.Errorf("%w: the answer is lost", cluster.ErrUnavailable)
@@ -209,13 +209,13 @@ func TestCertificateIsReadAgain(t *testing.T) {
 	if got := served(n); got != "first" {
 		t.Errorf("served %q", got)
 	}
-	told(t, n, `"alarm":"certificate_expiring","measured"`)
+	waitForLog(t, n, `"alarm":"certificate_expiring","measured"`)
 	var status api.Status
 	n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).JSON(t, &status)
 	if status.Alarms == nil || !slices.ContainsFunc(*status.Alarms, func(a api.StatusAlarm) bool { return a.Alarm == "certificate_expiring" }) {
 		t.Errorf("the status has the alarms %v", status.Alarms)
 	}
-	write(certificate(t, "second", time.Now().Add(time.Hour)))
+	write(newCertificate(t, "second", time.Now().Add(time.Hour)))
 	if got := served(n); got != "second" {
 		t.Errorf("served %q after the change", got)
 	}
@@ -229,18 +229,18 @@ func TestCertificateIsReadAgain(t *testing.T) {
 	if !strings.Contains(n.Log(), "the new certificate cannot be used") {
 		t.Error("nobody is told of the damaged certificate")
 	}
-	write(certificate(t, "third", time.Now().Add(31*24*time.Hour)))
+	write(newCertificate(t, "third", time.Now().Add(31*24*time.Hour)))
 	if got := served(n); got != "third" {
 		t.Errorf("served %q", got)
 	}
-	told(t, n, `"an alarm has ended","alarm":"certificate_expiring"`)
-	if got := alarmed(t, n); !slices.Equal(got, []string{"certificate_expiring", "certificate_expiring ended"}) || !lost.Load() {
+	waitForLog(t, n, `"an alarm has ended","alarm":"certificate_expiring"`)
+	if got := certificateAlarms(t, n); !slices.Equal(got, []string{"certificate_expiring", "certificate_expiring ended"}) || !lost.Load() {
 		t.Errorf("the audit log has %q", got)
 	}
 }
 
-// alarmed returns the certificate's alarms in the system's log, once one has ended. A slow disk may raise others.
-func alarmed(t *testing.T, n *appliancetest.Node) (all []string) {
+// certificateAlarms returns the certificate's alarms in the system's log, once one has ended. A slow disk may raise others.
+func certificateAlarms(t *testing.T, n *appliancetest.Node) (all []string) {
 	t.Helper()
 	testwait.For(t, "an alarm to end", func() (ended bool) {
 		all = nil
@@ -258,8 +258,8 @@ func alarmed(t *testing.T, n *appliancetest.Node) (all []string) {
 	return all
 }
 
-// told waits until the node's log has a text.
-func told(t *testing.T, n *appliancetest.Node, text string) {
+// waitForLog waits until the node's log has a text.
+func waitForLog(t *testing.T, n *appliancetest.Node, text string) {
 	t.Helper()
 	testwait.Until(t, func() bool { return strings.Contains(n.Log(), text) }, func() string {
 		return fmt.Sprintf("the log does not have %q:\n%s", text, n.Log())
@@ -268,8 +268,8 @@ func told(t *testing.T, n *appliancetest.Node, text string) {
 
 func TestCertificateThatCannotBeUsed(t *testing.T) {
 	t.Parallel()
-	own, first := certificate(t, "own", time.Now().Add(time.Hour))
-	_, issuer := certificate(t, "issuer", time.Now().Add(time.Hour))
+	own, first := newCertificate(t, "own", time.Now().Add(time.Hour))
+	_, issuer := newCertificate(t, "issuer", time.Now().Add(time.Hour))
 	der, err := x509.MarshalPKCS8PrivateKey(own.PrivateKey)
 	if err != nil {
 		t.Fatal(err)

@@ -28,8 +28,8 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// servedUnder returns the certificate of the server at an address, or nil if the CA alone does not verify it.
-func servedUnder(ca, address string) *x509.Certificate {
+// verifiedCertificate returns the certificate of the server at an address, or nil if the CA alone does not verify it.
+func verifiedCertificate(ca, address string) *x509.Certificate {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(ca))
 	c, err := tls.Dial("tcp", address, &tls.Config{RootCAs: roots})
@@ -52,7 +52,7 @@ func unsealWith(t *testing.T, n *appliancetest.Node, shares ...string) {
 	for _, share := range shares {
 		n.Home.Admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(map[string]string{"share": share})).Want(t, 200)
 	}
-	if sealOf(t, n).Sealed {
+	if getSeal(t, n).Sealed {
 		t.Fatal("the shares did not unseal the node")
 	}
 }
@@ -62,18 +62,18 @@ func TestTrustBelongsToTheCluster(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	var in *appliance.Node
-	c := appliancetest.FoundCluster(t, appliancetest.Config(savesSoon), appliancetest.Config(renewsSoon),
+	c := appliancetest.FoundCluster(t, appliancetest.Config(frequentBackups), appliancetest.Config(frequentRenewals),
 		appliancetest.Opened(func(n *appliance.Node) { in = n }))
-	first := &saved{Node: c.Nodes[0], in: in}
-	first.from = enabled(t, first.Node, t.TempDir(), t.TempDir())
+	first := &backedUpNode{Node: c.Nodes[0], internals: in}
+	first.source = enableBackup(t, first.Node, t.TempDir(), t.TempDir())
 	root := first.Home.Admin
 	ca := first.Home.Key(t, access.Operator).Do(t, "GET", "/v1/cluster/ca", nil).Want(t, 200).Text(t, "certificate")
 	added := addClusterShares(t, root)
-	rotateAll(t, first.Node)
+	rotateAllKeys(t, first.Node)
 
 	second := c.Join(t, "b")
-	before := servedUnder(ca, second.Address())
-	if before == nil || servedUnder(ca, first.Address()) == nil {
+	before := verifiedCertificate(ca, second.Address())
+	if before == nil || verifiedCertificate(ca, first.Address()) == nil {
 		t.Fatal("the CA does not verify the nodes")
 	}
 	unsealWith(t, second, (*added.Shares)[2], (*added.Shares)[0])
@@ -84,17 +84,17 @@ func TestTrustBelongsToTheCluster(t *testing.T) {
 		t.Error("the next CA was replaced, although clients may have it")
 	}
 	people := []*appliancetest.Client{first.Home.NewKey(t, access.PlatformAdmin), first.Home.NewKey(t, access.PlatformAdmin)}
-	first.until(t)
-	site := newSite(t, first, func(c *appliance.Config) { c.Peer = testport.Reserve(t) })
-	site.awaitAll(t, first)
-	if servedUnder(ca, site.address) == nil || servedUnder(ca, first.Address()) == nil {
+	first.waitForBackup(t)
+	site := startStandby(t, first, func(c *appliance.Config) { c.Peer = testport.Reserve(t) })
+	site.waitUntilCaughtUp(t, first)
+	if verifiedCertificate(ca, site.address) == nil || verifiedCertificate(ca, first.Address()) == nil {
 		t.Fatal("the CA does not verify the standby, or the node has switched too early")
 	}
 	root.Do(t, "POST", "/v1/cluster/ca", appliancetest.JSON(`{"step":"switch"}`)).Want(t, 200)
 	for _, address := range []string{first.Address(), second.Address(), site.address} {
-		testwait.For(t, "a certificate from the next CA", func() bool { return servedUnder(next, address) != nil })
+		testwait.For(t, "a certificate from the next CA", func() bool { return verifiedCertificate(next, address) != nil })
 	}
-	if !slices.Equal(servedUnder(next, second.Address()).RawSubjectPublicKeyInfo, before.RawSubjectPublicKeyInfo) {
+	if !slices.Equal(verifiedCertificate(next, second.Address()).RawSubjectPublicKeyInfo, before.RawSubjectPublicKeyInfo) {
 		t.Error("the node has another key")
 	}
 
@@ -102,7 +102,7 @@ func TestTrustBelongsToTheCluster(t *testing.T) {
 	c.Stop(t, first.Node)
 	site.approve(t, backup.OldSiteIsolated, people...)
 	promoted, _ := site.promote(t, offline.PromoteOptions{}, first)
-	if servedUnder(next, promoted.Address()) == nil {
+	if verifiedCertificate(next, promoted.Address()) == nil {
 		t.Error("the CA does not verify the promoted standby")
 	}
 	unsealWith(t, promoted.Node, (*added.Shares)[1:]...)
@@ -115,7 +115,7 @@ func TestHSMIsRequired(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
-	first := appliancetest.FoundCluster(t, withTenantKeys(token), appliancetest.Config(savesSoon)).Nodes[0]
+	first := appliancetest.FoundCluster(t, withTenantKeys(token), appliancetest.Config(frequentBackups)).Nodes[0]
 	root, bank := first.Home.Admin, first.Tenant(t)
 	join := func(o offline.HSMOptions) error {
 		invitation := root.Do(t, "POST", "/v1/cluster/invitations", appliancetest.JSON(`{"no_vote":true}`)).Want(t, 201)
@@ -135,24 +135,24 @@ func TestHSMIsRequired(t *testing.T) {
 	protectTenant(t, root, bank.ID)
 	refused(join(offline.HSMOptions{}), "tenant "+bank.ID+" has a key in the HSM")
 	refused(join(offline.HSMOptions{Config: hsmtest.New(t).Config}), "would be locked here")
-	n := &saved{Node: first, in: first.Appliance(), from: enabled(t, first, t.TempDir(), t.TempDir())}
-	n.until(t)
-	site := newSite(t, n, func(c *appliance.Config) { c.HSM, c.Peer = hsmtest.New(t).Config, "" })
-	site.awaitProblem(t, "tenant "+bank.ID+" would be locked")
+	n := &backedUpNode{Node: first, internals: first.Appliance(), source: enableBackup(t, first, t.TempDir(), t.TempDir())}
+	n.waitForBackup(t)
+	site := startStandby(t, n, func(c *appliance.Config) { c.HSM, c.Peer = hsmtest.New(t).Config, "" })
+	site.waitForProblem(t, "tenant "+bank.ID+" would be locked")
 
 	policy := appliancetest.JSON(`{"require_hsm":true}`)
 	root.Do(t, "PUT", "/v1/seal/policy", policy).Refused(t, "cluster-state") // only the HSM could unseal the node
 	addClusterShares(t, root)
-	keyFile := *sealOf(t, first).Slots[0].Path
+	keyFile := *getSeal(t, first).Slots[0].Path
 	root.Do(t, "PUT", "/v1/seal/policy", policy).Want(t, 200)
 	testwait.For(t, "the key file to go", func() bool { _, err := os.Stat(keyFile); return err != nil })
 	first.Restart(t, nil)
 	first.Serving(t)
-	root.Do(t, "DELETE", "/v1/seal/slots/"+sealOf(t, first).Slots[0].Id, nil).Refused(t, "cluster-state")
+	root.Do(t, "DELETE", "/v1/seal/slots/"+getSeal(t, first).Slots[0].Id, nil).Refused(t, "cluster-state")
 	root.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(map[string]string{"kind": "file", "path": keyFile})).Refused(t, "cluster-state")
 	refused(join(offline.HSMOptions{}), "the cluster requires an HSM")
-	site.awaitProblem(t, "the cluster requires an HSM")
-	_, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: n.from, Data: filepath.Join(t.TempDir(), "standby")}, "", time.Now())
+	site.waitForProblem(t, "the cluster requires an HSM")
+	_, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "standby")}, "", time.Now())
 	refused(err, "the cluster requires an HSM")
 	if err := join(offline.HSMOptions{Config: token.Config}); err != nil {
 		t.Error(err)
@@ -161,7 +161,7 @@ func TestHSMIsRequired(t *testing.T) {
 
 func TestEmergencyAccess(t *testing.T) {
 	t.Parallel()
-	n := backedUp(t)
+	n := startWithBackup(t)
 	bank, shares := n.Tenant(t), *addClusterShares(t, n.Home.Admin).Shares
 	node, err := offline.FindEmergencyNode(n.Data)
 	if err != nil {
@@ -184,7 +184,7 @@ func TestEmergencyAccess(t *testing.T) {
 	issue(admin.Emergency{Shares: shares[:1]}, "share")
 	issue(admin.Emergency{Shares: []string{shares[0], shares[0]}}, "share")
 	issue(admin.Emergency{Secret: newSecret(t)}, "not the current recovery secret")
-	issue(admin.Emergency{Secret: n.from.Secret}, "too new")
+	issue(admin.Emergency{Secret: n.source.Secret}, "too new")
 	issue(admin.Emergency{Shares: shares[1:], Tenant: "ten_none"}, bank.ID)
 
 	n.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
@@ -194,7 +194,7 @@ func TestEmergencyAccess(t *testing.T) {
 	if got := appliancetest.Counts(bank.Leaves(t))["client.emergency"]; got != 1 {
 		t.Errorf("the tenant's log has %d emergencies", got)
 	}
-	awaitTenantAlarm(t, n.Home.Admin, `gatehouse_alarm{alarm="emergency_access"} 1`)
+	waitForMetric(t, n.Home.Admin, `gatehouse_alarm{alarm="emergency_access"} 1`)
 	if status := bank.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).Body; !strings.Contains(string(status), "emergency_access") {
 		t.Errorf("the tenant is not told: %s", status)
 	}
@@ -210,15 +210,15 @@ func TestEmergencyAccess(t *testing.T) {
 	one.Do(t, "POST", "/v1/settings/approval", approval).Refused(t, "second-person")
 	n.Clock.Advance(25 * time.Hour)
 	one.Do(t, "POST", "/v1/settings/approval", approval).Want(t, 200)
-	two := issue(admin.Emergency{Secret: n.from.Secret, Tenant: bank.ID}, "")
+	two := issue(admin.Emergency{Secret: n.source.Secret, Tenant: bank.ID}, "")
 	n.Clock.Advance(25 * time.Hour)
 	two.Do(t, "POST", "/v1/settings/approval", propose(one, "20")).Refused(t, "second-person")
-	issue(admin.Emergency{Secret: n.from.Secret}, "").Do(t, "GET", "/v1/tenants", nil).Want(t, 200)
+	issue(admin.Emergency{Secret: n.source.Secret}, "").Do(t, "GET", "/v1/tenants", nil).Want(t, 200)
 }
 
 func TestGoLive(t *testing.T) {
 	t.Parallel()
-	n := appliancetest.Start(t, appliancetest.Config(savesSoon))
+	n := appliancetest.Start(t, appliancetest.Config(frequentBackups))
 	root, office := n.Home.Admin, n.Home.Key(t, access.Compliance)
 	await := func(c *appliancetest.Client, want string) {
 		t.Helper()
@@ -239,7 +239,7 @@ func TestGoLive(t *testing.T) {
 	await(root, "nodes unseal_secrets backup monitoring "+tenants)
 	await(n.Tenant(t).Admin, tenants)
 
-	enabled(t, n, t.TempDir(), t.TempDir())
+	enableBackup(t, n, t.TempDir(), t.TempDir())
 	n.Home.NewKey(t, access.Monitor).Do(t, "GET", "/metrics", nil).Want(t, 200)
 	n.Home.NewKey(t, access.PlatformAdmin, access.TenantAdmin)
 	version := office.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Want(t, 201).Text(t, "waiting.id")

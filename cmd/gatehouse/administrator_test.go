@@ -18,8 +18,8 @@ import (
 // serviceUser is the id of the user nobody on Debian.
 const serviceUser = 65534
 
-// asRoot returns an unstarted node in a directory that only root may write to.
-func asRoot(t *testing.T) (p process.Program, log *lockedBuffer) {
+// newRootOwnedNode returns an unstarted node in a directory that only root may write to.
+func newRootOwnedNode(t *testing.T) (p process.Program, log *lockedBuffer) {
 	t.Helper()
 	if os.Getuid() != 0 {
 		t.Skip("only root can give a directory to another user")
@@ -33,8 +33,8 @@ func asRoot(t *testing.T) (p process.Program, log *lockedBuffer) {
 	return process.Program{Binary: binary, Data: filepath.Join(dir, "data"), Log: log}, log
 }
 
-// serves starts a node, which must not be sealed, and stops it.
-func serves(t *testing.T, p process.Program, log *lockedBuffer) {
+// requireStartsUnsealed starts a node, which must not be sealed, and stops it.
+func requireStartsUnsealed(t *testing.T, p process.Program, log *lockedBuffer) {
 	t.Helper()
 	n, err := p.Start(t.Context())
 	if err != nil {
@@ -48,37 +48,37 @@ func serves(t *testing.T, p process.Program, log *lockedBuffer) {
 	}
 }
 
-// failsToStart runs a node that must fail with advice.
-func failsToStart(t *testing.T, p process.Program, code int, words ...string) {
+// assertStartFails runs a node that must fail with advice.
+func assertStartFails(t *testing.T, p process.Program, code int, words ...string) {
 	t.Helper()
 	c := command(t, append([]string{"run", "--data", p.Data, "--listen", "127.0.0.1:0", "--json"}, p.Flags...)...)
 	if p.User != nil {
 		c.SysProcAttr = &syscall.SysProcAttr{Credential: p.User}
 	}
-	run(t, c).fails(t, code, "", words...)
+	run(t, c).assertProblem(t, code, "", words...)
 }
 
 func TestNodeIsHandedOverToAServiceUser(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	p, log := asRoot(t)
-	serves(t, p, log)
+	p, log := newRootOwnedNode(t)
+	requireStartsUnsealed(t, p, log)
 	root := p
 	p.User = &syscall.Credential{Uid: serviceUser, Gid: serviceUser}
-	failsToStart(t, p, 1, "chown -R 65534 "+p.Data)
+	assertStartFails(t, p, 1, "chown -R 65534 "+p.Data)
 	if out, err := exec.Command("chown", "-R", "65534", p.Data, p.Data+".seal").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	serves(t, p, log)
+	requireStartsUnsealed(t, p, log)
 	// The service user could not read files that root created there.
-	failsToStart(t, root, 12, "belongs to user id 65534", "run gatehouse as that user")
+	assertStartFails(t, root, 12, "belongs to user id 65534", "run gatehouse as that user")
 }
 
 // The parent of the data directory is root's, so the key file cannot be beside it.
 func TestFirstStartAsAServiceUser(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	p, log := asRoot(t)
+	p, log := newRootOwnedNode(t)
 	keys := filepath.Join(filepath.Dir(p.Data), "keys")
 	for _, dir := range []string{p.Data, keys} {
 		if err := os.Mkdir(dir, 0o700); err != nil {
@@ -89,17 +89,17 @@ func TestFirstStartAsAServiceUser(t *testing.T) {
 		}
 	}
 	p.User = &syscall.Credential{Uid: serviceUser, Gid: serviceUser}
-	failsToStart(t, p, 1, p.Data+".seal cannot be created", "--seal-file")
+	assertStartFails(t, p, 1, p.Data+".seal cannot be created", "--seal-file")
 	p.Flags = []string{"--seal-file", filepath.Join(keys, "first")}
-	serves(t, p, log)
+	requireStartsUnsealed(t, p, log)
 	p.Flags = nil
-	serves(t, p, log)
+	requireStartsUnsealed(t, p, log)
 }
 
 func TestKeyFileIsMoved(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
+	s := startNode(t)
 	s.stop(t)
 	s.moveKeyFile(t)
 	stick := filepath.Join(s.dir, "stick")
@@ -111,7 +111,7 @@ func TestKeyFileIsMoved(t *testing.T) {
 	s.stop(t)
 	s.Flags = nil
 	s.start(t)
-	if slots := does[shownSeal](t, s, "admin", "seal", "status"); slots.Sealed || slots.Slots[0].Path != stick {
+	if slots := runJSON[sealJSON](t, s, "admin", "seal", "status"); slots.Sealed || slots.Slots[0].Path != stick {
 		t.Errorf("the node does not remember the key file's place: %+v", slots)
 	}
 	s.stop(t)
@@ -121,7 +121,7 @@ func TestKeyFileIsMoved(t *testing.T) {
 func TestHangup(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
+	s := startNode(t)
 	if err := s.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func TestNameGivenLater(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	const name = "idv.bank.example"
-	s := serve(t)
+	s := startNode(t)
 	file, roots := s.CA, x509.NewCertPool()
 	roots.AppendCertsFromPEM(readFile(t, file))
 	s.stop(t)
@@ -160,7 +160,7 @@ func TestNameGivenLater(t *testing.T) {
 func TestNodeOnAllAddresses(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t, "--listen", "0.0.0.0:0", "--name", "idv-1.bank.example")
+	s := startNode(t, "--listen", "0.0.0.0:0", "--name", "idv-1.bank.example")
 	if !strings.HasPrefix(s.Address, "https://127.0.0.1:") {
 		t.Errorf("it gives the address %s", s.Address)
 	}

@@ -7,20 +7,20 @@ import (
 	apiproblem "gatehouse/appliance/base/problem"
 )
 
-// refusedWith runs a command that a node refuses, and returns its output and the advice in the JSON.
-func refusedWith(t *testing.T, p *apiproblem.Problem) (stderr, next string) {
+// runRefusedCommand runs a command that a node refuses, and returns its output and the advice in the JSON.
+func runRefusedCommand(t *testing.T, p *apiproblem.Problem) (stderr, next string) {
 	t.Helper()
 	// The status is one that the client does not retry.
 	body := map[string]any{"type": "urn:gatehouse:problem:" + p.Kind, "title": p.Kind.Title(), "status": 400, "detail": p.Detail, "next": p.Advice()}
-	o := newStandIn(t, map[string]reply{"GET /v1/keys": {400, body}}).do(t, "keys", "status", "--json")
-	return o.stderr, one[struct{ Error struct{ Next string } }](t, o.stdout).Error.Next
+	o := newFakeNode(t, map[string]reply{"GET /v1/keys": {400, body}}).run(t, "keys", "status", "--json")
+	return o.stderr, decodeOne[struct{ Error struct{ Next string } }](t, o.stdout).Error.Next
 }
 
 func TestAdviceIsForTheCommandLine(t *testing.T) {
 	t.Parallel()
 	for _, kind := range apiproblem.Kinds() {
 		p := apiproblem.New(kind, "the detail")
-		stderr, next := refusedWith(t, p)
+		stderr, next := runRefusedCommand(t, p)
 		for _, term := range []string{"/v1/", "/readyz", "Retry-After", "Authorization"} {
 			if strings.Contains(stderr, term) || !strings.Contains(stderr, p.Detail) {
 				t.Errorf("%s: %s", kind, stderr)
@@ -44,7 +44,7 @@ func TestAdviceIsGivenOnce(t *testing.T) {
 		{apiproblem.Sealed, "server-2 is sealed: run 'gatehouse unseal' there", see},
 		{apiproblem.Sealed, "the node is sealed", "; run 'gatehouse unseal' with --file, --hsm, --passphrase-file FILE or --share-file FILE" + see},
 	} {
-		if got, _ := refusedWith(t, apiproblem.New(c.kind, "%s", c.detail)); got != "gatehouse: "+c.detail+c.more+"\n" {
+		if got, _ := runRefusedCommand(t, apiproblem.New(c.kind, "%s", c.detail)); got != "gatehouse: "+c.detail+c.more+"\n" {
 			t.Errorf("%s", got)
 		}
 	}

@@ -12,10 +12,10 @@ import (
 // Version 1 gives the exit codes and fields of release 0.2.0; the default does not.
 func TestAPIVersion1(t *testing.T) {
 	testtier.Full(t)
-	s := serve(t)
-	s.as(t, "admin", "tenant", "create", "--organisation", "Developers", "--test", "--out", s.profile("tests")).code0(t)
-	s.as(t, "tests", "client", "create", "--name", "app", "--role", "operator", "--out", s.profile("app")).code0(t)
-	succeed(t, "specimen", "test", "--out", s.dir, "approved", "rejected", "selfie.no_face", "picture_cut_off")
+	s := startNode(t)
+	s.runAs(t, "admin", "tenant", "create", "--organisation", "Developers", "--test", "--out", s.profile("tests")).requireSuccess(t)
+	s.runAs(t, "tests", "client", "create", "--name", "app", "--role", "operator", "--out", s.profile("app")).requireSuccess(t)
+	mustRun(t, "specimen", "test", "--out", s.dir, "approved", "rejected", "selfie.no_face", "picture_cut_off")
 	specimen := func(name string) string { return filepath.Join(s.dir, name+".jpg") }
 	for _, c := range []struct {
 		selfie, variable, flag string
@@ -33,35 +33,35 @@ func TestAPIVersion1(t *testing.T) {
 		{"approved", "", "v1", 2, "--api-version must be 1, 2 or 3"},
 	} {
 		t.Setenv("GATEHOUSE_API_VERSION", c.variable)
-		o := s.as(t, "app", slices.Concat([]string{"session", "verify", "--document", specimen("approved"), "--selfie", specimen(c.selfie),
-			"--wait", "30s", "--json", "--api-version=" + c.flag}, consent)...)
+		o := s.runAs(t, "app", slices.Concat([]string{"session", "verify", "--document", specimen("approved"), "--selfie", specimen(c.selfie),
+			"--wait", "30s", "--json", "--api-version=" + c.flag}, consentFlags)...)
 		if o.code != c.code || !strings.Contains(o.stdout+o.stderr, c.want) {
 			t.Errorf("%+v: %+v", c, o)
 		}
 	}
 	t.Setenv("GATEHOUSE_API_VERSION", "1")
-	id := does[shownSession](t, s, "app", append([]string{"session", "create"}, consent...)...).ID
-	s.as(t, "app", "session", "put", id, "selfie", specimen("selfie.no_face")).code0(t)
-	s.as(t, "admin", "status", "--json").code0(t)
+	id := runJSON[sessionJSON](t, s, "app", append([]string{"session", "create"}, consentFlags...)...).ID
+	s.runAs(t, "app", "session", "put", id, "selfie", specimen("selfie.no_face")).requireSuccess(t)
+	s.runAs(t, "admin", "status", "--json").requireSuccess(t)
 	s.stop(t)
 }
 
 func TestUntilFlag(t *testing.T) {
 	t.Parallel()
 	session := reply{200, map[string]string{"id": "ses_1", "state": "review"}}
-	n := newStandIn(t, map[string]reply{"GET /v1/sessions/ses_1": session, "POST /v1/sessions/ses_1/submit": session,
+	n := newFakeNode(t, map[string]reply{"GET /v1/sessions/ses_1": session, "POST /v1/sessions/ses_1/submit": session,
 		"POST /v1/verifications": session, "GET /v1/sessions/ses_1/events": {200, "event: session\ndata: {\"state\":\"review\"}\n\n"}})
 	picture := samples + "obama.jpg"
 	for _, args := range [][]string{words("session get ses_1 --wait 1s"), words("session submit ses_1 --wait 1s"), words("session events ses_1"),
-		append([]string{"session", "verify", "--document", picture, "--selfie", picture}, consent...)} {
+		append([]string{"session", "verify", "--document", picture, "--selfie", picture}, consentFlags...)} {
 		for until, sent := range map[string]bool{"final": true, "decided": false} {
-			if o := n.do(t, slices.Concat(args, []string{"--until", until})...); o.code != 0 || strings.Contains(n.last(t).request, "until=") != sent {
-				t.Errorf("%q until %s: %+v, sent %s", args, until, o, n.last(t).request)
+			if o := n.run(t, slices.Concat(args, []string{"--until", until})...); o.code != 0 || strings.Contains(n.lastRequest(t).request, "until=") != sent {
+				t.Errorf("%q until %s: %+v, sent %s", args, until, o, n.lastRequest(t).request)
 			}
 		}
 	}
 	for _, line := range []string{"session get ses_1 --until final", "session get ses_1 --wait 1s --until never"} {
-		if o := n.do(t, words(line)...); o.code != 2 {
+		if o := n.run(t, words(line)...); o.code != 2 {
 			t.Errorf("%s: %+v", line, o)
 		}
 	}

@@ -11,9 +11,9 @@ import (
 func TestVerifyComparesTheExpectedIdentity(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	surname, given, _ := strings.Cut(strings.TrimRight(printed[0][5:], "<"), "<<")
+	surname, given, _ := strings.Cut(strings.TrimRight(passportMRZ[0][5:], "<"), "<<")
 	name := strings.ToLower(strings.ReplaceAll(given+" "+surname, "<", " "))
-	out := succeed(t, "verify", "--document", passport, "--selfie", obama2, "--expected-file", saveFile(t, "expected", []byte(name+"\n1901-01-01\n")))
+	out := mustRun(t, "verify", "--document", passport, "--selfie", obama2, "--expected-file", saveFile(t, "expected", []byte(name+"\n1901-01-01\n")))
 	if !strings.Contains(out, "Decision: REVIEW") || !strings.Contains(out, "date of birth on the document is not the expected") ||
 		strings.Contains(out, "name on the document is not") {
 		t.Errorf("%s", out)
@@ -27,7 +27,7 @@ func TestVerifyComparesTheExpectedIdentity(t *testing.T) {
 
 func TestExpectedIdentityIsSent(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"POST /v1/sessions": {201, sessionIn("created")}})
+	n := newFakeNode(t, map[string]reply{"POST /v1/sessions": {201, sessionBody("created")}})
 	create := []string{"session", "create", "--consent-text", "1", "--consent-channel", "web"}
 	for says, flags := range map[string][]string{
 		"the value is empty": {"--expected-name", ""},
@@ -35,12 +35,12 @@ func TestExpectedIdentityIsSent(t *testing.T) {
 		"like 1974-08-12":    {"--expected-birth-date", "12.08.1974"},
 		"either":             {"--expected-name", "Anna", "--expected-file", "-"},
 	} {
-		if o := n.do(t, append(create, flags...)...); o.code != 2 || !strings.Contains(o.stderr, says) || n.count() != 0 {
+		if o := n.run(t, append(create, flags...)...); o.code != 2 || !strings.Contains(o.stderr, says) || n.requestCount() != 0 {
 			t.Errorf("%q: %+v", flags, o)
 		}
 	}
-	o := n.do(t, append(create, "--expected-name", "Anna Eriksson", "--expected-birth-date", "1974-08-12")...)
-	if sent := n.last(t).body; o.code != 0 || !strings.Contains(sent, `"expected":{"birth_date":"1974-08-12","name":"Anna Eriksson"}`) {
+	o := n.run(t, append(create, "--expected-name", "Anna Eriksson", "--expected-birth-date", "1974-08-12")...)
+	if sent := n.lastRequest(t).body; o.code != 0 || !strings.Contains(sent, `"expected":{"birth_date":"1974-08-12","name":"Anna Eriksson"}`) {
 		t.Errorf("%+v, sent %s", o, sent)
 	}
 }

@@ -35,44 +35,44 @@ type badCase struct {
 	fork   bool // conclusive fork evidence is written
 }
 
-// lie is the fixture for the cases: a log of 60 records, and an auditor who has verified the first 12. The
+// forger is the fixture for the cases: a log of 60 records, and an auditor who has verified the first 12. The
 // bundle to forge covers 12 to 29.
-type lie struct {
-	t     *testing.T
-	keys  *keys.Store
-	bank  *bank
-	first []byte
+type forger struct {
+	t           *testing.T
+	keys        *keys.Store
+	bank        *bank
+	firstBundle []byte
 }
 
-func newLie(t *testing.T) *lie {
+func newForger(t *testing.T) *forger {
 	k := newKeys(t)
 	b := newBank(t, k, 60, 12, 29, 45, 60)
-	return &lie{t, k, b, b.write(b.forge(0, 12))}
+	return &forger{t, k, b, b.write(b.forge(0, 12))}
 }
 
-// signed returns the bundle with the forger's changes and a matching, signed manifest.
-func (l *lie) signed(change func(*forgery)) []byte {
+// signedBundle returns the bundle with the forger's changes and a matching, signed manifest.
+func (l *forger) signedBundle(change func(*forgery)) []byte {
 	l.t.Helper()
 	f := l.bank.forge(12, 29)
 	change(f)
 	return l.bank.write(f)
 }
 
-// unsigned returns the bundle with changed files, without re-signing it.
-func (l *lie) unsigned(change func([]stored) []stored) []byte {
+// unsignedBundle returns the bundle with changed files, without re-signing it.
+func (l *forger) unsignedBundle(change func([]tarFile) []tarFile) []byte {
 	l.t.Helper()
-	return pack(l.t, change(l.bank.members(l.bank.forge(12, 29))))
+	return packTar(l.t, change(l.bank.bundleFiles(l.bank.forge(12, 29))))
 }
 
-// logged returns a signed and anchored bundle of a log that diverges after record 12.
-func (l *lie) logged(change func(*audit.Leaf) []byte) []byte {
+// divergedBundle returns a signed and anchored bundle of a log that diverges after record 12.
+func (l *forger) divergedBundle(change func(*audit.Leaf) []byte) []byte {
 	l.t.Helper()
 	b := newBank(l.t, l.keys, 12, 12).grow(40, change, 29, 40)
 	return b.write(b.forge(12, 29))
 }
 
-// at changes one record.
-func (l *lie) at(seq int64, change func(*audit.Leaf)) func(*audit.Leaf) []byte {
+// editLeaf changes one record.
+func (l *forger) editLeaf(seq int64, change func(*audit.Leaf)) func(*audit.Leaf) []byte {
 	return func(leaf *audit.Leaf) []byte {
 		if leaf.Seq == seq {
 			change(leaf)
@@ -81,8 +81,8 @@ func (l *lie) at(seq int64, change func(*audit.Leaf)) func(*audit.Leaf) []byte {
 	}
 }
 
-// raw changes the bytes of one record.
-func (l *lie) raw(seq int64, change func([]byte) []byte) func(*audit.Leaf) []byte {
+// editBytes changes the bytes of one record.
+func (l *forger) editBytes(seq int64, change func([]byte) []byte) func(*audit.Leaf) []byte {
 	return func(leaf *audit.Leaf) []byte {
 		b := l.bank.encode(leaf)
 		if leaf.Seq == seq {
@@ -92,10 +92,10 @@ func (l *lie) raw(seq int64, change func([]byte) []byte) func(*audit.Leaf) []byt
 	}
 }
 
-// body returns a pointer to a bundle file's contents.
-func body(t testing.TB, all []stored, name string) *[]byte {
+// fileContent returns a pointer to a bundle file's contents.
+func fileContent(t testing.TB, all []tarFile, name string) *[]byte {
 	t.Helper()
-	i := slices.IndexFunc(all, func(s stored) bool { return s.name == name })
+	i := slices.IndexFunc(all, func(s tarFile) bool { return s.name == name })
 	if i < 0 {
 		t.Fatalf("there is no member %s", name)
 	}
@@ -104,8 +104,8 @@ func body(t testing.TB, all []stored, name string) *[]byte {
 
 const entries12 = "entries/000000000012.jsonl"
 
-// flipped returns b with one bit flipped.
-func flipped(b []byte, at int) []byte {
+// flipBit returns b with one bit flipped.
+func flipBit(b []byte, at int) []byte {
 	b = bytes.Clone(b)
 	b[at] ^= 1
 	return b
@@ -113,13 +113,13 @@ func flipped(b []byte, at int) []byte {
 
 func TestBadCases(t *testing.T) {
 	t.Parallel()
-	l := newLie(t)
+	l := newForger(t)
 	start := newAuditor(t, l.bank.policy())
-	start.good(t, l.first)
+	start.requireValid(t, l.firstBundle)
 	remembered := readFile(t, start.state)
 	names := map[string]bool{}
-	for _, c := range slices.Concat(l.archives(), l.bits(), l.signatures(), l.witnesses(), l.starts(), l.forks(), l.orders(),
-		l.altered(), l.times(), l.disclosing(), l.stale()) {
+	for _, c := range slices.Concat(l.archiveCases(), l.bitFlipCases(), l.signatureCases(), l.witnessCases(), l.startCases(), l.forkCases(), l.orderCases(),
+		l.alteredRecordCases(), l.timeCases(), l.disclosureCases(), l.nonceCases()) {
 		if names[c.name] {
 			t.Errorf("two cases are named %q", c.name)
 		}
@@ -134,12 +134,12 @@ func TestBadCases(t *testing.T) {
 				a.save(t, a.state, remembered)
 			}
 			for _, b := range c.before {
-				a.good(t, b)
+				a.requireValid(t, b)
 			}
 			if c.state == "none" {
 				a.state = ""
 			}
-			a.bad(t, c)
+			a.requireInvalid(t, c)
 		})
 	}
 	t.Logf("%d cases", len(names))
@@ -165,7 +165,7 @@ func (a *auditor) save(t testing.TB, path string, b []byte) string {
 }
 
 // verify writes a bundle to a file and verifies it.
-func (a *auditor) verify(t *testing.T, b []byte, flags ...string) outcome {
+func (a *auditor) verify(t *testing.T, b []byte, flags ...string) commandResult {
 	t.Helper()
 	args := []string{"audit", "verify", a.save(t, filepath.Join(a.dir, "bundle.ekab"), b), "--trust", a.policy}
 	if a.state != "" {
@@ -188,8 +188,8 @@ type verdict struct {
 	State     string
 	Evidence  *json.RawMessage
 	File      string `json:"evidence_file"`
-	End       *shownHead
-	SystemEnd *shownHead `json:"system_end"`
+	End       *checkpointJSON
+	SystemEnd *checkpointJSON `json:"system_end"`
 	Nonce     string
 	Finding   *struct {
 		Code                  int
@@ -198,7 +198,7 @@ type verdict struct {
 	}
 }
 
-type shownHead struct {
+type checkpointJSON struct {
 	Origin      string
 	Size        int64
 	Keys        []string
@@ -206,22 +206,22 @@ type shownHead struct {
 	Cosigned    []struct{ Name string }
 }
 
-func (a *auditor) good(t *testing.T, b []byte, flags ...string) verdict {
+func (a *auditor) requireValid(t *testing.T, b []byte, flags ...string) verdict {
 	t.Helper()
 	o := a.verify(t, b, append(flags, "--json")...)
-	v := one[verdict](t, o.stdout)
+	v := decodeOne[verdict](t, o.stdout)
 	if o.code != 0 || o.stderr != "" || !v.Good || v.Code != 0 || v.Finding != nil || v.End == nil || v.State != a.state {
 		t.Fatalf("exit code %d: %s%s", o.code, o.stdout, o.stderr)
 	}
 	return v
 }
 
-// bad verifies a case's bundle, and checks that nothing of it is kept.
-func (a *auditor) bad(t *testing.T, c badCase) {
+// requireInvalid verifies a case's bundle, and checks that nothing of it is kept.
+func (a *auditor) requireInvalid(t *testing.T, c badCase) {
 	t.Helper()
 	before, _ := os.ReadFile(a.state)
 	o := a.verify(t, c.bundle, append(c.flags, "--json")...)
-	v := one[verdict](t, o.stdout)
+	v := decodeOne[verdict](t, o.stdout)
 	if o.code != c.code || v.Good || v.Code != c.code || v.Finding == nil || o.stderr != "" {
 		t.Fatalf("exit code %d instead of %d: %s%s", o.code, c.code, o.stdout, o.stderr)
 	}
@@ -245,7 +245,7 @@ func (a *auditor) bad(t *testing.T, c badCase) {
 	if v.File != evidence || v.Evidence == nil {
 		t.Fatalf("no evidence was written: %s", o.stdout)
 	}
-	if o := gatehouse(t, "audit", "fork", evidence, "--trust", a.policy, "--json"); o.code != 0 || !one[struct{ Fork bool }](t, o.stdout).Fork {
+	if o := gatehouse(t, "audit", "fork", evidence, "--trust", a.policy, "--json"); o.code != 0 || !decodeOne[struct{ Fork bool }](t, o.stdout).Fork {
 		t.Errorf("the evidence does not convince: %+v", o)
 	}
 }

@@ -17,19 +17,19 @@ import (
 func TestAuditorsYear(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
-	s.enrol(t, "branch", "operator")
-	s.enrol(t, "audit", "auditor", "compliance")
+	s := startNode(t)
+	s.createClient(t, "branch", "operator")
+	s.createClient(t, "audit", "auditor", "compliance")
 	dir := t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
-	ok := func(o outcome) string {
+	ok := func(o commandResult) string {
 		t.Helper()
 		if o.code != 0 {
 			t.Fatalf("%+v", o)
 		}
 		return o.stdout
 	}
-	policy := ok(s.as(t, "audit", "audit", "trust"))
+	policy := ok(s.runAs(t, "audit", "audit", "trust"))
 	write := func(name, text string) string {
 		t.Helper()
 		if err := os.WriteFile(at(name), []byte(text), 0o600); err != nil {
@@ -40,7 +40,7 @@ func TestAuditorsYear(t *testing.T) {
 	write("policy", policy)
 	export := func(name string, flags ...string) string {
 		t.Helper()
-		ok(s.as(t, "audit", append([]string{"audit", "export", "--out", at(name)}, flags...)...))
+		ok(s.runAs(t, "audit", append([]string{"audit", "export", "--out", at(name)}, flags...)...))
 		return at(name)
 	}
 	verify := func(code int, bundle string, flags ...string) verdict {
@@ -49,7 +49,7 @@ func TestAuditorsYear(t *testing.T) {
 		if o.code != code {
 			t.Fatalf("%s: exit code %d instead of %d: %s%s", bundle, o.code, code, o.stdout, o.stderr)
 		}
-		return one[verdict](t, o.stdout)
+		return decodeOne[verdict](t, o.stdout)
 	}
 	trusting := []string{"--trust", at("policy"), "--state", at("state")}
 
@@ -61,13 +61,13 @@ func TestAuditorsYear(t *testing.T) {
 	if got.From != 0 || got.Leaves != got.To || got.To < 10 {
 		t.Errorf("%+v", got)
 	}
-	if out := succeed(t, "audit", "verify", first, "--trust", at("policy")); strings.Contains(out, "your state file") {
+	if out := mustRun(t, "audit", "verify", first, "--trust", at("policy")); strings.Contains(out, "your state file") {
 		t.Errorf("without --state: %s", out)
 	}
 	verify(70, first, "--trust", at("policy"), "--nonce", "2026-q2-nonce")
 	verify(30, first, trusting...) // already verified
 	again := export("again.ekab", "--to", fmt.Sprint(got.To), "--nonce", "2026-q1-nonce")
-	a, b := unpack(t, readFile(t, first)), unpack(t, readFile(t, again))
+	a, b := unpackTar(t, readFile(t, first)), unpackTar(t, readFile(t, again))
 	for i, m := range a { // all but the signature, which has a time
 		if m.name != "bundle.sig" && (i >= len(b) || b[i].name != m.name || !bytes.Equal(b[i].body, m.body)) {
 			t.Errorf("the same range gives another %s", m.name)
@@ -94,9 +94,9 @@ func TestAuditorsYear(t *testing.T) {
 	if o := gatehouse(t, "audit", "verify", first, "--trust", at("policy"), "--models", "x"); o.code != 2 {
 		t.Errorf("models for a bundle: %+v", o)
 	}
-	ok(s.as(t, "audit", "audit", "cosign", at("cosigned"), "--witness", at("witness.pub")))
-	ok(s.as(t, "admin", "audit", "cosign", at("cosigned.system"), "--witness", at("witness.pub")))
-	if o := s.as(t, "audit", "audit", "cosign", at("cosigned"), "--witness", at("witness.pub")); o.code != 3 || !strings.Contains(o.stderr, "exists") {
+	ok(s.runAs(t, "audit", "audit", "cosign", at("cosigned"), "--witness", at("witness.pub")))
+	ok(s.runAs(t, "admin", "audit", "cosign", at("cosigned.system"), "--witness", at("witness.pub")))
+	if o := s.runAs(t, "audit", "audit", "cosign", at("cosigned"), "--witness", at("witness.pub")); o.code != 3 || !strings.Contains(o.stderr, "exists") {
 		t.Errorf("the same again: %+v", o)
 	}
 	verify(0, export("cosigned.ekab", "--to", fmt.Sprint(got.To)), "--trust", at("quorum"))
@@ -111,13 +111,13 @@ func TestAuditorsYear(t *testing.T) {
 	}
 	found := func(flags ...string) int {
 		t.Helper()
-		return len(does[struct{ Events []any }](t, s, "audit", append([]string{"audit", "search"}, flags...)...).Events)
+		return len(runJSON[struct{ Events []any }](t, s, "audit", append([]string{"audit", "search"}, flags...)...).Events)
 	}
 	if found("--reference", "customer 1") == 0 || found("--session", v.ID) < 8 || found("--action", "session.create", "--session", v.ID) != 1 ||
 		found("--reference", "customer 2") != 0 {
 		t.Error("the search finds another number of events")
 	}
-	ok(s.as(t, "audit", "subject", "erase", v.Subject, "--yes", "--reason", "subject_request"))
+	ok(s.runAs(t, "audit", "subject", "erase", v.Subject, "--yes", "--reason", "subject_request"))
 	after := export("after.ekab", "--disclose-to", at("reader.pub"), "--purpose", "audit")
 	closed := verify(0, after, "--trust", at("policy"), "--secret", at("reader"))
 	if closed.Disclosed != 0 || closed.Erasures != 1 {
@@ -129,35 +129,35 @@ func TestAuditorsYear(t *testing.T) {
 	}
 
 	// A key is rotated. Pinning either key verifies.
-	ok(s.as(t, "audit", "audit", "checkpoint", "--out", at("earlier"), "--trust", at("policy")))
-	ok(s.as(t, "admin", "audit", "rotate-key"))
-	write("new", ok(s.as(t, "audit", "audit", "trust")))
+	ok(s.runAs(t, "audit", "audit", "checkpoint", "--out", at("earlier"), "--trust", at("policy")))
+	ok(s.runAs(t, "admin", "audit", "rotate-key"))
+	write("new", ok(s.runAs(t, "audit", "audit", "trust")))
 	second := export("second.ekab", "--from", fmt.Sprint(got.To))
 	verify(0, second, "--trust", at("new"), "--first-use")
 	next := verify(0, second, trusting...)
 	if next.From != got.To {
 		t.Errorf("%+v", next)
 	}
-	ok(s.as(t, "admin", "audit", "retire-key", "--early"))
-	write("retired", ok(s.as(t, "audit", "audit", "trust"))) // has the earlier key too, bounded
+	ok(s.runAs(t, "admin", "audit", "retire-key", "--early"))
+	write("retired", ok(s.runAs(t, "audit", "audit", "trust"))) // has the earlier key too, bounded
 	s.stop(t)
 	s.start(t)
 	third := export("third.ekab", "--from", fmt.Sprint(next.To))
 	verify(21, third, trusting...)
 	verify(0, third, "--trust", at("retired"), "--state", at("state"))
 	verify(0, first, "--trust", at("retired"))
-	ok(s.as(t, "audit", "audit", "consistency", at("earlier"), "--trust", at("retired")))
-	if o := s.as(t, "audit", "audit", "consistency", at("earlier")); o.code != 1 || !strings.Contains(o.stderr, "was replaced") {
+	ok(s.runAs(t, "audit", "audit", "consistency", at("earlier"), "--trust", at("retired")))
+	if o := s.runAs(t, "audit", "audit", "consistency", at("earlier")); o.code != 1 || !strings.Contains(o.stderr, "was replaced") {
 		t.Errorf("a head under a key that is gone: %+v", o)
 	}
-	ok(s.as(t, "audit", "audit", "prove", "3", "--trust", at("retired")))
+	ok(s.runAs(t, "audit", "audit", "prove", "3", "--trust", at("retired")))
 
 	// Another bank's log is not this one's.
-	other := serve(t)
-	other.enrol(t, "audit", "auditor")
-	ok(other.as(t, "audit", "audit", "export", "--out", at("other.ekab")))
+	other := startNode(t)
+	other.createClient(t, "audit", "auditor")
+	ok(other.runAs(t, "audit", "audit", "export", "--out", at("other.ekab")))
 	verify(21, at("other.ekab"), "--trust", at("retired"))
-	if o := other.as(t, "audit", "audit", "cosign", at("cosigned"), "--witness", at("witness.pub")); o.code != 3 {
+	if o := other.runAs(t, "audit", "audit", "cosign", at("cosigned"), "--witness", at("witness.pub")); o.code != 3 {
 		t.Errorf("another bank's checkpoint: %+v", o)
 	}
 }
@@ -166,11 +166,11 @@ func TestAuditorsYear(t *testing.T) {
 func TestARewrittenLogIsFoundOut(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
-	s.enrol(t, "audit", "auditor")
+	s := startNode(t)
+	s.createClient(t, "audit", "auditor")
 	dir := t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
-	if err := os.WriteFile(at("policy"), []byte(s.as(t, "audit", "audit", "trust").stdout), 0o600); err != nil {
+	if err := os.WriteFile(at("policy"), []byte(s.runAs(t, "audit", "audit", "trust").stdout), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	n := s.Node
@@ -183,12 +183,12 @@ func TestARewrittenLogIsFoundOut(t *testing.T) {
 	}
 	s.start(t)
 	for range 5 {
-		s.as(t, "audit", "audit", "tail")
+		s.runAs(t, "audit", "audit", "tail")
 	}
-	if o := s.as(t, "audit", "audit", "export", "--out", at("a.ekab")); o.code != 0 {
+	if o := s.runAs(t, "audit", "audit", "export", "--out", at("a.ekab")); o.code != 0 {
 		t.Fatalf("%+v", o)
 	}
-	seen := one[verdict](t, succeed(t, "audit", "verify", at("a.ekab"), "--trust", at("policy"), "--state", at("state"), "--json"))
+	seen := decodeOne[verdict](t, mustRun(t, "audit", "verify", at("a.ekab"), "--trust", at("policy"), "--state", at("state"), "--json"))
 	n = s.Node
 	s.Node = nil
 	if err := n.Stop(); err != nil {
@@ -197,15 +197,15 @@ func TestARewrittenLogIsFoundOut(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(s.dir, "data")); err != nil {
 		t.Fatal(err)
 	}
-	if err := restored(at("copy"), filepath.Join(s.dir, "data")); err != nil {
+	if err := restoreCopy(at("copy"), filepath.Join(s.dir, "data")); err != nil {
 		t.Fatal(err)
 	}
 	s.start(t)
 	for range 12 {
-		s.as(t, "audit", "audit", "tail", "--from", "0")
+		s.runAs(t, "audit", "audit", "tail", "--from", "0")
 	}
 	for _, from := range []string{fmt.Sprint(seen.To), "0"} {
-		s.as(t, "audit", "audit", "export", "--force", "--from", from, "--out", at("b.ekab"))
+		s.runAs(t, "audit", "audit", "export", "--force", "--from", from, "--out", at("b.ekab"))
 		o := gatehouse(t, "audit", "verify", at("b.ekab"), "--trust", at("policy"), "--state", at("state"), "--evidence", at("fork"+from))
 		switch {
 		case from == "0" && o.code != 30:
@@ -219,8 +219,8 @@ func TestARewrittenLogIsFoundOut(t *testing.T) {
 	}
 }
 
-// restored puts a copy back, with the file modes that a node requires.
-func restored(from, to string) error {
+// restoreCopy puts a copy back, with the file modes that a node requires.
+func restoreCopy(from, to string) error {
 	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
 		return err
 	}

@@ -18,10 +18,10 @@ import (
 func TestAuditorsGuide(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s, dir := serve(t), t.TempDir()
-	s.enrol(t, "branch", "operator")
-	s.enrol(t, "officer", "compliance")
-	s.enrol(t, "audit", "auditor")
+	s, dir := startNode(t), t.TempDir()
+	s.createClient(t, "branch", "operator")
+	s.createClient(t, "officer", "compliance")
+	s.createClient(t, "audit", "auditor")
 	write := func(name string, content []byte) string {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
 			t.Fatal(err)
@@ -34,11 +34,11 @@ func TestAuditorsGuide(t *testing.T) {
 		ofac = append(ofac, write(name, sample(name)))
 	}
 	for _, files := range [][]string{ofac, {write("consolidated.xml", sample("un.xml"))}, {write("watch.csv", sample("own.csv"))}} {
-		l := does[api.ScreeningList](t, s, "officer", append([]string{"lists", "import"}, files...)...)
-		does[api.ScreeningList](t, s, "officer", "lists", "activate", l.Name)
+		l := runJSON[api.ScreeningList](t, s, "officer", append([]string{"lists", "import"}, files...)...)
+		runJSON[api.ScreeningList](t, s, "officer", "lists", "activate", l.Name)
 	}
-	does[api.Policy](t, s, "admin", "rules", "activate", write("rules.yaml", []byte("# Ours\r\nformat: 1\r\nname: bank\r\nversion: q3\r\nextends: default")))
-	does[api.Policy](t, s, "admin", "settings", "activate", write("settings.yaml", []byte("\ufeffformat: 1\r\nbranding: {name: Specimen Bank}\r\n\r\n")))
+	runJSON[api.Policy](t, s, "admin", "rules", "activate", write("rules.yaml", []byte("# Ours\r\nformat: 1\r\nname: bank\r\nversion: q3\r\nextends: default")))
+	runJSON[api.Policy](t, s, "admin", "settings", "activate", write("settings.yaml", []byte("\ufeffformat: 1\r\nbranding: {name: Specimen Bank}\r\n\r\n")))
 	before := s.Address
 	s.stop(t) // so that the hashes come from what is stored
 	s.start(t)
@@ -68,7 +68,7 @@ func TestAuditorsGuide(t *testing.T) {
 	shell(blocks[3][1], "END="+end[1])
 
 	events := shell(strings.Replace(regexp.MustCompile("`(tar -xOf.*?SESSION)`").FindStringSubmatch(guide)[1], "SESSION", session, 1))
-	members := unpack(t, readFile(t, dir+"/q3.ekab"))
+	members := unpackTar(t, readFile(t, dir+"/q3.ekab"))
 	reports := []string{string(readFile(t, dir+"/q3.html")), string(members[len(members)-1].body)}
 	hashes := regexp.MustCompile(`[0-9a-f]{64}`).FindAllString(shell(blocks[4][1]), -1)
 	facts := []string{`"rules_sha256":"`, `"rules_sha256":"`, `"default_rules_sha256":"`, `"mandatory_rules_sha256":"`,

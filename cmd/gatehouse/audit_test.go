@@ -86,7 +86,7 @@ func (l *testLog) proof(seq int64) string {
 	return string(p.Encode())
 }
 
-func shown(leaf, proof string) reply {
+func proofReply(leaf, proof string) reply {
 	return reply{200, map[string]any{"leaf": leaf, "proof": proof}}
 }
 
@@ -100,30 +100,30 @@ func TestAuditProve(t *testing.T) {
 		trust string // the pinned key; empty for none
 		says  string // expected text if the proof fails
 	}{
-		{"by the node's key", shown(l.leaves[4], l.proof(4)), l.vkey, "", ""},
-		{"by a pinned key", shown(l.leaves[4], l.proof(4)), other.vkey, l.vkey, ""},
-		{"a changed event", shown(strings.Replace(l.leaves[4], "cli_1", "cli_2", 1), l.proof(4)), l.vkey, "", "proof is invalid"},
-		{"a changed event, pinned key", shown(strings.Replace(l.leaves[4], "cli_1", "cli_2", 1), l.proof(4)), l.vkey, l.vkey, "proof is invalid"},
-		{"signed by another key", shown(other.leaves[4], other.proof(4)), l.vkey, "", "not signed by a known key"},
-		{"another key, and the node gives that", shown(other.leaves[4], other.proof(4)), other.vkey, l.vkey, "not signed by a known key"},
-		{"another event", shown(l.leaves[5], l.proof(5)), l.vkey, "", "event 5"},
-		{"another event's bytes", shown(l.leaves[5], l.proof(4)), l.vkey, "", "proof is invalid"},
-		{"a proof that is none", shown(l.leaves[4], "proof"), l.vkey, "", "not a proof"},
-		{"no key", shown(l.leaves[4], l.proof(4)), "key", "", "log key"},
+		{"by the node's key", proofReply(l.leaves[4], l.proof(4)), l.vkey, "", ""},
+		{"by a pinned key", proofReply(l.leaves[4], l.proof(4)), other.vkey, l.vkey, ""},
+		{"a changed event", proofReply(strings.Replace(l.leaves[4], "cli_1", "cli_2", 1), l.proof(4)), l.vkey, "", "proof is invalid"},
+		{"a changed event, pinned key", proofReply(strings.Replace(l.leaves[4], "cli_1", "cli_2", 1), l.proof(4)), l.vkey, l.vkey, "proof is invalid"},
+		{"signed by another key", proofReply(other.leaves[4], other.proof(4)), l.vkey, "", "not signed by a known key"},
+		{"another key, and the node gives that", proofReply(other.leaves[4], other.proof(4)), other.vkey, l.vkey, "not signed by a known key"},
+		{"another event", proofReply(l.leaves[5], l.proof(5)), l.vkey, "", "event 5"},
+		{"another event's bytes", proofReply(l.leaves[5], l.proof(4)), l.vkey, "", "proof is invalid"},
+		{"a proof that is none", proofReply(l.leaves[4], "proof"), l.vkey, "", "not a proof"},
+		{"no key", proofReply(l.leaves[4], l.proof(4)), "key", "", "log key"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			n := newStandIn(t, map[string]reply{"GET /v1/audit/proof/4": c.proof, "GET /v1/audit/key": {200, c.key + "\n"}})
+			n := newFakeNode(t, map[string]reply{"GET /v1/audit/proof/4": c.proof, "GET /v1/audit/key": {200, c.key + "\n"}})
 			args := []string{"audit", "prove", "4"}
 			if c.trust != "" {
 				n.save(t, "vkey", c.trust+"\n")
 				args = append(args, "--trust", n.path("vkey"))
 			}
-			o := n.do(t, append(args, "--json")...)
+			o := n.run(t, append(args, "--json")...)
 			if c.says != "" {
-				o.fails(t, 1, "", "not proved", c.says)
+				o.assertProblem(t, 1, "", "not proved", c.says)
 				return
 			}
-			p := one[struct {
+			p := decodeOne[struct {
 				Proved       bool
 				Pinned       bool `json:"key_pinned"`
 				Seq, Size    int64
@@ -132,20 +132,20 @@ func TestAuditProve(t *testing.T) {
 			if o.code != 0 || !p.Proved || p.Pinned != (c.trust != "") || p.Seq != 4 || p.Size != 7 || p.Leaf != l.leaves[4] || p.Origin != logOrigin {
 				t.Errorf("%d: %+v", o.code, p)
 			}
-			human := n.do(t, args...)
+			human := n.run(t, args...)
 			if doubted := strings.Contains(human.stdout, "came from this node itself"); human.code != 0 ||
 				doubted != (c.trust == "") || !strings.Contains(human.stdout, "Proved: event 4") || !strings.Contains(human.stdout, "session.create") {
 				t.Errorf("%+v", human)
 			}
 		})
 	}
-	n := newStandIn(t, nil)
+	n := newFakeNode(t, nil)
 	n.save(t, "vkey", "no key")
-	n.do(t, "audit", "prove", "4", "--trust", n.path("vkey"), "--json").fails(t, 3, n.path("vkey"), "no log key")
+	n.run(t, "audit", "prove", "4", "--trust", n.path("vkey"), "--json").assertProblem(t, 3, n.path("vkey"), "no log key")
 }
 
-// showing returns a node's responses for this log, with a proof from the given size.
-func (l *testLog) showing(from int64) map[string]reply {
+// replies returns a node's responses for this log, with a proof from the given size.
+func (l *testLog) replies(from int64) map[string]reply {
 	l.t.Helper()
 	hashes := []string{}
 	if from <= l.size() {
@@ -167,16 +167,16 @@ func (l *testLog) showing(from int64) map[string]reply {
 func TestAuditConsistency(t *testing.T) {
 	t.Parallel()
 	l := newLog(t, 5, "cli_1")
-	n := newStandIn(t, l.showing(5))
+	n := newFakeNode(t, l.replies(5))
 	kept := n.path("kept")
-	if o := n.do(t, "audit", "checkpoint", "--out", kept); o.code != 0 || !strings.Contains(o.stdout, "5 events") {
+	if o := n.run(t, "audit", "checkpoint", "--out", kept); o.code != 0 || !strings.Contains(o.stdout, "5 events") {
 		t.Fatalf("%+v", o)
 	}
 	b, err := os.ReadFile(kept)
 	if err != nil || string(b) != l.checkpoint() {
 		t.Fatalf("%q, %v", b, err)
 	}
-	if o := n.do(t, "audit", "checkpoint"); o.stdout != l.checkpoint() {
+	if o := n.run(t, "audit", "checkpoint"); o.stdout != l.checkpoint() {
 		t.Errorf("%+v", o)
 	}
 	for seq := int64(5); seq < 12; seq++ {
@@ -186,37 +186,37 @@ func TestAuditConsistency(t *testing.T) {
 	for _, f := range []*testLog{forked, cut} { // by the same key
 		f.key, f.vkey = l.key, l.vkey
 	}
-	withoutProof := l.showing(5)
+	withoutProof := l.replies(5)
 	withoutProof["GET /v1/audit/consistency"] = reply{200, map[string]any{"origin": logOrigin, "from": 5, "to": 12, "hashes": []string{}}}
 	for _, c := range []struct {
 		name    string
 		replies map[string]reply
 		says    string
 	}{
-		{"extended", l.showing(5), ""},
-		{"rewritten", forked.showing(5), "does not begin with"},
-		{"cut", cut.showing(5), "was truncated"},
-		{"another key", other.showing(5), "not signed by a known key"},
+		{"extended", l.replies(5), ""},
+		{"rewritten", forked.replies(5), "does not begin with"},
+		{"cut", cut.replies(5), "was truncated"},
+		{"another key", other.replies(5), "not signed by a known key"},
 		{"no proof", withoutProof, "does not begin with"},
 	} {
 		n.replies = c.replies
-		o := n.do(t, "audit", "consistency", kept, "--json")
+		o := n.run(t, "audit", "consistency", kept, "--json")
 		if c.says != "" {
-			o.fails(t, 1, "", "not proved", c.says)
+			o.assertProblem(t, 1, "", "not proved", c.says)
 			continue
 		}
-		if p := one[struct {
+		if p := decodeOne[struct {
 			Consistent bool
 			From, To   int64
 		}](t, o.stdout); o.code != 0 || !p.Consistent || p.From != 5 || p.To != 12 {
 			t.Errorf("%s: %d %+v", c.name, o.code, p)
 		}
 	}
-	n.replies = l.showing(5)
+	n.replies = l.replies(5)
 	n.save(t, "changed", strings.Replace(string(b), "\n5\n", "\n6\n", 1))
-	n.do(t, "audit", "consistency", n.path("changed"), "--json").fails(t, 1, "", "changed")
+	n.run(t, "audit", "consistency", n.path("changed"), "--json").assertProblem(t, 1, "", "changed")
 	n.save(t, "none", "checkpoint")
-	n.do(t, "audit", "consistency", n.path("none"), "--json").fails(t, 3, n.path("none"), "audit checkpoint --out")
+	n.run(t, "audit", "consistency", n.path("none"), "--json").assertProblem(t, 3, n.path("none"), "audit checkpoint --out")
 }
 
 func TestAuditTail(t *testing.T) {
@@ -225,16 +225,16 @@ func TestAuditTail(t *testing.T) {
 		return map[string]any{"seq": seq, "ts": "2026-11-24T09:00:00.000000000Z", "action": "session.create", "result": "ok",
 			"actor": map[string]any{"type": "client", "id": "cli_1"}, "object": map[string]any{"id": "ses_\x1b[31m"}}
 	}
-	n := newStandIn(t, map[string]reply{"GET /v1/audit/events": {200, map[string]any{"origin": logOrigin, "size": 3, "events": []any{event(1), event(2)}}}})
-	o := n.do(t, "audit", "tail", "--from", "-2", "--log", "system")
+	n := newFakeNode(t, map[string]reply{"GET /v1/audit/events": {200, map[string]any{"origin": logOrigin, "size": 3, "events": []any{event(1), event(2)}}}})
+	o := n.run(t, "audit", "tail", "--from", "-2", "--log", "system")
 	if o.code != 0 || strings.Count(o.stdout, "session.create") != 2 || strings.Contains(o.stdout, "\x1b") ||
-		n.last(t).request != "GET /v1/audit/events?from=-2&log=system" {
-		t.Errorf("%+v, %s", o, n.last(t).request)
+		n.lastRequest(t).request != "GET /v1/audit/events?from=-2&log=system" {
+		t.Errorf("%+v, %s", o, n.lastRequest(t).request)
 	}
-	page := one[struct {
+	page := decodeOne[struct {
 		Size   int64
-		Events []object
-	}](t, n.do(t, "audit", "tail", "--json").stdout)
+		Events []jsonObject
+	}](t, n.run(t, "audit", "tail", "--json").stdout)
 	if page.Size != 3 || len(page.Events) != 2 || string(page.Events[1]["seq"]) != "2" {
 		t.Errorf("%+v", page)
 	}
@@ -244,7 +244,7 @@ func TestAuditTail(t *testing.T) {
 func TestAuditFollow(t *testing.T) {
 	t.Parallel()
 	event := map[string]any{"seq": 1, "action": "session.create"}
-	n := newStandIn(t, map[string]reply{"GET /v1/audit/events": {200, map[string]any{"origin": logOrigin, "size": 2, "events": []any{event}}}})
+	n := newFakeNode(t, map[string]reply{"GET /v1/audit/events": {200, map[string]any{"origin": logOrigin, "size": 2, "events": []any{event}}}})
 	cmd := command(t, "audit", "tail", "--follow", "--json", "--profile", n.path("profile.json"))
 	out, err := cmd.StdoutPipe()
 	if err != nil {

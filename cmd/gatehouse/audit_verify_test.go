@@ -39,7 +39,7 @@ func TestTheForgerKnowsTheFormat(t *testing.T) {
 			},
 			System: &bundle.SystemLogRange{Start: f.sysStart, End: f.sysEnd, Consistency: f.sysConsistency},
 			Sign:   func(text string) ([]byte, error) { return b.sign(f.origin, text), nil },
-			Now:    func() time.Time { return opened.Add(24 * time.Hour) },
+			Now:    func() time.Time { return logStart.Add(24 * time.Hour) },
 		}
 		for _, line := range f.anchors {
 			var a struct {
@@ -79,13 +79,13 @@ func TestBundlesOfAllShapes(t *testing.T) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()
 			a := newAuditor(t, b.policy())
-			if v := a.good(t, b.write(b.forge(0, n))); v.Leaves != n || v.To != n || v.End.Size != n {
+			if v := a.requireValid(t, b.write(b.forge(0, n))); v.Leaves != n || v.To != n || v.End.Size != n {
 				t.Errorf("%+v", v)
 			}
-			if v := a.good(t, b.write(b.forge(n, n))); v.Leaves != 0 {
+			if v := a.requireValid(t, b.write(b.forge(n, n))); v.Leaves != 0 {
 				t.Errorf("an empty range: %+v", v)
 			}
-			if v := a.good(t, b.write(b.forge(n, 70))); v.From != n || v.Leaves != 70-n {
+			if v := a.requireValid(t, b.write(b.forge(n, 70))); v.From != n || v.Leaves != 70-n {
 				t.Errorf("%+v", v)
 			}
 		})
@@ -93,8 +93,8 @@ func TestBundlesOfAllShapes(t *testing.T) {
 	a := newAuditor(t, b.policy())
 	none := b.forge(0, 0)
 	none.anchors, none.beyond, none.sysTo, none.sysEnd = nil, nil, 1, b.checkpoint(b.system, 1)
-	a.good(t, b.write(none))
-	a.good(t, b.write(b.forge(0, 70)))
+	a.requireValid(t, b.write(none))
+	a.requireValid(t, b.write(b.forge(0, 70)))
 }
 
 // A log of 2^33 records: nothing is counted in 32 bits.
@@ -103,9 +103,9 @@ func TestABundleBeyond32Bits(t *testing.T) {
 	b := newBank(t, newKeys(t), 0)
 	const from, to = 1 << 33, 1<<33 + 3
 	before := tlog.Hash{1, 2, 3} // the hash of leaves that do not exist here
-	rest := &history{t: t, origin: b.log.origin}
+	rest := &memoryLog{t: t, origin: b.log.origin}
 	for seq := int64(from); seq < to; seq++ {
-		rest.add(b.encode(event(rest.origin, seq)))
+		rest.add(b.encode(newLeaf(rest.origin, seq)))
 	}
 	root := tlog.NodeHash(before, rest.root(3))
 	anchor := func(size int64, root tlog.Hash) int64 {
@@ -120,15 +120,15 @@ func TestABundleBeyond32Bits(t *testing.T) {
 		system: b.system.origin, sysFrom: first + 1, sysTo: last + 1, sysStart: b.checkpoint(b.system, first+1), sysEnd: b.checkpoint(b.system, last+1),
 		sysConsistency: b.system.consistency(first+1, last+1), anchors: [][]byte{b.anchorLine(last, last+1)},
 	}
-	f.list()
+	f.listErasures()
 	a := newAuditor(t, b.policy())
-	v := a.good(t, b.write(f), "--first-use")
+	v := a.requireValid(t, b.write(f), "--first-use")
 	if v.From != from || v.To != to || v.Leaves != 3 || !slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "first use") }) {
 		t.Errorf("%+v", v)
 	}
 	f.leaves[1], f.leaves[2] = f.leaves[2], f.leaves[1]
 	a.state += "2"
-	a.bad(t, badCase{code: 40, leaf: from + 1, bundle: b.write(f), flags: []string{"--first-use"}})
+	a.requireInvalid(t, badCase{code: 40, leaf: from + 1, bundle: b.write(f), flags: []string{"--first-use"}})
 }
 
 // While two keys sign, pinning either one verifies. A bounded key is valid only within its bounds.
@@ -137,7 +137,7 @@ func TestBundlesOfTwoKeys(t *testing.T) {
 	k := newKeys(t)
 	b := newBank(t, k, 60, 12, 29, 45, 60)
 	before := b.policy()
-	if _, _, err := k.RotateSigningKey(opened); err != nil {
+	if _, _, err := k.RotateSigningKey(logStart); err != nil {
 		t.Fatal(err)
 	}
 	bundle := b.write(b.forge(0, 29))
@@ -145,11 +145,11 @@ func TestBundlesOfTwoKeys(t *testing.T) {
 	fresh := both[0] + both[2] + both[4]
 	for name, policy := range map[string]string{
 		"the earlier key": before, "the new key": fresh, "both": b.policy(),
-		"the earlier one within its bounds": strings.Replace(before, "quorum", "valid "+id(before)+" - 30\nquorum", 1),
-		"the new one within its bounds":     strings.Replace(fresh, "quorum", "valid "+id(fresh)+" 29 -\nquorum", 1),
+		"the earlier one within its bounds": strings.Replace(before, "quorum", "valid "+firstKeyID(before)+" - 30\nquorum", 1),
+		"the new one within its bounds":     strings.Replace(fresh, "quorum", "valid "+firstKeyID(fresh)+" 29 -\nquorum", 1),
 	} {
 		a := newAuditor(t, policy)
-		if v := a.good(t, bundle); len(v.End.Keys) != strings.Count(policy, "\nlog ")/2+1 || len(v.End.Keys)+len(v.End.UnknownKeys) != 2 {
+		if v := a.requireValid(t, bundle); len(v.End.Keys) != strings.Count(policy, "\nlog ")/2+1 || len(v.End.Keys)+len(v.End.UnknownKeys) != 2 {
 			t.Errorf("%s: %+v", name, v.End)
 		}
 	}
@@ -165,8 +165,8 @@ func TestBundlesThatAreCosigned(t *testing.T) {
 	a := newAuditor(t, b.policy("witness a "+oneKey, "witness b "+twoKey, "witness c "+threeKey, "group most 2 a b c", "quorum most"))
 	f := b.forge(0, 29)
 	f.start, f.sysStart = f.end, f.sysEnd // are not written
-	f.cosigned(t, opened.Add(time.Hour), one, unknown, two)
-	v := a.good(t, b.write(f))
+	f.cosign(t, logStart.Add(time.Hour), one, unknown, two)
+	v := a.requireValid(t, b.write(f))
 	if len(v.End.Cosigned) != 2 || v.End.Cosigned[0].Name != "a" || len(v.SystemEnd.Cosigned) != 2 || len(v.End.UnknownKeys) != 1 {
 		t.Errorf("%+v %+v", v.End, v.SystemEnd)
 	}
@@ -177,9 +177,9 @@ func TestBundlesThatAreCosigned(t *testing.T) {
 
 func TestDisclosures(t *testing.T) {
 	t.Parallel()
-	l := newLie(t)
+	l := newForger(t)
 	mine := l.disclosureKey("mine")
-	bundle := l.signed(func(f *forgery) {
+	bundle := l.signedBundle(func(f *forgery) {
 		f.disclose(t, mine[1], func(seq int64, all []audit.Opening) []audit.Opening {
 			if seq == 21 { // erased: its opening is gone
 				return nil
@@ -188,10 +188,10 @@ func TestDisclosures(t *testing.T) {
 		})
 	})
 	a := newAuditor(t, l.bank.policy())
-	a.good(t, l.first)
+	a.requireValid(t, l.firstBundle)
 	remembered := readFile(t, a.state)
 	out := filepath.Join(a.dir, "opened")
-	if v := a.good(t, bundle, "--secret", mine[0], "--disclosed", out); v.Disclosed != 6 {
+	if v := a.requireValid(t, bundle, "--secret", mine[0], "--disclosed", out); v.Disclosed != 6 {
 		t.Errorf("%+v", v)
 	}
 	st, err := os.Stat(out)
@@ -202,21 +202,21 @@ func TestDisclosures(t *testing.T) {
 		Seq                           int64
 		Action, Subject, Field, Value string
 	}
-	all := decode[line](t, string(readFile(t, out)))
+	all := decodeAll[line](t, string(readFile(t, out)))
 	if len(all) != 6 || all[1] != (line{13, "document.process", "sub_3", "document.number", "P0000013"}) || all[4].Seq != 25 {
 		t.Errorf("%+v", all)
 	}
 	a.save(t, a.state, remembered)
-	if v := a.good(t, bundle); v.Disclosed != 0 || !slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "not decrypted") }) {
+	if v := a.requireValid(t, bundle); v.Disclosed != 0 || !slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "not decrypted") }) {
 		t.Errorf("without a key: %+v", v)
 	}
 	a.save(t, a.state, remembered)
-	a.verify(t, bundle, "--secret", mine[0], "--disclosed", out, "--json").fails(t, 3, out, "already")
+	a.verify(t, bundle, "--secret", mine[0], "--disclosed", out, "--json").assertProblem(t, 3, out, "already")
 	if !bytes.Equal(readFile(t, a.state), remembered) {
 		t.Error("the state went on although nothing was written")
 	}
 	// No value is written from an invalid bundle.
-	bad := l.signed(func(f *forgery) {
+	bad := l.signedBundle(func(f *forgery) {
 		f.disclose(t, mine[1], func(_ int64, all []audit.Opening) []audit.Opening { return all })
 		f.erasures = nil
 	})
@@ -234,10 +234,10 @@ func TestDisclosures(t *testing.T) {
 
 func TestNonce(t *testing.T) {
 	t.Parallel()
-	l := newLie(t)
+	l := newForger(t)
 	a := newAuditor(t, l.bank.policy())
-	a.good(t, l.first)
-	if v := a.good(t, l.answering(nonce, l.at(20, asked(nonce))), "--nonce", nonce); v.Nonce != nonce ||
+	a.requireValid(t, l.firstBundle)
+	if v := a.requireValid(t, l.bundleWithNonce(nonce, l.editLeaf(20, withNonce(nonce))), "--nonce", nonce); v.Nonce != nonce ||
 		slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "old") }) {
 		t.Errorf("%+v", v)
 	}
@@ -245,8 +245,8 @@ func TestNonce(t *testing.T) {
 
 func TestClocksThatAreALittleBehind(t *testing.T) {
 	t.Parallel()
-	l := newLie(t)
-	back := l.logged(func(leaf *audit.Leaf) []byte {
+	l := newForger(t)
+	back := l.divergedBundle(func(leaf *audit.Leaf) []byte {
 		if leaf.Seq == 17 {
 			leaf.TS -= audit.Time(time.Hour)
 			leaf.TSMono -= audit.Time(time.Second)
@@ -254,17 +254,17 @@ func TestClocksThatAreALittleBehind(t *testing.T) {
 		return l.bank.encode(leaf)
 	})
 	a := newAuditor(t, l.bank.policy())
-	a.good(t, l.first)
-	a.bad(t, badCase{code: 50, leaf: 17, bundle: back})
-	a.good(t, back, "--clock-tolerance", "2h")
+	a.requireValid(t, l.firstBundle)
+	a.requireInvalid(t, badCase{code: 50, leaf: 17, bundle: back})
+	a.requireValid(t, back, "--clock-tolerance", "2h")
 }
 
 // The verdicts are readable as plain text.
 func TestVerdictsForPeople(t *testing.T) {
 	t.Parallel()
-	l := newLie(t)
+	l := newForger(t)
 	a := newAuditor(t, l.bank.policy())
-	read := func(o outcome, code int, says ...string) {
+	read := func(o commandResult, code int, says ...string) {
 		t.Helper()
 		if o.code != code || o.stderr != "" {
 			t.Errorf("%+v", o)
@@ -277,16 +277,17 @@ func TestVerdictsForPeople(t *testing.T) {
 	}
 	state := a.state
 	a.state = ""
-	read(a.verify(t, l.first), 0, "Good: 12 records", l.bank.log.origin, "2026-03-02 08:00:00 UTC to 2026-03-02 08:00:11 UTC", l.bank.log.root(12).String(),
-		id(l.bank.policy()), "What this does not prove:", "--state", "nonce", "no witness", "erasures       1")
+	read(a.verify(t, l.firstBundle), 0, "Good: 12 records", l.bank.log.origin, "2026-03-02 08:00:00 UTC to 2026-03-02 08:00:11 UTC",
+		l.bank.log.root(12).String(),
+		firstKeyID(l.bank.policy()), "What this does not prove:", "--state", "nonce", "no witness", "erasures       1")
 	a.state = state
-	read(a.verify(t, l.first), 0, "the next bundle begins at 12")
-	read(a.verify(t, l.first), 30, "NOT GOOD: code 30, at step start", "audit export --from 12", "The state file was not updated.")
-	read(a.verify(t, l.signed(func(f *forgery) { f.leaves = slices.Delete(f.leaves, 5, 6) })), 40, "code 40, at step order",
+	read(a.verify(t, l.firstBundle), 0, "the next bundle begins at 12")
+	read(a.verify(t, l.firstBundle), 30, "NOT GOOD: code 30, at step start", "audit export --from 12", "The state file was not updated.")
+	read(a.verify(t, l.signedBundle(func(f *forgery) { f.leaves = slices.Delete(f.leaves, 5, 6) })), 40, "code 40, at step order",
 		"record         17", "What to do: ")
 
 	// For standard input, the evidence is written to the working directory.
-	past := l.bank.rewritten(l.at(5, other))
+	past := l.bank.rewritten(l.editLeaf(5, changeActor))
 	cmd := command(t, "audit", "verify", "-", "--trust", a.policy, "--state", a.state)
 	cmd.Dir, cmd.Stdin = t.TempDir(), bytes.NewReader(past.write(past.forge(12, 29)))
 	read(run(t, cmd), 31, "evidence       bundle.fork.json", "'gatehouse audit fork'")
@@ -297,21 +298,21 @@ func TestVerdictsForPeople(t *testing.T) {
 // Evidence is never overwritten, and never holds up a verdict.
 func TestEvidenceIsKept(t *testing.T) {
 	t.Parallel()
-	l := newLie(t)
+	l := newForger(t)
 	a := newAuditor(t, l.bank.policy())
-	a.good(t, l.first)
-	past := l.bank.rewritten(l.at(5, other))
+	a.requireValid(t, l.firstBundle)
+	past := l.bank.rewritten(l.editLeaf(5, changeActor))
 	forged := past.write(past.forge(12, 29))
 	file := a.save(t, filepath.Join(a.dir, "evidence"), []byte("of last year"))
 	o := a.verify(t, forged, "--evidence", file, "--json")
-	v := one[verdict](t, o.stdout)
+	v := decodeOne[verdict](t, o.stdout)
 	if o.code != 31 || v.File != "" || v.Evidence == nil || string(readFile(t, file)) != "of last year" {
 		t.Errorf("%+v", o)
 	}
-	o.says(t, "not overwritten", "--evidence")
+	o.assertErrorLine(t, "not overwritten", "--evidence")
 	for range 2 { // the second finds its own
 		o := a.verify(t, forged, "--evidence", file+"2", "--json")
-		if v := one[verdict](t, o.stdout); o.code != 31 || v.File != file+"2" || o.stderr != "" {
+		if v := decodeOne[verdict](t, o.stdout); o.code != 31 || v.File != file+"2" || o.stderr != "" {
 			t.Errorf("%+v", o)
 		}
 	}
@@ -319,9 +320,9 @@ func TestEvidenceIsKept(t *testing.T) {
 
 func TestVerifyRefuses(t *testing.T) {
 	t.Parallel()
-	l := newLie(t)
+	l := newForger(t)
 	a := newAuditor(t, l.bank.policy())
-	a.good(t, l.first)
+	a.requireValid(t, l.firstBundle)
 	good := a.save(t, filepath.Join(a.dir, "good.ekab"), l.bank.write(l.bank.forge(12, 29)))
 	garbage := a.save(t, filepath.Join(a.dir, "garbage"), []byte("garbage"))
 	missing, secret := filepath.Join(a.dir, "missing"), l.disclosureKey("mine")[0]
@@ -355,14 +356,14 @@ func TestVerifyRefuses(t *testing.T) {
 	} {
 		o := gatehouse(t, append([]string{"audit", "verify", "--json"}, strings.Fields(c.args)...)...)
 		t.Log(c.args)
-		o.fails(t, c.code, c.file, c.says)
+		o.assertProblem(t, c.code, c.file, c.says)
 	}
 	held, err := disk.Lock(a.state + ".lock")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer held.Close()
-	gatehouse(t, "audit", "verify", good, "--trust", a.policy, "--state", a.state, "--json").fails(t, 1, "", "another process")
+	gatehouse(t, "audit", "verify", good, "--trust", a.policy, "--state", a.state, "--json").assertProblem(t, 1, "", "another process")
 }
 
 // The bundles are of a node that was recovered from a copy which lacked six events.
@@ -394,7 +395,7 @@ func TestEventsThatWereSeenAreGone(t *testing.T) {
 
 func TestAuditorsHelp(t *testing.T) {
 	t.Parallel()
-	overview := succeed(t, "help", "--all")
+	overview := mustRun(t, "help", "--all")
 	for name, says := range map[string][]string{
 		"audit verify": {"  0  good", " 10  not a bundle", " 20  ", " 21  ", " 22  ", " 30  ", " 31  ", " 32  ",
 			" 40  ", " 41  ", " 50  ", " 60  ", " 70  ", "3 a file of yours was refused", "--first-use", "--clock-tolerance TIME"},
@@ -403,7 +404,7 @@ func TestAuditorsHelp(t *testing.T) {
 		"audit fork":        {"1 it is not"},
 		"audit certificate": {"--trust FILE"},
 	} {
-		page := succeed(t, append([]string{"help"}, words(name)...)...)
+		page := mustRun(t, append([]string{"help"}, words(name)...)...)
 		for _, w := range append(says, "Usage: gatehouse "+name, "Example:\n  gatehouse ") {
 			if !strings.Contains(page, w) {
 				t.Errorf("%s lacks %q: %s", name, w, page)

@@ -16,23 +16,23 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// observer cosigns, with a key that the command line has made.
-type observer struct {
+// testWitness cosigns, with a key that the command line has made.
+type testWitness struct {
 	*auditor
 	key, out, vkey string
 }
 
-func newObserver(t *testing.T, policy string) *observer {
+func newTestWitness(t *testing.T, policy string) *testWitness {
 	t.Helper()
 	a := newAuditor(t, policy)
-	w := &observer{a, filepath.Join(a.dir, "key"), filepath.Join(a.dir, "out"), ""}
-	succeed(t, "audit", "keygen", "--witness", "auditor.example/1", "--out", w.key)
+	w := &testWitness{a, filepath.Join(a.dir, "key"), filepath.Join(a.dir, "out"), ""}
+	mustRun(t, "audit", "keygen", "--witness", "auditor.example/1", "--out", w.key)
 	w.vkey = strings.TrimSpace(string(readFile(t, w.key+".pub")))
 	return w
 }
 
-// witness cosigns a bundle or checkpoint, after removing its previous output.
-func (w *observer) witness(t *testing.T, b []byte, flags ...string) outcome {
+// cosign cosigns a bundle or checkpoint, after removing its previous output.
+func (w *testWitness) cosign(t *testing.T, b []byte, flags ...string) commandResult {
 	t.Helper()
 	os.Remove(w.out)
 	os.Remove(w.out + ".system")
@@ -41,8 +41,8 @@ func (w *observer) witness(t *testing.T, b []byte, flags ...string) outcome {
 		flags...)...)
 }
 
-// cosigns checks that a head of this size was cosigned, and that the state has it.
-func (w *observer) cosigns(t *testing.T, origin string, size int64, o outcome) {
+// requireCosigned checks that a head of this size was cosigned, and that the state has it.
+func (w *testWitness) requireCosigned(t *testing.T, origin string, size int64, o commandResult) {
 	t.Helper()
 	if o.code != 0 || o.stderr != "" {
 		t.Fatalf("%+v", o)
@@ -64,12 +64,12 @@ func (w *observer) cosigns(t *testing.T, origin string, size int64, o outcome) {
 	}
 }
 
-// refuses checks that nothing was cosigned and the state is unchanged.
-func (w *observer) refuses(t *testing.T, code int, b []byte, flags ...string) {
+// requireRefused checks that nothing was cosigned and the state is unchanged.
+func (w *testWitness) requireRefused(t *testing.T, code int, b []byte, flags ...string) {
 	t.Helper()
 	before, _ := os.ReadFile(w.state)
-	o := w.witness(t, b, flags...)
-	v := one[verdict](t, o.stdout)
+	o := w.cosign(t, b, flags...)
+	v := decodeOne[verdict](t, o.stdout)
 	if o.code != code || v.Code != code || v.Finding == nil || v.Finding.Meaning == "" {
 		t.Errorf("exit code %d instead of %d: %s%s", o.code, code, o.stdout, o.stderr)
 	}
@@ -91,63 +91,63 @@ func (w *observer) refuses(t *testing.T, code int, b []byte, flags ...string) {
 
 func TestWitness(t *testing.T) {
 	t.Parallel()
-	l := newLie(t)
+	l := newForger(t)
 	b := l.bank
-	w := newObserver(t, b.policy())
+	w := newTestWitness(t, b.policy())
 	// Its own policy may ask for its own signature, which nobody has yet.
 	w.save(t, w.policy, []byte(b.policy("witness me "+w.vkey, "quorum me")))
 	second := b.write(b.forge(12, 29))
 
-	w.refuses(t, 30, second)
-	w.cosigns(t, b.log.origin, 12, w.witness(t, l.first))
+	w.requireRefused(t, 30, second)
+	w.requireCosigned(t, b.log.origin, 12, w.cosign(t, l.firstBundle))
 	if c, err := audit.ParseCheckpoint(readFile(t, w.out+".system")); err != nil || c.Origin != b.system.origin {
 		t.Errorf("%+v, %v", c, err)
 	}
-	w.cosigns(t, b.log.origin, 12, w.witness(t, l.first)) // once more, as a copy got lost
+	w.requireCosigned(t, b.log.origin, 12, w.cosign(t, l.firstBundle)) // once more, as a copy got lost
 	// The state is saved before a signature is released. A signature that could not be written can be
 	// requested again, but none for a different checkpoint of that size.
 	out := w.out
 	w.out = filepath.Join(w.dir, "missing", "out")
-	w.witness(t, second).fails(t, 1, "", "cannot be written")
+	w.cosign(t, second).assertProblem(t, 1, "", "cannot be written")
 	w.out = out
-	w.refuses(t, 31, l.logged(l.at(20, other)))
-	w.refuses(t, 30, l.first)
-	w.cosigns(t, b.log.origin, 29, w.witness(t, second))
+	w.requireRefused(t, 31, l.divergedBundle(l.editLeaf(20, changeActor)))
+	w.requireRefused(t, 30, l.firstBundle)
+	w.requireCosigned(t, b.log.origin, 29, w.cosign(t, second))
 
-	w.refuses(t, 31, func() []byte {
-		past := b.rewritten(l.at(5, other))
+	w.requireRefused(t, 31, func() []byte {
+		past := b.rewritten(l.editLeaf(5, changeActor))
 		return past.write(past.forge(29, 45))
 	}())
-	w.refuses(t, 40, func() []byte {
+	w.requireRefused(t, 40, func() []byte {
 		f := b.forge(29, 45)
 		f.leaves = f.leaves[1:]
 		return b.write(f)
 	}())
-	w.refuses(t, 70, b.write(b.forge(29, 45)), "--nonce", nonce)
+	w.requireRefused(t, 70, b.write(b.forge(29, 45)), "--nonce", nonce)
 
 	// Bare checkpoints.
-	w.cosigns(t, b.log.origin, 29, w.witness(t, b.checkpoint(b.log, 29)))
+	w.requireCosigned(t, b.log.origin, 29, w.cosign(t, b.checkpoint(b.log, 29)))
 	if _, err := os.Lstat(w.out + ".system"); err == nil {
 		t.Error("the system's head was not given")
 	}
-	w.refuses(t, 30, b.checkpoint(b.log, 45))
-	w.refuses(t, 30, b.checkpoint(b.log, 45), "--first-use")
-	w.refuses(t, 30, b.checkpoint(b.log, 12))
-	w.refuses(t, 31, b.head(b.log.origin, 29, tlog.Hash{1}))
-	w.refuses(t, 21, newBank(t, newKeys(t), 29, 29).checkpoint(b.log, 29))
+	w.requireRefused(t, 30, b.checkpoint(b.log, 45))
+	w.requireRefused(t, 30, b.checkpoint(b.log, 45), "--first-use")
+	w.requireRefused(t, 30, b.checkpoint(b.log, 12))
+	w.requireRefused(t, 31, b.head(b.log.origin, 29, tlog.Hash{1}))
+	w.requireRefused(t, 21, newBank(t, newKeys(t), 29, 29).checkpoint(b.log, 29))
 	altered := b.checkpoint(b.log, 29)
 	if at := len(altered) - 6; altered[at] == 'A' { // still base64
 		altered[at] = 'B'
 	} else {
 		altered[at] = 'A'
 	}
-	w.refuses(t, 20, altered)
-	w.refuses(t, 10, []byte("neither\n"))
+	w.requireRefused(t, 20, altered)
+	w.requireRefused(t, 10, []byte("neither\n"))
 
-	fresh := newObserver(t, b.policy())
-	fresh.refuses(t, 30, b.checkpoint(b.log, 29))
-	fresh.cosigns(t, b.log.origin, 29, fresh.witness(t, b.checkpoint(b.log, 29), "--first-use"))
-	fresh.cosigns(t, b.log.origin, 45, fresh.witness(t, b.write(b.forge(29, 45)), "--first-use")) // of the system's log
+	fresh := newTestWitness(t, b.policy())
+	fresh.requireRefused(t, 30, b.checkpoint(b.log, 29))
+	fresh.requireCosigned(t, b.log.origin, 29, fresh.cosign(t, b.checkpoint(b.log, 29), "--first-use"))
+	fresh.requireCosigned(t, b.log.origin, 45, fresh.cosign(t, b.write(b.forge(29, 45)), "--first-use")) // of the system's log
 	human := gatehouse(t, "audit", "witness", filepath.Join(fresh.dir, "seen"), "--key", fresh.key, "--trust", fresh.policy,
 		"--state", fresh.state, "--out", fresh.out)
 	if human.code != 0 || !strings.Contains(human.stdout, "Cosigned: "+b.log.origin+" at size 45") || strings.Contains(human.stdout, "PRIVATE") {
@@ -157,22 +157,22 @@ func TestWitness(t *testing.T) {
 
 func TestWitnessRefuses(t *testing.T) {
 	t.Parallel()
-	l := newLie(t)
-	w := newObserver(t, l.bank.policy())
-	file := w.save(t, filepath.Join(w.dir, "bundle"), l.first)
+	l := newForger(t)
+	w := newTestWitness(t, l.bank.policy())
+	file := w.save(t, filepath.Join(w.dir, "bundle"), l.firstBundle)
 	complete := []string{"--key", w.key, "--trust", w.policy, "--state", w.state, "--out", w.out}
 	for i := 0; i < len(complete); i += 2 {
 		args := append([]string{"audit", "witness", file, "--json"}, complete[:i]...)
-		gatehouse(t, append(args, complete[i+2:]...)...).fails(t, 2, "", complete[i])
+		gatehouse(t, append(args, complete[i+2:]...)...).assertProblem(t, 2, "", complete[i])
 	}
 	if err := os.Chmod(w.key, 0o640); err != nil {
 		t.Fatal(err)
 	}
-	w.witness(t, l.first).fails(t, 3, w.key, "chmod 600")
+	w.cosign(t, l.firstBundle).assertProblem(t, 3, w.key, "chmod 600")
 	secret := l.disclosureKey("mine")[0]
 	w.key = secret
-	o := w.witness(t, l.first)
-	o.fails(t, 3, secret, "not the key of a witness")
+	o := w.cosign(t, l.firstBundle)
+	o.assertProblem(t, 3, secret, "not the key of a witness")
 	if strings.Contains(o.stdout+o.stderr, strings.TrimSpace(string(readFile(t, secret)))) {
 		t.Error("the key is shown")
 	}
@@ -184,8 +184,8 @@ func TestKeygen(t *testing.T) {
 	for kind, flags := range map[string][]string{"witness": {"--witness", "auditor.example"}, "disclosure": {"--disclosure"}} {
 		file := filepath.Join(dir, kind)
 		args := append([]string{"audit", "keygen", "--out", file, "--json"}, flags...)
-		out := succeed(t, args...)
-		made := one[struct {
+		out := mustRun(t, args...)
+		made := decodeOne[struct {
 			File       string
 			PublicFile string `json:"public_file"`
 			Public     string
@@ -200,11 +200,11 @@ func TestKeygen(t *testing.T) {
 		if (made.PolicyLine == "") != (kind == "disclosure") || strings.Contains(out, strings.TrimSpace(string(secret))) {
 			t.Errorf("%s: %s", kind, out)
 		}
-		gatehouse(t, args...).fails(t, 3, file+".pub", "not overwritten")
+		gatehouse(t, args...).assertProblem(t, 3, file+".pub", "not overwritten")
 		if err := os.Remove(file + ".pub"); err != nil {
 			t.Fatal(err)
 		}
-		gatehouse(t, args...).fails(t, 3, file, "not overwritten")
+		gatehouse(t, args...).assertProblem(t, 3, file, "not overwritten")
 		if !bytes.Equal(readFile(t, file), secret) {
 			t.Error("a key was overwritten")
 		}
@@ -222,8 +222,8 @@ func TestKeygen(t *testing.T) {
 // Evidence that proves no fork, or uses other keys, is rejected.
 func TestForkIsNotTakenOnTrust(t *testing.T) {
 	t.Parallel()
-	l := newLie(t)
-	b, past := l.bank, l.bank.rewritten(l.at(5, other))
+	l := newForger(t)
+	b, past := l.bank, l.bank.rewritten(l.editLeaf(5, changeActor))
 	a := newAuditor(t, b.policy())
 	stranger := newBank(t, newKeys(t), 60, 60)
 	later := past.log.consistency(12, 29)
@@ -241,7 +241,7 @@ func TestForkIsNotTakenOnTrust(t *testing.T) {
 			}
 			return
 		}
-		o.fails(t, code, "", says)
+		o.assertProblem(t, code, "", says)
 	}
 	check("one size, two roots", 0, trust.NewEvidence(b.checkpoint(b.log, 29), past.checkpoint(past.log, 29), tlog.Hash{}, nil), "")
 	check("a larger tree that begins otherwise", 0, trust.NewEvidence(b.checkpoint(b.log, 12), past.checkpoint(past.log, 29), past.log.root(12), later), "")
@@ -251,9 +251,9 @@ func TestForkIsNotTakenOnTrust(t *testing.T) {
 	check("a proof that does not hold", 1, trust.NewEvidence(b.checkpoint(b.log, 12), b.checkpoint(b.log, 29), past.log.root(12), later), "not proved")
 	check("one head by another cluster", 1, trust.NewEvidence(b.checkpoint(b.log, 29), stranger.checkpoint(past.log, 29), tlog.Hash{}, nil), "trusted key")
 	file := a.save(t, filepath.Join(a.dir, "evidence"), []byte("{}"))
-	gatehouse(t, "audit", "fork", file, "--trust", a.policy, "--json").fails(t, 3, file, "not evidence")
-	gatehouse(t, "audit", "fork", file, "--json").fails(t, 2, "", "--trust FILE")
-	gatehouse(t, "audit", "fork", "--trust", a.policy, "--json").fails(t, 2, "", "EVIDENCE")
+	gatehouse(t, "audit", "fork", file, "--trust", a.policy, "--json").assertProblem(t, 3, file, "not evidence")
+	gatehouse(t, "audit", "fork", file, "--json").assertProblem(t, 2, "", "--trust FILE")
+	gatehouse(t, "audit", "fork", "--trust", a.policy, "--json").assertProblem(t, 2, "", "EVIDENCE")
 }
 
 // A bank forges with the key that lies in its own data directory, and with the
@@ -261,18 +261,18 @@ func TestForkIsNotTakenOnTrust(t *testing.T) {
 func TestForgedFromTheDataDirectory(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
-	s.enrol(t, "audit", "auditor")
+	s := startNode(t)
+	s.createClient(t, "audit", "auditor")
 	bundle := filepath.Join(s.dir, "bundle.ekab")
-	a := newAuditor(t, s.as(t, "audit", "audit", "trust").stdout)
-	if o := s.as(t, "audit", "audit", "export", "--out", bundle); o.code != 0 {
+	a := newAuditor(t, s.runAs(t, "audit", "audit", "trust").stdout)
+	if o := s.runAs(t, "audit", "audit", "export", "--out", bundle); o.code != 0 {
 		t.Fatalf("%+v", o)
 	}
 	honest := readFile(t, bundle)
-	a.good(t, honest)
+	a.requireValid(t, honest)
 	s.stop(t)
 
-	all := unpack(t, honest)
+	all := unpackTar(t, honest)
 	var m map[string]any
 	d := json.NewDecoder(bytes.NewReader(all[0].body))
 	d.UseNumber()
@@ -288,23 +288,23 @@ func TestForgedFromTheDataDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := &bank{t: t, keys: k}
-	forged := func(change func(leaves *history, all []stored)) []byte {
+	forged := func(change func(leaves *memoryLog, all []tarFile)) []byte {
 		t.Helper()
-		changed := unpack(t, honest)[2:]
-		h := &history{t: t, origin: origin}
-		entries := body(t, changed, "entries/000000000000.jsonl")
+		changed := unpackTar(t, honest)[2:]
+		h := &memoryLog{t: t, origin: origin}
+		entries := fileContent(t, changed, "entries/000000000000.jsonl")
 		for line := range bytes.Lines(*entries) {
 			h.add(bytes.TrimSuffix(bytes.Replace(line, []byte(`"result":"ok"`), []byte(`"result":"denied"`), 1), []byte("\n")))
 		}
 		*entries = append(bytes.Join(h.leaves, []byte("\n")), '\n')
 		change(h, changed)
-		return pack(t, b.manifest(origin, m, changed, nil))
+		return packTar(t, b.manifest(origin, m, changed, nil))
 	}
 	state := a.state
 	a.state = ""
-	a.bad(t, badCase{code: 41, bundle: forged(func(*history, []stored) {})})
-	signAgain := func(h *history, all []stored) { *body(t, all, "checkpoint-end") = b.checkpoint(h, h.size()) }
-	a.bad(t, badCase{code: 31, bundle: forged(signAgain)}) // the anchor is of the other tree
+	a.requireInvalid(t, badCase{code: 41, bundle: forged(func(*memoryLog, []tarFile) {})})
+	signAgain := func(h *memoryLog, all []tarFile) { *fileContent(t, all, "checkpoint-end") = b.checkpoint(h, h.size()) }
+	a.requireInvalid(t, badCase{code: 31, bundle: forged(signAgain)}) // the anchor is of the other tree
 	a.state = state
-	a.bad(t, badCase{code: 31, fork: true, bundle: forged(signAgain)})
+	a.requireInvalid(t, badCase{code: 31, fork: true, bundle: forged(signAgain)})
 }

@@ -39,8 +39,8 @@ func TestRefusedFiles(t *testing.T) {
 		cause   string
 		remedy  string
 	}{
-		{name: "missing.jpg", make: nothing, cause: "does not exist", remedy: "check the path"},
-		{name: "line\nbreak\x1b.jpg", make: nothing, cause: "does not exist", remedy: "check the path"},
+		{name: "missing.jpg", make: createNothing, cause: "does not exist", remedy: "check the path"},
+		{name: "line\nbreak\x1b.jpg", make: createNothing, cause: "does not exist", remedy: "check the path"},
 		{name: "directory.jpg", make: func(p string) error { return os.Mkdir(p, 0o755) }, cause: "a directory", remedy: "name the picture files in it"},
 		{name: "unreadable.jpg", make: func(p string) error { return os.WriteFile(p, photo, 0) }, cause: "may not read it", remedy: "grant read permission"},
 		{name: "empty.jpg", cause: "empty", remedy: "copy it again"},
@@ -63,7 +63,7 @@ func TestRefusedFiles(t *testing.T) {
 			}
 			return os.Truncate(p, 100<<20+1)
 		}, cause: "too large", remedy: "save a smaller version"},
-		{name: "/dev/zero", make: nothing, cause: "too large", remedy: "save a smaller version"},
+		{name: "/dev/zero", make: createNothing, cause: "too large", remedy: "save a smaller version"},
 	} {
 		file := c.name
 		if !filepath.IsAbs(file) {
@@ -85,22 +85,22 @@ func TestRefusedFiles(t *testing.T) {
 			{"face", "inspect", file}, {"face", "embed", file}, append([]string{"face", "compare"}, compare...), {"document", "read", file},
 			append([]string{"verify"}, verify...), {"specimen", "--out", filepath.Join(dir, "out.png"), "--portrait", file},
 		} {
-			if !testtier.IsChaos() && (i+k)%3 != 0 {
+			if (i+k)%3 >= testtier.Sweep(1, 3) {
 				continue // The commands share their reader of pictures, so they take turns: each file meets two.
 			}
 			t.Run(c.name+" "+strings.Join(args[:2], " "), func(t *testing.T) {
 				t.Parallel()
-				o := run(t, asUser(command(t, append(args, "--json")...)))
-				o.fails(t, 3, file, c.name[strings.LastIndexByte(c.name, '\n')+1:][:4], c.cause, c.remedy)
+				o := run(t, dropPrivileges(command(t, append(args, "--json")...)))
+				o.assertProblem(t, 3, file, c.name[strings.LastIndexByte(c.name, '\n')+1:][:4], c.cause, c.remedy)
 			})
 		}
 	}
 }
 
-func nothing(string) error { return nil }
+func createNothing(string) error { return nil }
 
-// asUser drops root's privileges, since root can read every file.
-func asUser(c *exec.Cmd) *exec.Cmd {
+// dropPrivileges drops root's privileges, since root can read every file.
+func dropPrivileges(c *exec.Cmd) *exec.Cmd {
 	if os.Getuid() == 0 {
 		const nobody = 65534
 		c.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
@@ -128,12 +128,12 @@ func TestBatchGoesOn(t *testing.T) {
 			if n := strings.Count(lines.stdout, "\n"); n != 3 {
 				t.Errorf("%d lines", n)
 			}
-			inOrder(t, decode[object](t, lines.stdout), files, bad)
+			assertBatchResults(t, decodeAll[jsonObject](t, lines.stdout), files, bad)
 			list := gatehouse(t, append(args, "--json")...)
 			if list.code != 3 {
 				t.Errorf("exit code %d", list.code)
 			}
-			inOrder(t, one[[]object](t, list.stdout), files, bad)
+			assertBatchResults(t, decodeOne[[]jsonObject](t, list.stdout), files, bad)
 			human := gatehouse(t, args...)
 			if human.code != 3 || human.stderr != lines.stderr || !strings.Contains(human.stdout, obama) || !strings.Contains(human.stdout, biden) {
 				t.Errorf("without --json: exit code %d, stderr %q, stdout %q", human.code, human.stderr, human.stdout)
@@ -142,15 +142,15 @@ func TestBatchGoesOn(t *testing.T) {
 	}
 }
 
-func inOrder(t *testing.T, results []object, files []string, bad string) {
+func assertBatchResults(t *testing.T, results []jsonObject, files []string, bad string) {
 	t.Helper()
 	var names, failed []string
 	for _, r := range results {
-		name := part[string](t, r, "file")
+		name := decodeField[string](t, r, "file")
 		names = append(names, name)
 		if _, ok := r["error"]; ok {
 			failed = append(failed, name)
-			if p := part[problem](t, r, "error"); p.Exit != 3 || p.File != name || !strings.Contains(p.Detail, name) {
+			if p := decodeField[problem](t, r, "error"); p.Exit != 3 || p.File != name || !strings.Contains(p.Detail, name) {
 				t.Errorf("%s: problem %+v", name, p)
 			}
 		}
@@ -183,7 +183,7 @@ func TestFullDisk(t *testing.T) {
 			if o.code != 1 {
 				t.Errorf("exit code %d", o.code)
 			}
-			o.says(t, "cannot be printed", "no space left")
+			o.assertErrorLine(t, "cannot be printed", "no space left")
 		})
 	}
 }

@@ -21,27 +21,27 @@ import (
 // This file simulates a dishonest bank. It has its own logs' keys, as store/keys stores them, and writes
 // bundles independently of the product.
 
-// opened is when the bank's logs begin; a record follows each second.
-var opened = time.Date(2026, 3, 2, 8, 0, 0, 0, time.UTC)
+// logStart is when the bank's logs begin; a record follows each second.
+var logStart = time.Date(2026, 3, 2, 8, 0, 0, 0, time.UTC)
 
-// history is an in-memory log with arbitrary leaves.
-type history struct {
+// memoryLog is an in-memory log with arbitrary leaves.
+type memoryLog struct {
 	t      testing.TB
 	origin string
 	leaves [][]byte
 	hashes []tlog.Hash
 }
 
-func (h *history) size() int64 { return int64(len(h.leaves)) }
+func (h *memoryLog) size() int64 { return int64(len(h.leaves)) }
 
-func (h *history) Hash(i int64) (tlog.Hash, error) {
+func (h *memoryLog) Hash(i int64) (tlog.Hash, error) {
 	if i < 0 || i >= int64(len(h.hashes)) {
 		return tlog.Hash{}, fmt.Errorf("hash %d is not stored", i)
 	}
 	return h.hashes[i], nil
 }
 
-func (h *history) add(leaf []byte) {
+func (h *memoryLog) add(leaf []byte) {
 	h.t.Helper()
 	more, err := tlog.StoredHashes(h.size(), leaf, tlog.HashReaderFunc(func(at []int64) ([]tlog.Hash, error) {
 		all := make([]tlog.Hash, len(at))
@@ -56,7 +56,7 @@ func (h *history) add(leaf []byte) {
 	h.leaves, h.hashes = append(h.leaves, leaf), append(h.hashes, more...)
 }
 
-func (h *history) root(size int64) tlog.Hash {
+func (h *memoryLog) root(size int64) tlog.Hash {
 	h.t.Helper()
 	r, err := audit.Root(size, h)
 	if err != nil {
@@ -65,7 +65,7 @@ func (h *history) root(size int64) tlog.Hash {
 	return r
 }
 
-func (h *history) consistency(from, to int64) []tlog.Hash {
+func (h *memoryLog) consistency(from, to int64) []tlog.Hash {
 	h.t.Helper()
 	if from == 0 {
 		return nil
@@ -78,7 +78,7 @@ func (h *history) consistency(from, to int64) []tlog.Hash {
 }
 
 // subtrees returns the perfect subtrees of the first size leaves, largest first.
-func (h *history) subtrees(size int64) []tlog.Hash {
+func (h *memoryLog) subtrees(size int64) []tlog.Hash {
 	var all []tlog.Hash
 	for done := int64(0); done < size; {
 		level := bits.Len64(uint64(size-done)) - 1
@@ -92,11 +92,11 @@ func (h *history) subtrees(size int64) []tlog.Hash {
 type bank struct {
 	t           testing.TB
 	keys        *keys.Store
-	log, system *history
-	anchors     []anchored
+	log, system *memoryLog
+	anchors     []anchorPosition
 }
 
-type anchored struct{ size, seq int64 }
+type anchorPosition struct{ size, seq int64 }
 
 const bankCluster, bankTenant = "clu_bank", "ten_b"
 
@@ -121,8 +121,8 @@ func newBank(t testing.TB, k *keys.Store, size int64, at ...int64) *bank {
 
 func newBankOf(t testing.TB, k *keys.Store, log string, size int64, at ...int64) *bank {
 	t.Helper()
-	b := &bank{t: t, keys: k, log: &history{t: t, origin: bankCluster + "/" + log}, system: &history{t: t, origin: bankCluster + "/system/e1"}}
-	b.system.add(b.encode(event(b.system.origin, 0)))
+	b := &bank{t: t, keys: k, log: &memoryLog{t: t, origin: bankCluster + "/" + log}, system: &memoryLog{t: t, origin: bankCluster + "/system/e1"}}
+	b.system.add(b.encode(newLeaf(b.system.origin, 0)))
 	return b.grow(size, nil, at...)
 }
 
@@ -137,7 +137,7 @@ func (b *bank) grow(size int64, change func(*audit.Leaf) []byte, at ...int64) *b
 		if b.log.size() == size {
 			return b
 		}
-		l := event(b.log.origin, b.log.size())
+		l := newLeaf(b.log.origin, b.log.size())
 		if change != nil {
 			b.log.add(change(l))
 		} else {
@@ -166,9 +166,9 @@ func (b *bank) encode(l *audit.Leaf) []byte {
 	return raw
 }
 
-// event is the seq-th record of a log, the same in every run.
-func event(origin string, seq int64) *audit.Leaf {
-	at := audit.Time(opened.Add(time.Duration(seq%1000) * time.Second).UnixNano())
+// newLeaf returns the seq-th record of a log, the same in every run.
+func newLeaf(origin string, seq int64) *audit.Leaf {
+	at := audit.Time(logStart.Add(time.Duration(seq%1000) * time.Second).UnixNano())
 	l := &audit.Leaf{
 		V: audit.LeafVersion, Seq: seq, Log: origin, ID: fmt.Sprintf("evt_%016d", seq), TS: at, TSMono: at, Node: "nod_1", Term: 1, Index: uint64(seq + 9),
 		Actor: audit.Actor{Type: "client", ID: "cli_1", Authn: "key"}, Action: audit.SessionCreate,
@@ -211,7 +211,7 @@ func (b *bank) sign(origin, text string) []byte {
 	return signed
 }
 
-func (b *bank) checkpoint(h *history, size int64) []byte {
+func (b *bank) checkpoint(h *memoryLog, size int64) []byte {
 	b.t.Helper()
 	return b.head(h.origin, size, h.root(size))
 }
@@ -225,7 +225,7 @@ func (b *bank) head(origin string, size int64, root tlog.Hash) []byte {
 func (b *bank) policy(more ...string) string {
 	b.t.Helper()
 	var w strings.Builder
-	for _, h := range []*history{b.log, b.system} {
+	for _, h := range []*memoryLog{b.log, b.system} {
 		all, err := b.keys.Verifiers(h.origin)
 		if err != nil {
 			b.t.Fatal(err)
@@ -244,14 +244,14 @@ func (b *bank) policy(more ...string) string {
 func (b *bank) anchor() {
 	b.t.Helper()
 	seq := b.system.size()
-	b.anchors = append(b.anchors, anchored{b.log.size(), seq})
+	b.anchors = append(b.anchors, anchorPosition{b.log.size(), seq})
 	b.system.add(b.anchorLeaf(seq, b.log.origin, b.log.size(), b.log.root(b.log.size())))
-	b.system.add(b.encode(event(b.system.origin, seq+1)))
+	b.system.add(b.encode(newLeaf(b.system.origin, seq+1)))
 }
 
 func (b *bank) anchorLeaf(seq int64, origin string, size int64, root tlog.Hash) []byte {
 	b.t.Helper()
-	l := event(b.system.origin, seq)
+	l := newLeaf(b.system.origin, seq)
 	l.Action, l.SubjectRef, l.PII = audit.AuditAnchor, "", nil
 	l.Object = audit.Object{Type: "log", ID: strings.Split(origin, "/")[1]}
 	l.Data = map[string]any{"origin": origin, "size": strconv.FormatInt(size, 10), "root": root.String()}

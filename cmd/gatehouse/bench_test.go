@@ -14,8 +14,8 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// benched is what bench gallery prints with --json.
-type benched struct {
+// benchResult is what bench gallery prints with --json.
+type benchResult struct {
 	Engine      string   `json:"engine"`
 	Kernel      string   `json:"kernel"`
 	Rows        int      `json:"rows"`
@@ -31,8 +31,8 @@ type benched struct {
 	RecallAtK   *float64 `json:"recall_at_k"`
 }
 
-// rowsIn returns the rows of an .fvecs or .ivecs file.
-func rowsIn(t *testing.T, file string) [][]uint32 {
+// readVectors returns the rows of an .fvecs or .ivecs file.
+func readVectors(t *testing.T, file string) [][]uint32 {
 	t.Helper()
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -73,11 +73,11 @@ func ivecs(t *testing.T, name string, rows ...[]int32) string {
 	return saveFile(t, name, b)
 }
 
-// invented has the program generate synthetic vectors.
-func invented(t *testing.T, count, picture int) string {
+// generateVectors has the program generate synthetic vectors.
+func generateVectors(t *testing.T, count, picture int) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "invented.fvecs")
-	succeed(t, "bench", "vectors", "--dimension", "48", "--seed", "7", "--count", strconv.Itoa(count), "--picture", strconv.Itoa(picture), "--out", file)
+	mustRun(t, "bench", "vectors", "--dimension", "48", "--seed", "7", "--count", strconv.Itoa(count), "--picture", strconv.Itoa(picture), "--out", file)
 	return file
 }
 
@@ -116,19 +116,19 @@ func nearest(base, query [][]uint32, k int) [][]uint32 {
 
 func TestBenchGalleryFindsTheNearest(t *testing.T) {
 	t.Parallel()
-	base, query := invented(t, 3000, 0), invented(t, 60, 1)
-	want := nearest(rowsIn(t, base), rowsIn(t, query), 10)
+	base, query := generateVectors(t, 3000, 0), generateVectors(t, 60, 1)
+	want := nearest(readVectors(t, base), readVectors(t, query), 10)
 	truth := filepath.Join(t.TempDir(), "truth.ivecs")
 	for _, args := range [][]string{
 		{"--out", truth}, {"--truth", truth, "--threads", "2", "--batch", "7"}, {"--truth", truth, "--kernel", "portable", "--threads", "1"},
 	} {
 		out := filepath.Join(t.TempDir(), "found.ivecs")
-		r := one[benched](t,
-			succeed(t, append([]string{"bench", "gallery", "--json", "--base", base, "--query", query, "--k", "10", "--out", out}, args...)...))
+		r := decodeOne[benchResult](t,
+			mustRun(t, append([]string{"bench", "gallery", "--json", "--base", base, "--query", query, "--k", "10", "--out", out}, args...)...))
 		if slices.Contains(args, "--out") {
 			out = truth // the last --out wins
 		}
-		if found := rowsIn(t, out); !slices.EqualFunc(found, want, slices.Equal[[]uint32]) {
+		if found := readVectors(t, out); !slices.EqualFunc(found, want, slices.Equal[[]uint32]) {
 			t.Errorf("%q: found %v, want %v", args, found[0], want[0])
 		}
 		if r.Engine != "exact" || r.Rows != 3000 || r.Dimension != 48 || r.Queries != 60 || r.BuildS <= 0 || r.QPS <= 0 ||
@@ -147,12 +147,12 @@ func TestBenchGalleryFindsTheNearest(t *testing.T) {
 func TestBenchGalleryGraph(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	base, query, truth := invented(t, 3000, 0), invented(t, 60, 1), filepath.Join(t.TempDir(), "truth.ivecs")
-	succeed(t, "bench", "gallery", "--base", base, "--query", query, "--out", truth)
-	r := one[benched](t, succeed(t, "bench", "gallery", "--json", "--base", base, "--query", query, "--truth", truth,
+	base, query, truth := generateVectors(t, 3000, 0), generateVectors(t, 60, 1), filepath.Join(t.TempDir(), "truth.ivecs")
+	mustRun(t, "bench", "gallery", "--base", base, "--query", query, "--out", truth)
+	r := decodeOne[benchResult](t, mustRun(t, "bench", "gallery", "--json", "--base", base, "--query", query, "--truth", truth,
 		"--engine", "graph", "--m", "16", "--construction", "100", "--effort", "200"))
 	for flag, says := range map[string]string{"--m": "links", "--construction": "candidates", "--effort": "effort"} {
-		gatehouse(t, "bench", "gallery", "--json", "--base", query, "--query", query, "--engine", "graph", flag, "1").fails(t, 2, "", says)
+		gatehouse(t, "bench", "gallery", "--json", "--base", query, "--query", query, "--engine", "graph", flag, "1").assertProblem(t, 2, "", says)
 	}
 	if r.Engine != "graph" || r.RecallAt1 == nil {
 		t.Fatalf("%+v", r)
@@ -168,9 +168,9 @@ func TestBenchGalleryFewRowsOfAnyLength(t *testing.T) {
 	base := fvecs(t, "base.fvecs", []float32{0, 1e-30}, []float32{3e30, 0}, []float32{5, 5})
 	query := fvecs(t, "query.fvecs", []float32{9, 0}, []float32{-1, -1})
 	out := filepath.Join(t.TempDir(), "out.ivecs")
-	said := succeed(t, "bench", "gallery", "--base", base, "--query", query, "--k", "4", "--out", out)
+	said := mustRun(t, "bench", "gallery", "--base", base, "--query", query, "--k", "4", "--out", out)
 	const none = math.MaxUint32 // -1
-	if found, want := rowsIn(t, out), [][]uint32{{1, 2, 0, none}, {0, 1, 2, none}}; !slices.EqualFunc(found, want, slices.Equal[[]uint32]) {
+	if found, want := readVectors(t, out), [][]uint32{{1, 2, 0, none}, {0, 1, 2, none}}; !slices.EqualFunc(found, want, slices.Equal[[]uint32]) {
 		t.Errorf("found %v, want %v", found, want)
 	}
 	for _, w := range []string{"3 rows of 2 dimensions", "per second", "p99"} {
@@ -180,7 +180,7 @@ func TestBenchGalleryFewRowsOfAnyLength(t *testing.T) {
 	}
 	// Half of this ground truth is found, and every second top result.
 	truth := ivecs(t, "truth.ivecs", []int32{1, 0}, []int32{2, 1})
-	r := one[benched](t, succeed(t, "bench", "gallery", "--json", "--base", base, "--query", query, "--k", "2", "--truth", truth))
+	r := decodeOne[benchResult](t, mustRun(t, "bench", "gallery", "--json", "--base", base, "--query", query, "--k", "2", "--truth", truth))
 	if r.RecallAt1 == nil || *r.RecallAt1 != 0.5 || *r.RecallAtK != 0.5 {
 		t.Errorf("recall %v, %v", r.RecallAt1, r.RecallAtK)
 	}
@@ -216,7 +216,7 @@ func TestBenchGalleryRefuses(t *testing.T) {
 			dir := t.TempDir()
 			args := []string{"bench", "gallery", "--json", "--k", "2", "--out", filepath.Join(dir, "out.ivecs"), "--base",
 				good, "--query", good, c.flag, c.file}
-			gatehouse(t, args...).fails(t, 3, c.file, c.says...)
+			gatehouse(t, args...).assertProblem(t, 3, c.file, c.says...)
 			if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 				t.Errorf("left behind: %v, %v", left, err)
 			}
@@ -226,14 +226,14 @@ func TestBenchGalleryRefuses(t *testing.T) {
 
 func TestBenchVectors(t *testing.T) {
 	t.Parallel()
-	a, b, other := invented(t, 1500, 0), invented(t, 1500, 0), invented(t, 1500, 1)
-	rows, again, next := rowsIn(t, a), rowsIn(t, b), rowsIn(t, other)
+	a, b, other := generateVectors(t, 1500, 0), generateVectors(t, 1500, 0), generateVectors(t, 1500, 1)
+	rows, again, next := readVectors(t, a), readVectors(t, b), readVectors(t, other)
 	if len(rows) != 1500 || !slices.EqualFunc(rows, again, slices.Equal[[]uint32]) || slices.Equal(rows[0], next[0]) {
 		t.Error("the same flags do not give the same vectors, or another picture does")
 	}
 	later := filepath.Join(t.TempDir(), "later.fvecs")
-	succeed(t, "bench", "vectors", "--dimension", "48", "--seed", "7", "--count", "2", "--first", "1400", "--out", later)
-	if l := rowsIn(t, later); len(l) != 2 || !slices.EqualFunc(l, rows[1400:1402], slices.Equal[[]uint32]) {
+	mustRun(t, "bench", "vectors", "--dimension", "48", "--seed", "7", "--count", "2", "--first", "1400", "--out", later)
+	if l := readVectors(t, later); len(l) != 2 || !slices.EqualFunc(l, rows[1400:1402], slices.Equal[[]uint32]) {
 		t.Error("--first does not begin with that person")
 	}
 }
@@ -257,12 +257,12 @@ func TestBenchUsage(t *testing.T) {
 		if o.code != 2 || o.stdout != "" {
 			t.Errorf("%s: exit code %d, stdout %q", c.args, o.code, o.stdout)
 		}
-		o.says(t, c.says, "gatehouse help")
+		o.assertErrorLine(t, c.says, "gatehouse help")
 	}
 	dir := t.TempDir()
-	gatehouse(t, "bench", "vectors", "--json", "--count", "5", "--out", filepath.Join(dir, "missing", "x.fvecs")).fails(t,
+	gatehouse(t, "bench", "vectors", "--json", "--count", "5", "--out", filepath.Join(dir, "missing", "x.fvecs")).assertProblem(t,
 		1, "", "missing/x.fvecs", "an existing directory")
-	gatehouse(t, "bench", "vectors", "--json", "--count", "5", "--out", dir).fails(t, 1, "", dir, "an existing directory")
+	gatehouse(t, "bench", "vectors", "--json", "--count", "5", "--out", dir).assertProblem(t, 1, "", dir, "an existing directory")
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}

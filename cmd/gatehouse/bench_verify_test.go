@@ -12,7 +12,7 @@ import (
 func TestBenchVerify(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	r := one[struct {
+	r := decodeOne[struct {
 		PerMinute     float64 `json:"verifications_per_minute"`
 		Verifications int
 		Workers       int
@@ -22,7 +22,7 @@ func TestBenchVerify(t *testing.T) {
 			P99 float64 `json:"p99_ms"`
 		}
 		Machine struct{ Cores int }
-	}](t, succeed(t, "bench", "verify", "--duration", "1s", "--workers", "1", "--json"))
+	}](t, mustRun(t, "bench", "verify", "--duration", "1s", "--workers", "1", "--json"))
 	decided := 0
 	for _, n := range r.Decisions {
 		decided += n
@@ -36,10 +36,10 @@ func TestBenchVerify(t *testing.T) {
 func TestBenchVerifyRefuses(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	gatehouse(t, "bench", "verify", "--json", "--duration", "0s").fails(t, 2, "", "--duration")
-	gatehouse(t, "bench", "verify", "--json", "--device", "cuda:0").fails(t, 2, "", "--runtime")
+	gatehouse(t, "bench", "verify", "--json", "--duration", "0s").assertProblem(t, 2, "", "--duration")
+	gatehouse(t, "bench", "verify", "--json", "--device", "cuda:0").assertProblem(t, 2, "", "--runtime")
 	dir := t.TempDir()
-	gatehouse(t, "bench", "verify", "--json", "--pictures", dir).fails(t, 3, dir, "no pictures")
+	gatehouse(t, "bench", "verify", "--json", "--pictures", dir).assertProblem(t, 3, dir, "no pictures")
 	for _, name := range []string{"a-Document.jpg", "a-SELFIE.jpg", "zed-selfie.jpg"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("not a picture"), 0o600); err != nil {
 			t.Fatal(err)
@@ -50,6 +50,6 @@ func TestBenchVerifyRefuses(t *testing.T) {
 		t.Errorf("%+v", o)
 	}
 	for name, want := range map[string]string{"none": "no such file", "zed-selfie.jpg": "not a directory"} {
-		gatehouse(t, "bench", "verify", "--json", "--pictures", filepath.Join(dir, name)).fails(t, 3, filepath.Join(dir, name), want)
+		gatehouse(t, "bench", "verify", "--json", "--pictures", filepath.Join(dir, name)).assertProblem(t, 3, filepath.Join(dir, name), want)
 	}
 }

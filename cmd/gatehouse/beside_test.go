@@ -19,9 +19,9 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// came returns the command types and audit actions that a range of versions introduced, except the anchor
+// introducedIn returns the command types and audit actions that a range of versions introduced, except the anchor
 // action, which a TICK generates.
-func came(from, to uint32) (types []commands.Type, actions []audit.Action) {
+func introducedIn(from, to uint32) (types []commands.Type, actions []audit.Action) {
 	for n := range commands.Type_name {
 		if t := commands.Type(n); t != commands.Type_NONE && from <= commands.MinVersion(t) && commands.MinVersion(t) <= to {
 			types = append(types, t)
@@ -39,15 +39,15 @@ func came(from, to uint32) (types []commands.Type, actions []audit.Action) {
 func TestEverythingBesideTheRelease(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	t.Run("0.2.0", func(t *testing.T) { beside(t, earlier.Version3, 3) })
-	t.Run("0.3.0", func(t *testing.T) { beside(t, earlier.Version4, 4) })
-	t.Run("0.4.0", func(t *testing.T) { beside(t, earlier.Version5, 5) })
+	t.Run("0.2.0", func(t *testing.T) { runBesideRelease(t, earlier.Version3, 3) })
+	t.Run("0.3.0", func(t *testing.T) { runBesideRelease(t, earlier.Version4, 4) })
+	t.Run("0.4.0", func(t *testing.T) { runBesideRelease(t, earlier.Version5, 5) })
 }
 
-// beside runs this build beside a release with the given command version.
-func beside(t *testing.T, commit string, released uint32) {
+// runBesideRelease runs this build beside a release with the given command version.
+func runBesideRelease(t *testing.T, commit string, released uint32) {
 	t.Parallel()
-	c := formThree(t, release(t, commit))
+	c := startCluster(t, buildEarlierRelease(t, commit))
 	for _, s := range c.nodes {
 		if released >= 4 {
 			s.stop(t)
@@ -63,14 +63,14 @@ func beside(t *testing.T, commit string, released uint32) {
 	}
 	third.Binary = binary
 	third.start(t)
-	first.enrol(t, "office", "tenant_admin", "compliance", "reviewer", "operator")
-	for _, s := range [][2]*served{{first, third}, {third, first}} {
-		c.led(s[0])
-		c.serves(filepath.Base(s[0].Data)+" leads", c.nodes...)
-		c.administers(s[0])
-		c.joins(s[0], s[1].Binary)
+	first.createClient(t, "office", "tenant_admin", "compliance", "reviewer", "operator")
+	for _, s := range [][2]*testNode{{first, third}, {third, first}} {
+		c.transferLeadership(s[0])
+		c.assertServing(filepath.Base(s[0].Data)+" leads", c.nodes...)
+		c.runAdminCommands(s[0])
+		c.assertCanJoin(s[0], s[1].Binary)
 	}
-	if o := first.as(t, "admin", "cluster", "rotate-authority"); o.code != 0 { // it prints progress meanwhile
+	if o := first.runAs(t, "admin", "cluster", "rotate-authority"); o.code != 0 { // it prints progress meanwhile
 		t.Errorf("%+v", o)
 	}
 	if released >= 4 {
@@ -82,35 +82,35 @@ func beside(t *testing.T, commit string, released uint32) {
 	if released == 4 {
 		// The earlier release could not compile rules that name a new signal.
 		rules := filepath.Join(t.TempDir(), "rules.yaml")
-		saved(t, rules, []byte(ownRules+"without: [document.ghost.failed]\n"))
-		if o := third.as(t, "office", "rules", "activate", rules); o.code == 0 || !strings.Contains(o.stderr, "finalise") {
+		writeFile(t, rules, []byte(ownRules+"without: [document.ghost.failed]\n"))
+		if o := third.runAs(t, "office", "rules", "activate", rules); o.code == 0 || !strings.Contains(o.stderr, "finalise") {
 			t.Errorf("rules with a new signal: %+v", o)
 		}
 		for _, line := range []string{"cluster invite --no-vote", "cluster resize server-2 --workers 1"} {
-			if o := third.as(t, "admin", words(line)...); o.code == 0 || !strings.Contains(o.stderr, "finalise") {
+			if o := third.runAs(t, "admin", words(line)...); o.code == 0 || !strings.Contains(o.stderr, "finalise") {
 				t.Errorf("%s: %+v", line, o)
 			}
 		}
 	}
 
 	third.stop(t)
-	v := c.vote(third)
-	v.everyAction(1, released)
-	v.everyCommand(released)
+	v := c.startVoter(third)
+	v.recordEveryAction(1, released)
+	v.proposeEveryCommand(released)
 	if released >= 4 {
-		v.restOfVersion4()
+		v.proposeRestOfVersion4()
 	}
 	if released >= 5 {
-		v.restOfVersion5()
+		v.proposeRestOfVersion5()
 	}
-	v.newsWaits(released)
-	v.leave()
-	c.logged(third, all.Index, 1, released)
+	v.assertNewCommandsRefused(released)
+	v.stop()
+	c.assertAllCommandsLogged(third, all.Index, 1, released)
 	third.start(t)
-	c.led(third)
-	c.serves("after all that", c.nodes...)
-	c.steady()
-	c.keeps()
+	c.transferLeadership(third)
+	c.assertServing("after all that", c.nodes...)
+	c.waitForEqualStates()
+	c.assertNoLostWrites()
 
 	for _, s := range c.nodes {
 		s.stop(t)
@@ -119,10 +119,10 @@ func beside(t *testing.T, commit string, released uint32) {
 		}
 		s.start(t)
 	}
-	c.led(third)
-	c.steady()
-	third.as(t, "admin", "cluster", "finalise").code0(t)
-	c.active(commands.Version)
+	c.transferLeadership(third)
+	c.waitForEqualStates()
+	third.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
+	c.assertActiveVersion(commands.Version)
 	if released < 4 {
 		c.useVersion4(third)
 	}
@@ -130,25 +130,25 @@ func beside(t *testing.T, commit string, released uint32) {
 		c.useVersion5(third)
 	}
 	third.stop(t)
-	v = c.vote(third)
-	v.everyAction(released+1, commands.Version)
+	v = c.startVoter(third)
+	v.recordEveryAction(released+1, commands.Version)
 	if released < 4 {
-		v.restOfVersion4()
+		v.proposeRestOfVersion4()
 	}
 	if released < 5 {
-		v.restOfVersion5()
+		v.proposeRestOfVersion5()
 	}
-	v.done(state.NoChange, "", commands.Type_PERMIT_BACKUP, &commands.PermitBackup{})
-	v.done(state.Malformed, "", commands.Type_SET_API_AUTHORITY, &commands.SetAPIAuthority{})
-	v.done("", "", commands.Type_SET_SEAL_POLICY, &commands.SealPolicy{})
-	v.done(state.NoSubject, v.tenant, commands.Type_NOTE_SUBJECT, &commands.NoteSubject{})
-	v.done(state.NoSubject, v.tenant, commands.Type_UNLINK_SUBJECT, &commands.UnlinkSubject{})
-	v.done(state.NoSession, v.tenant, commands.Type_DETACH_SESSION, &commands.DetachSession{})
-	v.done(state.NoSession, v.tenant, commands.Type_ATTACH, &commands.Attach{})
-	v.done(state.NoUser, v.tenant, commands.Type_DELETE_USER, &commands.DeleteUser{})
-	v.done(state.NoPolicy, v.tenant, commands.Type_UNDO_RETENTION, &commands.UndoRetention{Version: 1000})
-	v.done("", v.tenant, commands.Type_ANNOUNCE_DUE, &commands.AnnounceDue{})
-	newest, _ := came(6, commands.Version)
+	v.assertOutcome(state.NoChange, "", commands.Type_PERMIT_BACKUP, &commands.PermitBackup{})
+	v.assertOutcome(state.Malformed, "", commands.Type_SET_API_AUTHORITY, &commands.SetAPIAuthority{})
+	v.assertOutcome("", "", commands.Type_SET_SEAL_POLICY, &commands.SealPolicy{})
+	v.assertOutcome(state.NoSubject, v.tenant, commands.Type_NOTE_SUBJECT, &commands.NoteSubject{})
+	v.assertOutcome(state.NoSubject, v.tenant, commands.Type_UNLINK_SUBJECT, &commands.UnlinkSubject{})
+	v.assertOutcome(state.NoSession, v.tenant, commands.Type_DETACH_SESSION, &commands.DetachSession{})
+	v.assertOutcome(state.NoSession, v.tenant, commands.Type_ATTACH, &commands.Attach{})
+	v.assertOutcome(state.NoUser, v.tenant, commands.Type_DELETE_USER, &commands.DeleteUser{})
+	v.assertOutcome(state.NoPolicy, v.tenant, commands.Type_UNDO_RETENTION, &commands.UndoRetention{Version: 1000})
+	v.assertOutcome("", v.tenant, commands.Type_ANNOUNCE_DUE, &commands.AnnounceDue{})
+	newest, _ := introducedIn(6, commands.Version)
 	for _, t := range newest { // whatever their empty payloads lead to, the states must stay equal
 		if commands.IsClusterWide(t) {
 			v.propose("", t, nil, audit.NodeStart)
@@ -156,27 +156,27 @@ func beside(t *testing.T, commit string, released uint32) {
 			v.propose(v.tenant, t, nil, audit.NodeStart)
 		}
 	}
-	v.leave()
-	c.logged(third, all.Index, released+1, commands.Version)
+	v.stop()
+	c.assertAllCommandsLogged(third, all.Index, released+1, commands.Version)
 	third.start(t)
-	c.serves("with all that is new", c.nodes...)
-	c.steady()
-	c.keeps()
+	c.assertServing("with all that is new", c.nodes...)
+	c.waitForEqualStates()
+	c.assertNoLostWrites()
 	for _, s := range c.nodes {
 		s.stop(t)
 	}
 }
 
-// administers performs and undoes administrative actions on a node.
-func (c *three) administers(s *served) {
+// runAdminCommands performs and undoes administrative actions on a node.
+func (c *testCluster) runAdminCommands(s *testNode) {
 	c.Helper()
 	type made struct{ ID, Subject string }
 	name := filepath.Base(s.Data)
-	do := func(profile string, args ...string) { c.Helper(); s.as(c.T, profile, args...).code0(c.T) }
+	do := func(profile string, args ...string) { c.Helper(); s.runAs(c.T, profile, args...).requireSuccess(c.T) }
 	do("admin", "tenant", "create", "--organisation", "Bank of "+name, "--out", s.profile("bank-"+name))
-	of := does[struct{ Client made }](c.T, s, "admin", "client", "create", "--name", name, "--role", "monitor")
+	of := runJSON[struct{ Client made }](c.T, s, "admin", "client", "create", "--name", name, "--role", "monitor")
 	do("admin", "client", "revoke", of.Client.ID)
-	face := does[made](c.T, s, "office", "blocklist", "add", biden, "--reason-file", s.secretFile(c.T, "reason", "stolen\n"))
+	face := runJSON[made](c.T, s, "office", "blocklist", "add", biden, "--reason-file", s.secretFile(c.T, "reason", "stolen\n"))
 	do("office", "blocklist", "remove", face.ID, "--reason", "error", "--yes")
 	// Without a reference of its own, the person would be linked to the others with this face.
 	person := s.verify(c.T, "office", "--subject-ref-file", s.secretFile(c.T, "reference", "erased at "+name+"\n"))
@@ -191,16 +191,16 @@ func (c *three) administers(s *served) {
 const ownRules = "format: 1\nname: bank\nversion: 1\nextends: default\n"
 
 // useVersion4 uses the features of version 4 on a node, through the CLI.
-func (c *three) useVersion4(s *served) {
+func (c *testCluster) useVersion4(s *testNode) {
 	c.Helper()
-	do := func(profile string, args ...string) { c.Helper(); s.as(c.T, profile, args...).code0(c.T) }
-	s.enrol(c.T, "second", "compliance")
+	do := func(profile string, args ...string) { c.Helper(); s.runAs(c.T, profile, args...).requireSuccess(c.T) }
+	s.createClient(c.T, "second", "compliance")
 	reason, dir := s.secretFile(c.T, "reason", "known\n"), c.TempDir()
 
 	var taken api.Case // for a session that went to review before cases existed
-	for end := time.Now().Add(patience); taken.Id == ""; time.Sleep(100 * time.Millisecond) {
-		if o := s.as(c.T, "office", "case", "next", "--json"); o.code == 0 {
-			taken = one[api.Case](c.T, o.stdout)
+	for end := time.Now().Add(clusterTimeout); taken.Id == ""; time.Sleep(100 * time.Millisecond) {
+		if o := s.runAs(c.T, "office", "case", "next", "--json"); o.code == 0 {
+			taken = decodeOne[api.Case](c.T, o.stdout)
 		} else if time.Now().After(end) {
 			c.Fatalf("what was in review has no case: %+v", o)
 		}
@@ -220,50 +220,50 @@ func (c *three) useVersion4(s *served) {
 	do("office", "subject", "relationship", taken.Subject, "ended")
 	do("office", "retention", "set")
 	rules := filepath.Join(dir, "rules.yaml")
-	saved(c.T, rules, []byte(ownRules))
+	writeFile(c.T, rules, []byte(ownRules))
 	do("office", "rules", "activate", rules)
 	list := filepath.Join(dir, "watch.csv")
-	saved(c.T, list, []byte("id,type,name\nw-1,organisation,Utopia Trading\n"))
+	writeFile(c.T, list, []byte("id,type,name\nw-1,organisation,Utopia Trading\n"))
 	do("office", "lists", "import", list)
 	do("office", "lists", "activate", "watch")
-	if s.as(c.T, "second", "lists", "undo", "watch").code != 0 { // from version 5 on it is a proposal
+	if s.runAs(c.T, "second", "lists", "undo", "watch").code != 0 { // from version 5 on it is a proposal
 		do("office", "lists", "undo", "watch")
 	}
 	do("office", "lists", "remove", "watch")
 
-	hook := does[api.Webhook](c.T, s, "admin", "webhook", "add", s.Address, "--event", "session.failed")
+	hook := runJSON[api.Webhook](c.T, s, "admin", "webhook", "add", s.Address, "--event", "session.failed")
 	do("admin", "webhook", "change", hook.Id, s.Address)
 	do("admin", "webhook", "resend", hook.Id)
 	do("admin", "webhook", "remove", hook.Id)
-	do("admin", "user", "signout", does[api.User](c.T, s, "admin", "user", "invite", "--role", "reviewer", "--name", "Anna").Id)
+	do("admin", "user", "signout", runJSON[api.User](c.T, s, "admin", "user", "invite", "--role", "reviewer", "--name", "Anna").Id)
 	do("admin", "user", "provider", "set", "--issuer", "https://login.bank.test", "--client", "gatehouse", "--secret-file", reason,
 		"--authority", s.CA, "--group", "a=reviewer")
-	do("admin", "tenant", "quota", does[api.Tenants](c.T, s, "admin", "tenant", "list").Tenants[0].Id, "--faces", "100000")
-	secret := s.secretFile(c.T, "recovery", one[struct{ Secret string }](c.T, succeed(c.T, "backup", "secret", "--json")).Secret)
+	do("admin", "tenant", "quota", runJSON[api.Tenants](c.T, s, "admin", "tenant", "list").Tenants[0].Id, "--faces", "100000")
+	secret := s.secretFile(c.T, "recovery", decodeOne[struct{ Secret string }](c.T, mustRun(c.T, "backup", "secret", "--json")).Secret)
 	do("admin", "backup", "enable", "--to", c.TempDir(), "--keys-to", c.TempDir(), "--secret-file", secret)
 	do("admin", "keys", "rotate")
 }
 
 // useVersion5 uses features of version 5 on a node, through the CLI.
-func (c *three) useVersion5(s *served) {
+func (c *testCluster) useVersion5(s *testNode) {
 	c.Helper()
 	do := func(args ...string) {
 		c.Helper()
-		s.as(c.T, "admin", append([]string{"backup"}, args...)...).code0(c.T)
+		s.runAs(c.T, "admin", append([]string{"backup"}, args...)...).requireSuccess(c.T)
 	}
-	secret := s.secretFile(c.T, "next-recovery", one[struct{ Secret string }](c.T, succeed(c.T, "backup", "secret", "--json")).Secret)
+	secret := s.secretFile(c.T, "next-recovery", decodeOne[struct{ Secret string }](c.T, mustRun(c.T, "backup", "secret", "--json")).Secret)
 	do("enable", "--second", "--to", c.TempDir(), "--keys-to", c.TempDir(), "--secret-file", secret)
 	do("now")
 	do("info")
 	do("change-secret", "--secret-file", secret)
 	do("disable", "--second")
-	s.as(c.T, "admin", "cluster", "invite", "--no-vote").code0(c.T)
-	s.as(c.T, "admin", "cluster", "resize", "server-2", "--workers", "1").code0(c.T)
-	s.as(c.T, "office", "subject", "search", s.secretFile(c.T, "search", "nobody\n"), "--purpose", "support").code0(c.T)
+	s.runAs(c.T, "admin", "cluster", "invite", "--no-vote").requireSuccess(c.T)
+	s.runAs(c.T, "admin", "cluster", "resize", "server-2", "--workers", "1").requireSuccess(c.T)
+	s.runAs(c.T, "office", "subject", "search", s.secretFile(c.T, "search", "nobody\n"), "--purpose", "support").requireSuccess(c.T)
 }
 
-// logged checks that the log has each type and action of a range of versions after the given entry.
-func (c *three) logged(s *served, behind uint64, from, to uint32) {
+// assertAllCommandsLogged checks that the log has each type and action of a range of versions after the given entry.
+func (c *testCluster) assertAllCommandsLogged(s *testNode, behind uint64, from, to uint32) {
 	c.Helper()
 	var of struct{ Cluster string }
 	err := json.Unmarshal(readFile(c.T, filepath.Join(s.Data, "node.json")), &of)
@@ -293,7 +293,7 @@ func (c *three) logged(s *served, behind uint64, from, to uint32) {
 	if err != nil {
 		c.Fatal(err)
 	}
-	types, actions := came(from, to)
+	types, actions := introducedIn(from, to)
 	for _, t := range types {
 		if !seen[t] {
 			c.Errorf("no %v was in the log", t)

@@ -28,11 +28,11 @@ type canary struct {
 	value []byte
 }
 
-// forms returns the encodings in which a value might leak.
-func (c canary) forms() map[string][]byte {
+// encodings returns the encodings in which a value might leak.
+func (c canary) encodings() map[string][]byte {
 	all := map[string][]byte{
 		"raw": c.value, "hex": []byte(hex.EncodeToString(c.value)), "HEX": []byte(strings.ToUpper(hex.EncodeToString(c.value))),
-		"UTF-16LE": wide(c.value, endian.LittleEndian), "UTF-16BE": wide(c.value, endian.BigEndian),
+		"UTF-16LE": encodeUTF16(c.value, endian.LittleEndian), "UTF-16BE": encodeUTF16(c.value, endian.BigEndian),
 	}
 	for shift := range 3 {
 		for name, e := range map[string]*base64.Encoding{"base64": base64.RawStdEncoding, "base64url": base64.RawURLEncoding} {
@@ -44,33 +44,33 @@ func (c canary) forms() map[string][]byte {
 	return all
 }
 
-func wide(b []byte, order endian.AppendByteOrder) (out []byte) {
+func encodeUTF16(b []byte, order endian.AppendByteOrder) (out []byte) {
 	for _, u := range utf16.Encode([]rune(string(b))) {
 		out = order.AppendUint16(out, u)
 	}
 	return out
 }
 
-// cage is a set of canaries.
-type cage []canary
+// canarySet is a set of canaries.
+type canarySet []canary
 
-func (c *cage) add(name string, values ...string) {
+func (c *canarySet) add(name string, values ...string) {
 	for _, v := range values {
-		c.bytes(name, []byte(v))
+		c.addBytes(name, []byte(v))
 	}
 }
 
-func (c *cage) bytes(name string, v []byte) {
+func (c *canarySet) addBytes(name string, v []byte) {
 	if len(v) >= 6 { // a shorter one is found by chance
 		*c = append(*c, canary{name, v})
 	}
 }
 
 // find returns the canaries in b, with their encodings.
-func (c cage) find(where string, b []byte) (found []string) {
+func (c canarySet) find(where string, b []byte) (found []string) {
 	b = withoutZeros(b)
 	for _, one := range c {
-		for form, v := range one.forms() {
+		for form, v := range one.encodings() {
 			if bytes.Contains(b, v) {
 				found = append(found, fmt.Sprintf("%s holds the %s (%s)", where, one.name, form))
 			}
@@ -93,7 +93,7 @@ func withoutZeros(b []byte) []byte {
 }
 
 // findIn searches the names and contents of all files below a directory, which must have at least the given number.
-func (c cage) findIn(t *testing.T, dir string, least int) (found []string) {
+func (c canarySet) findIn(t *testing.T, dir string, least int) (found []string) {
 	t.Helper()
 	files := 0
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -135,11 +135,11 @@ func decompressed(t *testing.T, b []byte) []byte {
 	}
 }
 
-// personal adds a document's identifying values.
-func (c *cage) personal(t *testing.T, document string) {
+// addPersonalData adds a document's identifying values.
+func (c *canarySet) addPersonalData(t *testing.T, document string) {
 	t.Helper()
 	type date struct{ ISO string }
-	read := one[struct {
+	read := decodeOne[struct {
 		MRZ struct {
 			Lines  []string
 			Fields struct {
@@ -149,7 +149,7 @@ func (c *cage) personal(t *testing.T, document string) {
 				Birth, Expiry date
 			}
 		}
-	}](t, succeed(t, "document", "read", "--no-text", document, "--json")).MRZ
+	}](t, mustRun(t, "document", "read", "--no-text", document, "--json")).MRZ
 	f := read.Fields
 	if len(f.Surname) < 6 && len(f.GivenNames) < 6 || len(f.Number) < 6 || f.Birth.ISO == "" || f.Expiry.ISO == "" {
 		t.Fatalf("the document has no canaries: %+v", f)
@@ -163,51 +163,51 @@ func (c *cage) personal(t *testing.T, document string) {
 	c.add("date of expiry", f.Expiry.ISO)
 }
 
-// biometric adds a picture's bytes and runs of its template.
-func (c *cage) biometric(t *testing.T, file string) {
+// addBiometricData adds a picture's bytes and runs of its template.
+func (c *canarySet) addBiometricData(t *testing.T, file string) {
 	t.Helper()
 	b := readFile(t, file)
-	c.bytes("bytes of "+filepath.Base(file), b[len(b)/2:len(b)/2+64])
-	e := one[struct{ Embedding []float32 }](t, succeed(t, "face", "embed", file, "--json")).Embedding
+	c.addBytes("bytes of "+filepath.Base(file), b[len(b)/2:len(b)/2+64])
+	e := decodeOne[struct{ Embedding []float32 }](t, mustRun(t, "face", "embed", file, "--json")).Embedding
 	for i := 0; i+4 <= len(e); i += 64 { // four at a time: the last bit of one may differ from run to run
 		var run []byte
 		for _, v := range e[i : i+4] {
 			run = endian.LittleEndian.AppendUint32(run, math.Float32bits(v))
 		}
-		c.bytes("template of "+filepath.Base(file), run)
+		c.addBytes("template of "+filepath.Base(file), run)
 	}
 }
 
 const (
 	reference       = "kanarienvogel.7301@kunde.example"
 	wrongPassphrase = "korrekt Pferd Batterie Bueroklammer"
-	remark          = "Zwillingsbruder von Kundin 5581"
+	reviewerNote    = "Zwillingsbruder von Kundin 5581"
 )
 
 func TestNothingIsInTheClear(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	var c cage
-	c.personal(t, passport)
-	c.biometric(t, obama2)
+	var c canarySet
+	c.addPersonalData(t, passport)
+	c.addBiometricData(t, obama2)
 	c.add("subject_ref", reference)
-	c.add("note of a reviewer", remark)
+	c.add("note of a reviewer", reviewerNote)
 	c.add("passphrase", passphrase, wrongPassphrase)
-	s := serve(t, "--log-level", "debug", "--log-format", "json")
+	s := startNode(t, "--log-level", "debug", "--log-format", "json")
 	c.add("setup code", s.SetupCode, strings.ReplaceAll(s.SetupCode, "-", ""))
-	s.enrol(t, "branch", "operator", "auditor")
-	s.enrol(t, "office", "compliance")
+	s.createClient(t, "branch", "operator", "auditor")
+	s.createClient(t, "office", "compliance")
 	for _, profile := range []string{"admin", "branch", "office"} {
 		key := s.key(t, profile)
 		c.add("key of "+profile, key, strings.TrimPrefix(key, "gh_"))
 	}
 	backup, backupKeys := t.TempDir(), t.TempDir()
-	recovery := one[struct{ Secret string }](t, succeed(t, "backup", "secret", "--json")).Secret
+	recovery := decodeOne[struct{ Secret string }](t, mustRun(t, "backup", "secret", "--json")).Secret
 	c.add("recovery secret", recovery, strings.ReplaceAll(recovery, "-", ""))
-	s.as(t, "admin", "backup", "enable", "--to", backup, "--keys-to", backupKeys, "--secret-file", s.secretFile(t, "recovery", recovery)).code0(t)
+	s.runAs(t, "admin", "backup", "enable", "--to", backup, "--keys-to", backupKeys, "--secret-file", s.secretFile(t, "recovery", recovery)).requireSuccess(t)
 	var said strings.Builder // error messages that callers received
 	wrong := func(profile string, args ...string) {
-		o := s.as(t, profile, append(args, "--json")...)
+		o := s.runAs(t, profile, append(args, "--json")...)
 		if o.code == 0 {
 			t.Errorf("gatehouse %q: it went well", args)
 		}
@@ -221,47 +221,47 @@ func TestNothingIsInTheClear(t *testing.T) {
 		{"session", "evidence", made.ID, "selfie", "--purpose", "review", "--out", filepath.Join(s.dir, "picture")},
 		{"subject", "get", made.Subject, "--purpose", "compliance"},
 	} {
-		if o := s.as(t, "office", args...); o.code != 0 {
+		if o := s.runAs(t, "office", args...); o.code != 0 {
 			t.Errorf("gatehouse %q: %+v", args, o)
 		}
 	}
-	if o := s.as(t, "office", "subject", "get", made.Subject, "--purpose", "compliance"); !strings.Contains(o.stdout, reference) {
+	if o := s.runAs(t, "office", "subject", "get", made.Subject, "--purpose", "compliance"); !strings.Contains(o.stdout, reference) {
 		t.Errorf("the subject's reference is not what was given: %+v", o)
 	}
-	taken := does[struct{ ID, Session string }](t, s, "office", "case", "next")
-	does[struct{ ID string }](t, s, "office", "case", "decide", taken.ID,
-		"--outcome", "approved", "--reason", "other_on_file", "--note-file", s.secretFile(t, "note", remark))
-	if o := s.as(t, "office", "case", "show", taken.ID, "--purpose", "review"); taken.Session != kept.ID || !strings.Contains(o.stdout, remark) {
+	taken := runJSON[struct{ ID, Session string }](t, s, "office", "case", "next")
+	runJSON[struct{ ID string }](t, s, "office", "case", "decide", taken.ID,
+		"--outcome", "approved", "--reason", "other_on_file", "--note-file", s.secretFile(t, "note", reviewerNote))
+	if o := s.runAs(t, "office", "case", "show", taken.ID, "--purpose", "review"); taken.Session != kept.ID || !strings.Contains(o.stdout, reviewerNote) {
 		t.Errorf("the case of %s: %+v, %+v", kept.ID, taken, o)
 	}
-	s.as(t, "admin", "backup", "now").code0(t) // before the erasure, so that the backup holds both people
-	s.misbehave(t, &said, kept)
+	s.runAs(t, "admin", "backup", "now").requireSuccess(t) // before the erasure, so that the backup holds both people
+	s.sendBadRequests(t, &said, kept)
 	wrong("branch", "session", "evidence", kept.ID, "selfie", "--purpose", "review", "--out", filepath.Join(s.dir, "not"))
 	wrong("branch", "session", "put", kept.ID, "selfie", biden)
-	wrong("branch", append([]string{"session", "create", "--subject-ref-file", s.secretFile(t, "long", strings.Repeat(reference, 9))}, consent...)...)
-	if o := s.as(t, "office", "subject", "erase", made.Subject, "--reason", "subject_request", "--yes"); o.code != 0 {
+	wrong("branch", append([]string{"session", "create", "--subject-ref-file", s.secretFile(t, "long", strings.Repeat(reference, 9))}, consentFlags...)...)
+	if o := s.runAs(t, "office", "subject", "erase", made.Subject, "--reason", "subject_request", "--yes"); o.code != 0 {
 		t.Errorf("subject erase: %+v", o)
 	}
 	wrong("office", "session", "result", made.ID, "--purpose", "review")
 
-	does[addedSlot](t, s, "admin", "seal", "add", "passphrase", "--passphrase-file", s.secretFile(t, "right", passphrase))
-	shares := does[addedSlot](t, s, "admin", "seal", "add", "shamir", "--threshold", "2", "--shares", "3").Shares
+	runJSON[addedSlot](t, s, "admin", "seal", "add", "passphrase", "--passphrase-file", s.secretFile(t, "right", passphrase))
+	shares := runJSON[addedSlot](t, s, "admin", "seal", "add", "shamir", "--threshold", "2", "--shares", "3").Shares
 	c.add("share", shares...)
-	bundles := map[string]string{"open": s.bundle(t, "--data", s.Data)}
-	does[shownSeal](t, s, "admin", "seal")
-	bundles["sealed"] = s.bundle(t)
+	bundles := map[string]string{"open": s.supportBundle(t, "--data", s.Data)}
+	runJSON[sealJSON](t, s, "admin", "seal")
+	bundles["sealed"] = s.supportBundle(t)
 	wrong("admin", "unseal", "--passphrase-file", s.secretFile(t, "wrong", wrongPassphrase))
-	does[shownSeal](t, s, "admin", "unseal", "--share-file", s.secretFile(t, "share", shares[0]))
+	runJSON[sealJSON](t, s, "admin", "unseal", "--share-file", s.secretFile(t, "share", shares[0]))
 	wrong("admin", "unseal", "--share-file", s.secretFile(t, "share", shares[0]))
 	wrong("admin", "unseal", "--share-file", s.secretFile(t, "share", shares[1][:len(shares[1])-1]+"-"))
-	does[shownSeal](t, s, "admin", "unseal", "--passphrase-file", s.secretFile(t, "right", passphrase))
+	runJSON[sealJSON](t, s, "admin", "unseal", "--passphrase-file", s.secretFile(t, "right", passphrase))
 
 	code, metrics := s.get(t, "/metrics", s.key(t, "admin"))
 	if code != http.StatusOK || !strings.Contains(metrics, "gatehouse_") {
 		t.Fatalf("metrics: %d %.200s", code, metrics)
 	}
-	tenant := s.as(t, "branch", "audit", "tail", "--from", "0", "--json")
-	system := s.as(t, "admin", "audit", "tail", "--from", "0", "--log", "system", "--json")
+	tenant := s.runAs(t, "branch", "audit", "tail", "--from", "0", "--json")
+	system := s.runAs(t, "admin", "audit", "tail", "--from", "0", "--log", "system", "--json")
 	if !strings.Contains(tenant.stdout, "decision.make") || !strings.Contains(system.stdout, "seal.unseal.failed") {
 		t.Fatalf("audit tail: %+v %+v", tenant, system)
 	}
@@ -270,7 +270,7 @@ func TestNothingIsInTheClear(t *testing.T) {
 		t.Error("the log is not at level debug")
 	}
 
-	bundles["stopped"] = s.bundle(t, "--data", s.Data, "--log", s.secretFile(t, "log", s.log.String()))
+	bundles["stopped"] = s.supportBundle(t, "--data", s.Data, "--log", s.secretFile(t, "log", s.log.String()))
 	// A backup leaves the servers, so it must also hide what the data directory may show.
 	outside := slices.Clone(c)
 	outside.add("audit log", "decision.make")
@@ -286,11 +286,11 @@ func TestNothingIsInTheClear(t *testing.T) {
 	for _, f := range found {
 		t.Error(f)
 	}
-	c.getOut(t, s.Data)
+	c.assertPlantedAreFound(t, s.Data)
 }
 
-// misbehave sends what a node must refuse, with personal values in it.
-func (s *served) misbehave(t *testing.T, said *strings.Builder, kept shownSession) {
+// sendBadRequests sends what a node must refuse, with personal values in it.
+func (s *testNode) sendBadRequests(t *testing.T, said *strings.Builder, kept sessionJSON) {
 	t.Helper()
 	branch := s.key(t, "branch")
 	for _, path := range []string{"/v1/sessions/" + reference, "/v1/sessions/" + kept.ID + "/evidence/" + reference,
@@ -307,17 +307,18 @@ func (s *served) misbehave(t *testing.T, said *strings.Builder, kept shownSessio
 		said.WriteString(body)
 	}
 	noPicture := s.secretFile(t, "note.jpg", "\xff\xd8\xff"+reference) // begins as a JPEG does
-	o := s.as(t, "branch", append([]string{"session", "verify", "--document", passport, "--selfie", noPicture, "--json", "--wait", "20s"}, consent...)...)
+	o := s.runAs(t, "branch", append([]string{"session", "verify", "--document", passport, "--selfie", noPicture, "--json", "--wait", "20s"},
+		consentFlags...)...)
 	said.WriteString(o.stdout + o.stderr)
 }
 
-// getOut checks that find works: it plants a canary in each encoding, and one in a copy of the node's
+// assertPlantedAreFound checks that find works: it plants a canary in each encoding, and one in a copy of the node's
 // database.
-func (c cage) getOut(t *testing.T, data string) {
+func (c canarySet) assertPlantedAreFound(t *testing.T, data string) {
 	t.Helper()
 	noise := readFile(t, filepath.Join(data, "keyring"))
 	for _, one := range c {
-		for form, v := range one.forms() {
+		for form, v := range one.encodings() {
 			if found := c.find("noise", slices.Concat(noise, v, noise)); len(found) == 0 {
 				t.Errorf("the %s as %s is not found", one.name, form)
 			}

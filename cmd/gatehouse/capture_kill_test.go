@@ -17,12 +17,12 @@ import (
 // No acknowledged write is lost, and the killed node catches up when it is back.
 func TestCaptureSurvivesAKilledNode(t *testing.T) {
 	t.Parallel()
-	c := formThree(t, binary)
+	c := startCluster(t, binary)
 	first, roots := c.nodes[0], x509.NewCertPool()
 	for _, s := range c.nodes {
 		roots.AppendCertsFromPEM(readFile(t, s.CA))
 	}
-	pins := does[api.CapturePins](t, first, "branch", "session", "pins")
+	pins := runJSON[api.CapturePins](t, first, "branch", "session", "pins")
 	if pins.Url != first.Address+"/capture" || len(pins.Pins) != 2 { // its own and the CA's
 		t.Errorf("%+v", pins)
 	}
@@ -58,8 +58,8 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 	}
 	a := send("POST", at+"/challenge/steps", appliancetest.ChallengeStep(t, send("POST", at+"/challenge", nil), picture, 6))
 
-	c.serves("before the kill")
-	c.led(first)
+	c.assertServing("before the kill")
+	c.transferLeadership(first)
 	r := device.Request(t, "POST", first.Address+at+"/challenge/steps", appliancetest.ChallengeStep(t, a, picture, 6))
 	r.Body, r.GetBody = io.NopCloser(io.MultiReader(io.LimitReader(r.Body, r.ContentLength/2), killingReader{first})), nil
 	if _, err := device.HTTP.Do(r); err == nil {
@@ -82,14 +82,14 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 		t.Errorf("%s", a.Body)
 	}
 
-	c.serves("after the kill")
+	c.assertServing("after the kill")
 	first.start(t)
-	c.steady()
-	c.keeps()
+	c.waitForEqualStates()
+	c.assertNoLostWrites()
 }
 
 // killingReader kills a node when a body has been read up to it.
-type killingReader struct{ node *served }
+type killingReader struct{ node *testNode }
 
 func (k killingReader) Read([]byte) (int, error) {
 	k.node.Kill()

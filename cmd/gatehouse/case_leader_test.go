@@ -2,11 +2,12 @@ package main_test
 
 import (
 	"errors"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -14,38 +15,53 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// The leader crashes after a review decision is committed but before it responds. A retry gets the response
-// from another node, and there is one decision.
+// The leader is killed after a review decision, whose response is lost.
 func TestLeaderDiesOverADecision(t *testing.T) {
 	testtier.Full(t)
+	t.Parallel()
+	c := startCluster(t, binary)
+	c.testRetriedDecision(t, func(leader *testNode, decide func() (*api.Case, error)) {
+		_, err := decide()
+		require.NoError(t, err, "the decision whose response is dropped")
+		require.NoError(t, leader.Signal(syscall.SIGKILL), "killing the leader")
+	})
+}
+
+// The leader crashes after a review decision is committed but before it responds.
+func TestLeaderDiesBeforeItResponds(t *testing.T) {
+	testtier.Chaos(t)
 	armed := filepath.Join(t.TempDir(), "armed")
 	t.Setenv(killpoint.Variable, armed)
-	c := formThree(t, nextRelease(t))
+	c := startCluster(t, nextRelease(t))
+	c.testRetriedDecision(t, func(*testNode, func() (*api.Case, error)) { writeFile(t, armed, []byte(killpoint.Agreed)) })
+}
+
+// testRetriedDecision checks that a retry gets the response from another node, and that there is one decision. crash arranges
+// the leader's death.
+func (c *testCluster) testRetriedDecision(t *testing.T, crash func(leader *testNode, decide func() (*api.Case, error))) {
 	leader := c.nodes[0]
 	for _, name := range []string{"one", "another"} { // the same face, so the second goes to review
 		if err := c.verify(t.Context(), c.branch[leader], name); err != nil {
 			t.Fatal(err)
 		}
 	}
-	taken, err := insist(t.Context(), func() (*api.Case, error) { return c.branch[leader].NextCase(t.Context(), "take", "") })
+	taken, err := retry(t.Context(), func() (*api.Case, error) { return c.branch[leader].NextCase(t.Context(), "take", "") })
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	c.led(leader) // the load may have caused an election
-	if err := os.WriteFile(armed, []byte(killpoint.Agreed), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	c.transferLeadership(leader) // the load may have caused an election
 	decide := func(key string, d api.CaseDecision) (*api.Case, error) {
-		return insist(t.Context(), func() (*api.Case, error) { return c.any.DecideCase(t.Context(), key, taken.Id, d) })
+		return retry(t.Context(), func() (*api.Case, error) { return c.anyNode.DecideCase(t.Context(), key, taken.Id, d) })
 	}
 	approve := api.CaseDecision{Outcome: api.CaseOutcomeApproved, Reason: api.CaseReasonOtherOnFile}
+	crash(leader, func() (*api.Case, error) { return decide("decided", approve) })
 	done, err := decide("decided", approve)
 	if err != nil || done.Review == nil || done.Review.Outcome != api.CaseOutcomeApproved {
 		t.Fatalf("%+v, %v", done, err)
 	}
 	var died *exec.ExitError
-	if err := leader.Wait(patience); !errors.As(err, &died) || died.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
+	if err := leader.Wait(clusterTimeout); !errors.As(err, &died) || died.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
 		t.Fatalf("the leader did not die: %v", err)
 	}
 	leader.Node = nil
@@ -56,16 +72,16 @@ func TestLeaderDiesOverADecision(t *testing.T) {
 	}
 
 	leader.start(t)
-	c.steady()
+	c.waitForEqualStates()
 	for _, s := range c.nodes {
-		a, err := insist(t.Context(), func() (*api.Session, error) { return c.branch[s].Session(t.Context(), taken.Session, 0) })
+		a, err := retry(t.Context(), func() (*api.Session, error) { return c.branch[s].Session(t.Context(), taken.Session, 0) })
 		if err != nil || a.State != api.SessionStateApproved || a.Review == nil || len(a.Review.Votes) != 1 {
 			t.Errorf("%s: %+v, %v", filepath.Base(s.Data), a, err)
 		}
 	}
 	action, object := "review.decide", taken.Id
-	found, err := insist(t.Context(), func() (*api.AuditFound, error) {
-		return c.any.SearchAudit(t.Context(), api.AuditQuery{Action: &action, Object: &object})
+	found, err := retry(t.Context(), func() (*api.AuditFound, error) {
+		return c.anyNode.SearchAudit(t.Context(), api.AuditQuery{Action: &action, Object: &object})
 	})
 	if err != nil || found.Total != 1 {
 		t.Errorf("%+v, %v", found, err)

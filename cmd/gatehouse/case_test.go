@@ -7,24 +7,25 @@ import (
 
 const caseID, casePath = "cas_06c2t0e6o1qk5f3b2a1s9d8f7g", "/v1/cases/cas_06c2t0e6o1qk5f3b2a1s9d8f7g"
 
-func caseIn(state string) map[string]any {
+func caseBody(state string) map[string]any {
 	return map[string]any{"id": caseID, "session": sessionID, "subject": subjectID, "state": state, "desk": "review", "priority": 2, "people": 2, "voted": true,
-		"reasons": []any{"duplicate.face"}, "opened_at": at, "due_at": at, "overdue": true, "claimed_by": "cli_1", "claimed_until": at,
-		"steps":      []any{map[string]any{"action": "escalate", "by": "cli_2", "at": at, "note": "Twins \x1b[2J"}},
-		"identities": []any{map[string]any{"name": "Anna Eriksson", "birth_date": "1974-08-12", "document_number": "L898902C3", "by": "cli_3", "at": at}}}
+		"reasons": []any{"duplicate.face"}, "opened_at": fixedTime, "due_at": fixedTime, "overdue": true, "claimed_by": "cli_1", "claimed_until": fixedTime,
+		"steps": []any{map[string]any{"action": "escalate", "by": "cli_2", "at": fixedTime, "note": "Twins \x1b[2J"}},
+		"identities": []any{map[string]any{"name": "Anna Eriksson", "birth_date": "1974-08-12", "document_number": "L898902C3", "by": "cli_3",
+			"at": fixedTime}}}
 }
 
-func reviewOf(s map[string]any) map[string]any {
-	first := map[string]any{"action": "decide", "by": "cli_1", "at": at, "outcome": "rejected", "reason": "not_live"}
-	last := map[string]any{"action": "decide", "by": "cli_2", "at": at, "outcome": "approved", "reason": "same_person"}
-	s["review"] = map[string]any{"outcome": "approved", "reason": "same_person", "decided_at": at, "decided_by": "cli_2", "votes": []any{first, last}}
+func withReview(s map[string]any) map[string]any {
+	first := map[string]any{"action": "decide", "by": "cli_1", "at": fixedTime, "outcome": "rejected", "reason": "not_live"}
+	last := map[string]any{"action": "decide", "by": "cli_2", "at": fixedTime, "outcome": "approved", "reason": "same_person"}
+	s["review"] = map[string]any{"outcome": "approved", "reason": "same_person", "decided_at": fixedTime, "decided_by": "cli_2", "votes": []any{first, last}}
 	return s
 }
 
 func TestCaseClosedByWithdrawal(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"GET " + casePath: {200, caseIn("decided")}})
-	if o := n.do(t, "case", "show", caseID, "--purpose", "review"); !strings.Contains(o.stdout, "closed without a review") {
+	n := newFakeNode(t, map[string]reply{"GET " + casePath: {200, caseBody("decided")}})
+	if o := n.run(t, "case", "show", caseID, "--purpose", "review"); !strings.Contains(o.stdout, "closed without a review") {
 		t.Errorf("%+v", o)
 	}
 }
@@ -32,15 +33,15 @@ func TestCaseClosedByWithdrawal(t *testing.T) {
 // What each command sends, and what it prints.
 func TestCaseCommands(t *testing.T) {
 	t.Parallel()
-	open, decided := reply{200, caseIn("open")}, reply{200, reviewOf(caseIn("decided"))}
-	n := newStandIn(t, map[string]reply{
-		"GET /v1/cases":       {200, map[string]any{"cases": []any{caseIn("open")}, "free": 3, "mine": 1, "overdue": 2, "next": "nnn"}},
+	open, decided := reply{200, caseBody("open")}, reply{200, withReview(caseBody("decided"))}
+	n := newFakeNode(t, map[string]reply{
+		"GET /v1/cases":       {200, map[string]any{"cases": []any{caseBody("open")}, "free": 3, "mine": 1, "overdue": 2, "next": "nnn"}},
 		"POST /v1/cases/next": open, "GET " + casePath: open,
 		"POST " + casePath + "/claim": open, "POST " + casePath + "/release": open, "POST " + casePath + "/decision": decided,
 		"POST " + casePath + "/escalate": open, "POST " + casePath + "/reopen": open, "POST " + casePath + "/retake": open,
 		"POST " + casePath + "/identity":   open,
 		"POST " + casePath + "/assignment": open, "POST " + casePath + "/notes": open,
-		"GET /v1/sessions/" + sessionID: {200, reviewOf(decidedSession())},
+		"GET /v1/sessions/" + sessionID: {200, withReview(decidedSession())},
 	})
 	n.save(t, "note", "He is known\n")
 	n.save(t, "identity", "\ufeffAnna Eriksson\r\n1974-08-12\r\nL898902C3\r\n")
@@ -71,8 +72,8 @@ func TestCaseCommands(t *testing.T) {
 		{"session get " + sessionID, "GET /v1/sessions/" + sessionID, "",
 			[]string{"Review: APPROVED by cli_2 (same_person)", "earlier vote   2026-11-24 09:00:00 UTC by cli_1: rejected (not_live)", "Decision: REVIEW"}},
 	} {
-		o := n.do(t, words(c.args)...)
-		got := n.last(t)
+		o := n.run(t, words(c.args)...)
+		got := n.lastRequest(t)
 		if o.code != 0 || o.stderr != "" || got.request != c.asks || c.body != "" && got.body != c.body || strings.Contains(o.stdout, "\x1b") {
 			t.Errorf("%s: %+v, asked %s %.200s", c.args, o, got.request, got.body)
 		}
@@ -81,7 +82,7 @@ func TestCaseCommands(t *testing.T) {
 				t.Errorf("%s lacks %q: %s", c.args, w, o.stdout)
 			}
 		}
-		if json := n.do(t, append(words(c.args), "--json")...); json.code != 0 || len(decode[any](t, json.stdout)) != 1 {
+		if json := n.run(t, append(words(c.args), "--json")...); json.code != 0 || len(decodeAll[any](t, json.stdout)) != 1 {
 			t.Errorf("%s --json: %+v", c.args, json)
 		}
 	}
@@ -92,10 +93,10 @@ func TestCaseCommands(t *testing.T) {
 		"case retake " + caseID + " face":                 "face",
 		"case retake " + caseID + " selfie --reason ugly": "ugly", "case identify " + caseID: "--identity-file",
 	} {
-		o := n.do(t, words(args)...)
+		o := n.run(t, words(args)...)
 		if o.code != 2 {
 			t.Errorf("%s: exit code %d", args, o.code)
 		}
-		o.says(t, says)
+		o.assertErrorLine(t, says)
 	}
 }

@@ -15,21 +15,21 @@ import (
 func TestVerifyPrintsTheContract(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	o := one[object](t, succeed(t, "verify", "--document", passport, "--selfie", obama2, "--frame", obama, "--json"))
-	o.has(t, "verify", "decision", "reasons", "signals", "document", "face", "timings_ms", "models", "assurance", "print")
-	if d := part[string](t, o, "decision"); d != "accepted" {
+	o := decodeOne[jsonObject](t, mustRun(t, "verify", "--document", passport, "--selfie", obama2, "--frame", obama, "--json"))
+	o.assertFields(t, "verify", "decision", "reasons", "signals", "document", "face", "timings_ms", "models", "assurance", "print")
+	if d := decodeField[string](t, o, "decision"); d != "accepted" {
 		t.Errorf("decision %q because of %s", d, o["reasons"])
 	}
 	similarities := 0
-	for _, s := range part[[]object](t, o, "signals") {
-		s.has(t, "signal", "name", "status")
-		if part[string](t, s, "status") != "unavailable" {
-			s.has(t, "signal", "value", "unit")
+	for _, s := range decodeField[[]jsonObject](t, o, "signals") {
+		s.assertFields(t, "signal", "name", "status")
+		if decodeField[string](t, s, "status") != "unavailable" {
+			s.assertFields(t, "signal", "value", "unit")
 		}
-		if name := part[string](t, s, "name"); strings.HasPrefix(name, "face.") {
+		if name := decodeField[string](t, s, "name"); strings.HasPrefix(name, "face.") {
 			similarities++
-			s.has(t, name, "value", "fmr", "threshold", "model")
-			if f := part[float64](t, s, "fmr"); f <= 0 || f > 1 {
+			s.assertFields(t, name, "value", "fmr", "threshold", "model")
+			if f := decodeField[float64](t, s, "fmr"); f <= 0 || f > 1 {
 				t.Errorf("%s: FMR %g", name, f)
 			}
 		}
@@ -37,10 +37,10 @@ func TestVerifyPrintsTheContract(t *testing.T) {
 	if similarities != 2 {
 		t.Errorf("%d similarities", similarities)
 	}
-	if ms := part[map[string]float64](t, o, "timings_ms"); ms["total"] <= 0 || ms["document"] <= 0 || ms["face"] <= 0 {
+	if ms := decodeField[map[string]float64](t, o, "timings_ms"); ms["total"] <= 0 || ms["document"] <= 0 || ms["face"] <= 0 {
 		t.Errorf("timings %v", ms)
 	}
-	models := part[[]struct{ Name, SHA256 string }](t, o, "models")
+	models := decodeField[[]struct{ Name, SHA256 string }](t, o, "models")
 	if len(models) < 9 || slices.ContainsFunc(models, func(m struct{ Name, SHA256 string }) bool { return m.Name == "" || len(m.SHA256) != 64 }) {
 		t.Errorf("models %+v", models)
 	}
@@ -50,11 +50,11 @@ func TestVerifyPrintsTheContract(t *testing.T) {
 func TestVerifyReadsTheBack(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	v := one[struct {
+	v := decodeOne[struct {
 		Decision string
-		Document readDocument
-	}](t, succeed(t, "verify", "--document", savePicture(t, "front.png", blankDocument(t)), "--document-back", passport, "--selfie", obama2, "--json"))
-	if v.Decision != "accepted" || v.Document.MRZ == nil || !slices.Equal(v.Document.MRZ.Lines, printed) {
+		Document documentJSON
+	}](t, mustRun(t, "verify", "--document", savePicture(t, "front.png", blankDocument(t)), "--document-back", passport, "--selfie", obama2, "--json"))
+	if v.Decision != "accepted" || v.Document.MRZ == nil || !slices.Equal(v.Document.MRZ.Lines, passportMRZ) {
 		t.Errorf("%+v", v)
 	}
 }
@@ -64,10 +64,10 @@ func TestVerifyRejects(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	for _, args := range [][]string{{"--selfie", biden}, {"--selfie", obama2, "--frame", biden}} {
-		v := one[struct {
+		v := decodeOne[struct {
 			Decision string
 			Reasons  []struct{ Signal, Outcome, Text string }
-		}](t, succeed(t, append([]string{"verify", "--json", "--document", passport}, args...)...))
+		}](t, mustRun(t, append([]string{"verify", "--json", "--document", passport}, args...)...))
 		if v.Decision != "rejected" || len(v.Reasons) == 0 || v.Reasons[0].Outcome != "rejected" || v.Reasons[0].Text == "" {
 			t.Errorf("%q: %+v", args, v)
 		}
@@ -101,10 +101,10 @@ func TestFacePrintsTheContract(t *testing.T) {
 		}
 	}
 
-	e := one[object](t, succeed(t, "face", "embed", obama, "--json"))
-	e.has(t, "face embed", "file", "model", "embedding")
+	e := decodeOne[jsonObject](t, mustRun(t, "face", "embed", obama, "--json"))
+	e.assertFields(t, "face embed", "file", "model", "embedding")
 	length := 0.0
-	vector := part[[]float64](t, e, "embedding")
+	vector := decodeField[[]float64](t, e, "embedding")
 	for _, v := range vector {
 		length += v * v
 	}
@@ -114,13 +114,13 @@ func TestFacePrintsTheContract(t *testing.T) {
 
 	for file, match := range map[string]bool{obama2: true, biden: false} {
 		says := map[bool]string{true: ": match\nFMR", false: ": not the same person"}[match]
-		if human := succeed(t, "face", "compare", obama, file); !strings.Contains(human, says) {
+		if human := mustRun(t, "face", "compare", obama, file); !strings.Contains(human, says) {
 			t.Errorf("face compare with %s: %q", file, human)
 		}
-		c := one[object](t, succeed(t, "face", "compare", obama, file, "--json"))
-		c.has(t, "face compare", "similarity", "fmr", "match", "threshold", "model")
-		s, limit := part[float64](t, c, "similarity"), part[float64](t, c, "threshold")
-		if part[bool](t, c, "match") != match || (s >= limit) != match || string(c["model"]) != string(e["model"]) {
+		c := decodeOne[jsonObject](t, mustRun(t, "face", "compare", obama, file, "--json"))
+		c.assertFields(t, "face compare", "similarity", "fmr", "match", "threshold", "model")
+		s, limit := decodeField[float64](t, c, "similarity"), decodeField[float64](t, c, "threshold")
+		if decodeField[bool](t, c, "match") != match || (s >= limit) != match || string(c["model"]) != string(e["model"]) {
 			t.Errorf("face compare with %s: %s", file, c)
 		}
 	}
@@ -129,24 +129,24 @@ func TestFacePrintsTheContract(t *testing.T) {
 func TestDocumentReadPrintsTheContract(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	o := one[object](t, succeed(t, "document", "read", passport, "--json"))
-	human := succeed(t, "document", "read", passport)
-	for _, said := range append(slices.Clone(printed), passport, "passport", "TD3", "confirmed: the printed text says") {
+	o := decodeOne[jsonObject](t, mustRun(t, "document", "read", passport, "--json"))
+	human := mustRun(t, "document", "read", passport)
+	for _, said := range append(slices.Clone(passportMRZ), passport, "passport", "TD3", "confirmed: the printed text says") {
 		if !strings.Contains(human, said) {
 			t.Errorf("document read lacks %q: %q", said, human)
 		}
 	}
-	o.has(t, "document read", "file", "type", "country", "mrz", "text", "fields", "conflicts", "quality", "timings_ms")
-	mrz := part[object](t, o, "mrz")
-	mrz.has(t, "mrz", "format", "lines", "valid", "checks", "repairs", "fields")
-	part[object](t, mrz, "fields").has(t, "fields", "surname", "given_names", "number", "issuer", "nationality", "birth", "sex", "expiry")
-	if c := part[map[string]bool](t, mrz, "checks"); len(c) != 5 || !c["number"] || !c["birth"] || !c["expiry"] || !c["composite"] {
+	o.assertFields(t, "document read", "file", "type", "country", "mrz", "text", "fields", "conflicts", "quality", "timings_ms")
+	mrz := decodeField[jsonObject](t, o, "mrz")
+	mrz.assertFields(t, "mrz", "format", "lines", "valid", "checks", "repairs", "fields")
+	decodeField[jsonObject](t, mrz, "fields").assertFields(t, "fields", "surname", "given_names", "number", "issuer", "nationality", "birth", "sex", "expiry")
+	if c := decodeField[map[string]bool](t, mrz, "checks"); len(c) != 5 || !c["number"] || !c["birth"] || !c["expiry"] || !c["composite"] {
 		t.Errorf("checks %v", c)
 	}
-	for _, text := range part[[]object](t, o, "text") {
-		text.has(t, "text", "text", "score", "box")
+	for _, text := range decodeField[[]jsonObject](t, o, "text") {
+		text.assertFields(t, "text", "text", "score", "box")
 	}
-	if f, country := part[string](t, o, "file"), part[string](t, o, "country"); f != passport || country != "UTO" {
+	if f, country := decodeField[string](t, o, "file"), decodeField[string](t, o, "country"); f != passport || country != "UTO" {
 		t.Errorf("file %q, country %q", f, country)
 	}
 }
@@ -154,15 +154,15 @@ func TestDocumentReadPrintsTheContract(t *testing.T) {
 func TestModelsTellLicenceAndOrigin(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	models := part[[]object](t, one[object](t, succeed(t, "models", "list", "--json")), "models")
+	models := decodeField[[]jsonObject](t, decodeOne[jsonObject](t, mustRun(t, "models", "list", "--json")), "models")
 	if len(models) < 9 { // the starter pack has the fewest
 		t.Errorf("%d models", len(models))
 	}
-	human := succeed(t, "models", "list")
+	human := mustRun(t, "models", "list")
 	for _, m := range models {
-		m.has(t, "model", "file", "sha256", "name", "task", "licence", "provenance", "limits")
-		name, licence, from := part[string](t, m, "name"), part[object](t, m, "licence"), part[map[string]string](t, m, "provenance")
-		spdx := part[string](t, licence, "spdx")
+		m.assertFields(t, "model", "file", "sha256", "name", "task", "licence", "provenance", "limits")
+		name, licence, from := decodeField[string](t, m, "name"), decodeField[jsonObject](t, m, "licence"), decodeField[map[string]string](t, m, "provenance")
+		spdx := decodeField[string](t, licence, "spdx")
 		if spdx == "" || from["package"] == "" || from["upstream"] == "" || from["training_data"] == "" {
 			t.Errorf("%s: licence %s, provenance %v", name, licence, from)
 		}
@@ -172,15 +172,15 @@ func TestModelsTellLicenceAndOrigin(t *testing.T) {
 			}
 		}
 	}
-	v := one[struct {
+	v := decodeOne[struct {
 		Models []string
 		OK     bool
-	}](t, succeed(t, "models", "verify", "--json"))
+	}](t, mustRun(t, "models", "verify", "--json"))
 	if len(v.Models) != len(models) || !v.OK {
 		t.Errorf("models verify: %+v", v)
 	}
-	texts := one[struct{ Licences string }](t, succeed(t, "licences", "--json")).Licences
-	if texts != succeed(t, "licences") || !strings.Contains(texts, "MIT License") || !strings.Contains(texts, "Apache License") {
+	texts := decodeOne[struct{ Licences string }](t, mustRun(t, "licences", "--json")).Licences
+	if texts != mustRun(t, "licences") || !strings.Contains(texts, "MIT License") || !strings.Contains(texts, "Apache License") {
 		t.Errorf("%d bytes of licences", len(texts))
 	}
 }
@@ -194,16 +194,16 @@ func TestSpecimens(t *testing.T) {
 	for _, format := range []string{"td1", "td2", "td3", "mrva", "mrvb"} {
 		file := filepath.Join(dir, format+".png")
 		files = append(files, file)
-		s := one[struct {
+		s := decodeOne[struct {
 			File, Format string
 			Lines        []string
-		}](t, succeed(t, "specimen", "--portrait", obama, "--out", file, "--format", format, "--seed", "5", "--json"))
+		}](t, mustRun(t, "specimen", "--portrait", obama, "--out", file, "--format", format, "--seed", "5", "--json"))
 		if s.File != file || strings.ToLower(strings.ReplaceAll(s.Format, "-", "")) != format {
 			t.Errorf("specimen: %+v", s)
 		}
 		printed[file] = s.Lines
 	}
-	for _, d := range decode[readDocument](t, succeed(t, append([]string{"document", "read", "--no-text", "--jsonl"}, files...)...)) {
+	for _, d := range decodeAll[documentJSON](t, mustRun(t, append([]string{"document", "read", "--no-text", "--jsonl"}, files...)...)) {
 		if d.MRZ == nil || !slices.Equal(d.MRZ.Lines, printed[d.File]) || !d.MRZ.Valid || d.Country != "UTO" {
 			t.Errorf("%s: read %+v, printed %q", filepath.Base(d.File), d.MRZ, printed[d.File])
 		}
@@ -215,7 +215,7 @@ func TestSpecimenFollowsItsSeed(t *testing.T) {
 	t.Parallel()
 	draw := func(seed, name string) []byte {
 		file := filepath.Join(t.TempDir(), name)
-		succeed(t, "specimen", "--portrait", obama, "--out", file, "--seed", seed, "--camera")
+		mustRun(t, "specimen", "--portrait", obama, "--out", file, "--seed", seed, "--camera")
 		b, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -27,20 +27,20 @@ func TestRotateAuthorityFollows(t *testing.T) {
 		"POST /v1/cluster/authority/rotate": {200, rotationStatus(old, "introducing", "does not answer")},
 		"GET /v1/cluster":                   {200, rotationStatus(fresh, "settled", "")},
 	}
-	n := newStandIn(t, replies)
-	o := n.do(t, "cluster", "rotate-authority")
+	n := newFakeNode(t, replies)
+	o := n.run(t, "cluster", "rotate-authority")
 	if o.code != 0 || o.stdout != "All nodes now have certificates from authority bbbbbbbbbbbb, and trust no other.\n" {
 		t.Errorf("%+v", o)
 	}
 	if want := "a new authority is being introduced; waiting: server-1 does not answer\n"; o.stderr != want {
 		t.Errorf("%q, want %q", o.stderr, want)
 	}
-	o = n.do(t, "cluster", "rotate-authority", "--json")
-	if a := part[object](t, one[object](t, o.stdout), "authority"); o.code != 0 || part[string](t, a, "sha256") != fresh {
+	o = n.run(t, "cluster", "rotate-authority", "--json")
+	if a := decodeField[jsonObject](t, decodeOne[jsonObject](t, o.stdout), "authority"); o.code != 0 || decodeField[string](t, a, "sha256") != fresh {
 		t.Errorf("%+v", o)
 	}
-	n = newStandIn(t, map[string]reply{"POST /v1/cluster/authority/rotate": refusalOf(409)})
-	if o := n.do(t, "cluster", "rotate-authority"); o.code != 3 || n.count() != 1 {
+	n = newFakeNode(t, map[string]reply{"POST /v1/cluster/authority/rotate": problemReply(409)})
+	if o := n.run(t, "cluster", "rotate-authority"); o.code != 3 || n.requestCount() != 1 {
 		t.Errorf("%+v", o)
 	}
 	for phase, says := range map[string]string{"settled": "the nodes have certificates from authority aaaaaaaaaaaa\n",
@@ -49,8 +49,8 @@ func TestRotateAuthorityFollows(t *testing.T) {
 		if phase == "renewing" {
 			why = "is late"
 		}
-		n := newStandIn(t, map[string]reply{"GET /v1/cluster": {200, rotationStatus(old, phase, why)}})
-		if o := n.do(t, "cluster", "status"); o.code != 0 || !strings.Contains(o.stdout, says) {
+		n := newFakeNode(t, map[string]reply{"GET /v1/cluster": {200, rotationStatus(old, phase, why)}})
+		if o := n.run(t, "cluster", "status"); o.code != 0 || !strings.Contains(o.stdout, says) {
 			t.Errorf("%s: %+v", phase, o)
 		}
 	}
@@ -60,7 +60,7 @@ func TestRotateAuthorityFollows(t *testing.T) {
 func TestRotateAuthorityInterrupted(t *testing.T) {
 	t.Parallel()
 	sum := strings.Repeat("a", 64)
-	n := newStandIn(t, map[string]reply{
+	n := newFakeNode(t, map[string]reply{
 		"POST /v1/cluster/authority/rotate": {200, rotationStatus(sum, "introducing", "does not answer")},
 		"GET /v1/cluster":                   {200, rotationStatus(sum, "introducing", "does not answer")},
 	})
@@ -68,7 +68,7 @@ func TestRotateAuthorityInterrupted(t *testing.T) {
 	var out strings.Builder
 	c.Stdout = &out
 	o := interrupt(t, c, os.Interrupt, func() error {
-		for end := time.Now().Add(5 * time.Minute); n.count() < 3; time.Sleep(10 * time.Millisecond) {
+		for end := time.Now().Add(5 * time.Minute); n.requestCount() < 3; time.Sleep(10 * time.Millisecond) {
 			if time.Now().After(end) {
 				return errors.New("it does not follow the rotation")
 			}

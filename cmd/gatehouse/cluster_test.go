@@ -36,7 +36,7 @@ func TestClusterHelp(t *testing.T) {
 		"renew":            {"--data DIR", "the node must be stopped", "remove the node there"},
 		"rotate-authority": {"Ctrl-C only stops the waiting", "1 it was started", "a node that is down"},
 	} {
-		out := succeed(t, "help", "cluster", command)
+		out := mustRun(t, "help", "cluster", command)
 		for _, w := range append(says, "Usage: gatehouse cluster "+command, "Example:\n") {
 			if !strings.Contains(strings.ReplaceAll(out, "\n", " "), strings.ReplaceAll(w, "\n", " ")) {
 				t.Errorf("gatehouse help cluster %s: lacks %q: %s", command, w, out)
@@ -73,14 +73,14 @@ func TestClusterWrongUsage(t *testing.T) {
 		if o.code != 2 || o.stdout != "" {
 			t.Errorf("%s: exit code %d, stdout %q", c.args, o.code, o.stdout)
 		}
-		o.says(t, c.says, "gatehouse help")
+		o.assertErrorLine(t, c.says, "gatehouse help")
 	}
 }
 
 // Each cluster state has an exit code and a text that scripts rely on.
 func TestClusterStatusExit(t *testing.T) {
 	t.Parallel()
-	one := map[string]any{"node": "nod_1", "name": "server-1", "address": "a:1", "role": "voter", "up": false, "draining": true, "seen_at": at}
+	one := map[string]any{"node": "nod_1", "name": "server-1", "address": "a:1", "role": "voter", "up": false, "draining": true, "seen_at": fixedTime}
 	for _, c := range []struct {
 		quorum bool
 		advice []string
@@ -91,9 +91,9 @@ func TestClusterStatusExit(t *testing.T) {
 		{true, []string{"free some\nroom"}, 1, []string{"* free some room"}},
 		{false, []string{"start it"}, 5, []string{"NO MAJORITY ANSWERS"}},
 	} {
-		n := newStandIn(t, map[string]reply{"GET /v1/cluster": {200, map[string]any{"cluster": "clu_1", "leader": "",
+		n := newFakeNode(t, map[string]reply{"GET /v1/cluster": {200, map[string]any{"cluster": "clu_1", "leader": "",
 			"quorum": c.quorum, "active_version": 2, "newest_version": 2, "members": []any{one}, "advice": append([]string{}, c.advice...)}}})
-		o := n.do(t, "cluster", "status")
+		o := n.run(t, "cluster", "status")
 		if o.code != c.code || o.stderr != "" {
 			t.Errorf("%+v", o)
 		}
@@ -103,8 +103,8 @@ func TestClusterStatusExit(t *testing.T) {
 			}
 		}
 	}
-	n := newStandIn(t, nil)
-	n.do(t, "cluster", "status", "--server", "https://"+testport.Reserve(t), "--json").fails(t, 5, "", "cannot be reached")
+	n := newFakeNode(t, nil)
+	n.run(t, "cluster", "status", "--server", "https://"+testport.Reserve(t), "--json").assertProblem(t, 5, "", "cannot be reached")
 }
 
 // During an election, all nodes respond and none leads.
@@ -115,79 +115,79 @@ func TestALeadershipThatChanges(t *testing.T) {
 		return reply{200, map[string]any{"cluster": "clu_1", "leader": leader, "quorum": leader != "", "active_version": 2,
 			"newest_version": 2, "members": []any{one}, "advice": []string{}}}
 	}
-	n := newStandIn(t, map[string]reply{"GET /v1/cluster": shown(""), "POST /v1/cluster/transfer": shown("nod_1")})
-	if o := n.do(t, "cluster", "status"); o.code != 5 || !strings.Contains(o.stdout, "there is no leader at the moment") ||
+	n := newFakeNode(t, map[string]reply{"GET /v1/cluster": shown(""), "POST /v1/cluster/transfer": shown("nod_1")})
+	if o := n.run(t, "cluster", "status"); o.code != 5 || !strings.Contains(o.stdout, "there is no leader at the moment") ||
 		strings.Contains(o.stdout, "MAJORITY") {
 		t.Errorf("%+v", o)
 	}
-	if o := n.do(t, "cluster", "transfer", "server-1"); o.code != 0 || o.stdout != "server-1 is the leader\n" {
+	if o := n.run(t, "cluster", "transfer", "server-1"); o.code != 0 || o.stdout != "server-1 is the leader\n" {
 		t.Errorf("%+v", o)
 	}
 }
 
-type shownCluster struct {
+type clusterJSON struct {
 	Cluster, Leader string
 	Quorum          bool
-	Members         []shownMember
+	Members         []memberJSON
 	Advice          []string
 }
 
-type shownMember struct {
+type memberJSON struct {
 	Node, Name, Address, Role string
 	Up, Draining              bool
 	AppliedIndex              int64 `json:"applied_index"`
 }
 
 // member returns the node's view of the named member.
-func (s *served) member(t *testing.T, name string) *shownMember {
+func (s *testNode) member(t *testing.T, name string) *memberJSON {
 	t.Helper()
-	o := s.as(t, "admin", "cluster", "status", "--json")
-	c := one[shownCluster](t, o.stdout)
-	i := slices.IndexFunc(c.Members, func(m shownMember) bool { return m.Name == name || m.Node == name })
+	o := s.runAs(t, "admin", "cluster", "status", "--json")
+	c := decodeOne[clusterJSON](t, o.stdout)
+	i := slices.IndexFunc(c.Members, func(m memberJSON) bool { return m.Name == name || m.Node == name })
 	if i < 0 {
 		return nil
 	}
 	return &c.Members[i]
 }
 
-// until waits until the member satisfies a condition.
-func (s *served) until(t *testing.T, name, what string, is func(*shownMember) bool) {
+// waitForMember waits until the member satisfies a condition.
+func (s *testNode) waitForMember(t *testing.T, name, what string, is func(*memberJSON) bool) {
 	t.Helper()
-	var m *shownMember
+	var m *memberJSON
 	testwait.Until(t, func() bool { m = s.member(t, name); return is(m) }, func() string { return fmt.Sprintf("%s to become %s: %+v", name, what, m) })
 }
 
-func (s *served) invite(t *testing.T) string {
+func (s *testNode) invite(t *testing.T) string {
 	t.Helper()
-	return does[struct{ Token string }](t, s, "admin", "cluster", "invite").Token
+	return runJSON[struct{ Token string }](t, s, "admin", "cluster", "invite").Token
 }
 
 func TestClusterOfANodeWithoutPort(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
-	o := s.as(t, "admin", "cluster", "status", "--json")
-	c := one[object](t, o.stdout)
-	c.has(t, "status", "cluster", "leader", "quorum", "active_version", "newest_version", "members", "advice")
-	all := part[[]object](t, c, "members")
+	s := startNode(t)
+	o := s.runAs(t, "admin", "cluster", "status", "--json")
+	c := decodeOne[jsonObject](t, o.stdout)
+	c.assertFields(t, "status", "cluster", "leader", "quorum", "active_version", "newest_version", "members", "advice")
+	all := decodeField[[]jsonObject](t, c, "members")
 	if o.code != 0 || len(all) != 1 {
 		t.Fatalf("%+v", o)
 	}
-	all[0].has(t, "member", "node", "name", "address", "role", "up", "draining", "seen_at", "release", "applied_index", "state_hash", "lag", "sealed",
+	all[0].assertFields(t, "member", "node", "name", "address", "role", "up", "draining", "seen_at", "release", "applied_index", "state_hash", "lag", "sealed",
 		"jobs_waiting", "jobs_running", "disk_free_bytes", "disk_full", "missing", "clock_skew_ms", "api", "api_certificate", "sizing")
-	s.as(t, "admin", "cluster", "invite", "--json").fails(t, 3, "", "gatehouse run --peer HOST:PORT")
-	s.as(t, "admin", "cluster", "rotate-authority", "--json").fails(t, 3, "", "gatehouse run --peer HOST:PORT")
-	s.as(t, "admin", "cluster", "drain", "server-9", "--json").fails(t, 3, "", "server-9")
-	s.as(t, "admin", "cluster", "finalise").code0(t)
-	s.enrol(t, "branch", "operator")
-	s.as(t, "branch", "cluster", "invite", "--json").fails(t, 4, "", "platform_admin")
-	gatehouse(t, "cluster", "renew", "--data", s.Data, "--json").fails(t, 1, "", "locked")
+	s.runAs(t, "admin", "cluster", "invite", "--json").assertProblem(t, 3, "", "gatehouse run --peer HOST:PORT")
+	s.runAs(t, "admin", "cluster", "rotate-authority", "--json").assertProblem(t, 3, "", "gatehouse run --peer HOST:PORT")
+	s.runAs(t, "admin", "cluster", "drain", "server-9", "--json").assertProblem(t, 3, "", "server-9")
+	s.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
+	s.createClient(t, "branch", "operator")
+	s.runAs(t, "branch", "cluster", "invite", "--json").assertProblem(t, 4, "", "platform_admin")
+	gatehouse(t, "cluster", "renew", "--data", s.Data, "--json").assertProblem(t, 1, "", "locked")
 	s.stop(t)
-	gatehouse(t, "cluster", "renew", "--data", s.Data, "--json").fails(t, 12, "", "no cluster certificate")
-	gatehouse(t, "cluster", "renew", "--data", s.dir, "--json").fails(t, 12, "", "there is no node")
+	gatehouse(t, "cluster", "renew", "--data", s.Data, "--json").assertProblem(t, 12, "", "no cluster certificate")
+	gatehouse(t, "cluster", "renew", "--data", s.dir, "--json").assertProblem(t, 12, "", "there is no node")
 	own := filepath.Join(s.dir, "peers")
-	saved(t, own, []byte(succeed(t, "data", "recover", "--data", s.Data)))
-	gatehouse(t, "data", "recover", "--data", s.Data, "--peers", own, "--json").fails(t, 1, "", "never belonged to a cluster")
+	writeFile(t, own, []byte(mustRun(t, "data", "recover", "--data", s.Data)))
+	gatehouse(t, "data", "recover", "--data", s.Data, "--peers", own, "--json").assertProblem(t, 1, "", "never belonged to a cluster")
 }
 
 // A refused join prints its reason and leaves nothing behind.
@@ -195,29 +195,29 @@ func TestJoinIsRefused(t *testing.T) {
 	testtier.Full(t)
 	shift := filepath.Join(t.TempDir(), "shift")
 	t.Setenv("GATEHOUSE_CLOCK_OFFSET", shift) // affects only nodes
-	s := serve(t, "--peer", testport.Reserve(t), "--node-name", "server-1")
+	s := startNode(t, "--peer", testport.Reserve(t), "--node-name", "server-1")
 	dir, address := filepath.Join(s.dir, "new"), testport.Reserve(t)
-	join := func(token, dir, peer string) outcome {
+	join := func(token, dir, peer string) commandResult {
 		return gatehouse(t, "cluster", "join", token, "--data", dir, "--peer", peer, "--json")
 	}
 	used := s.invite(t)
 	for token, says := range map[string]string{"nonsense": `invitations begin with "ghj1.", and this one does not`,
 		used[:len(used)-20]: "missing or changed", used + strings.Repeat("x", 5000): "not a gatehouse invitation"} {
-		join(token, dir, address).fails(t, 3, "", says)
+		join(token, dir, address).assertProblem(t, 3, "", says)
 	}
 	full := filepath.Join(s.dir, "full")
 	if err := os.MkdirAll(filepath.Join(full, "x"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	join(used, full, address).fails(t, 1, "", "is not empty")
-	join(used, dir, s.member(t, s.leader(t)).Address).fails(t, 1, "", "address already in use")
+	join(used, full, address).assertProblem(t, 1, "", "is not empty")
+	join(used, dir, s.member(t, s.leader(t)).Address).assertProblem(t, 1, "", "address already in use")
 	for _, wrong := range []string{"127.0.0.1", ":8444", "0.0.0.0:8444", "127.0.0.1:0"} {
-		join(used, dir, wrong).fails(t, 1, "", "set --peer to a HOST:PORT")
+		join(used, dir, wrong).assertProblem(t, 1, "", "set --peer to a HOST:PORT")
 	}
 	if err := os.WriteFile(dir+".seal", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	join(used, dir, address).fails(t, 1, "", dir+".seal already exists")
+	join(used, dir, address).assertProblem(t, 1, "", dir+".seal already exists")
 	if err := os.Remove(dir + ".seal"); err != nil {
 		t.Fatal(err)
 	}
@@ -228,60 +228,60 @@ func TestJoinIsRefused(t *testing.T) {
 	other := *token // from a cluster with another CA, whose nodes have moved here
 	other.Authority = slices.Clone(token.Authority)
 	other.Authority[0] ^= 1
-	join(other.String(), dir, address).fails(t, 1, "", "no node of the cluster can be reached")
+	join(other.String(), dir, address).assertProblem(t, 1, "", "no node of the cluster can be reached")
 	guessed := *token
 	guessed.Secret = slices.Clone(token.Secret)
 	guessed.Secret[0] ^= 1
-	join(guessed.String(), dir, address).fails(t, 3, "", "rejected the node")
-	gatehouse(t, "cluster", "join", used, "--data", dir, "--peer", address, "--name", "server-1", "--json").fails(t, 3,
+	join(guessed.String(), dir, address).assertProblem(t, 3, "", "rejected the node")
+	gatehouse(t, "cluster", "join", used, "--data", dir, "--peer", address, "--name", "server-1", "--json").assertProblem(t, 3,
 		"", "a node named server-1 exists: choose another --name")
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
 
-	joined := one[object](t, succeed(t, "cluster", "join", used, "--data", dir, "--peer", address, "--json"))
-	joined.has(t, "join", "cluster", "node", "data", "members")
-	if len(part[[]object](t, joined, "members")) != 2 {
+	joined := decodeOne[jsonObject](t, mustRun(t, "cluster", "join", used, "--data", dir, "--peer", address, "--json"))
+	joined.assertFields(t, "join", "cluster", "node", "data", "members")
+	if len(decodeField[[]jsonObject](t, joined, "members")) != 2 {
 		t.Errorf("%s", joined["members"])
 	}
 	late := filepath.Join(s.dir, "late")
-	join(used, late, testport.Reserve(t)).fails(t, 3, "", "the invitation was already used, has expired")
+	join(used, late, testport.Reserve(t)).assertProblem(t, 3, "", "the invitation was already used, has expired")
 	expired := s.invite(t)
 	if err := os.WriteFile(shift, []byte("11m"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(200 * time.Millisecond) // the clock is looked at ten times a second
-	join(expired, late, testport.Reserve(t)).fails(t, 3, "", "has expired")
-	join(s.invite(t), late, testport.Reserve(t)).fails(t, 3, "", "the clocks of the new node", "time server")
+	join(expired, late, testport.Reserve(t)).assertProblem(t, 3, "", "has expired")
+	join(s.invite(t), late, testport.Reserve(t)).assertProblem(t, 3, "", "the clocks of the new node", "time server")
 	if err := os.Remove(shift); err != nil {
 		t.Fatal(err)
 	}
 	valid := s.invite(t)
 	s.Kill()
 	s.Node = nil
-	join(valid, late, testport.Reserve(t)).fails(t, 1, "", "no node of the cluster can be reached", "connection refused")
+	join(valid, late, testport.Reserve(t)).assertProblem(t, 1, "", "no node of the cluster can be reached", "connection refused")
 	if left, err := os.ReadDir(late); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
-	gatehouse(t, "data", "recover", "--data", dir, "--json").fails(t, 12, "", "missing")
+	gatehouse(t, "data", "recover", "--data", dir, "--json").assertProblem(t, 12, "", "missing")
 	peers := filepath.Join(s.dir, "peers")
-	saved(t, peers, []byte(succeed(t, "data", "recover", "--data", s.Data)))
-	gatehouse(t, "data", "recover", "--data", s.Data, "--peers", peers, "--json").fails(t, 1, "", "1 of the 1 voting nodes remain, which is a majority")
+	writeFile(t, peers, []byte(mustRun(t, "data", "recover", "--data", s.Data)))
+	gatehouse(t, "data", "recover", "--data", s.Data, "--peers", peers, "--json").assertProblem(t, 1, "", "1 of the 1 voting nodes remain, which is a majority")
 }
 
-func (s *served) leader(t *testing.T) string {
+func (s *testNode) leader(t *testing.T) string {
 	t.Helper()
-	return one[shownCluster](t, s.as(t, "admin", "cluster", "status", "--json").stdout).Leader
+	return decodeOne[clusterJSON](t, s.runAs(t, "admin", "cluster", "status", "--json").stdout).Leader
 }
 
 // authority returns the cluster CA.
-func (s *served) authority(t *testing.T) string {
+func (s *testNode) authority(t *testing.T) string {
 	t.Helper()
-	return one[struct{ Authority struct{ SHA256 string } }](t, s.as(t, "admin", "cluster", "status", "--json").stdout).Authority.SHA256
+	return decodeOne[struct{ Authority struct{ SHA256 string } }](t, s.runAs(t, "admin", "cluster", "status", "--json").stdout).Authority.SHA256
 }
 
-// removedWhileOff checks that a node that was removed while down waits, and reports why.
-func (s *served) removedWhileOff(t *testing.T, off process.Program) {
+// assertRemovedNodeWaits checks that a node that was removed while down waits, and reports why.
+func (s *testNode) assertRemovedNodeWaits(t *testing.T, off process.Program) {
 	t.Helper()
 	n, err := off.Start(t.Context())
 	if err != nil {
@@ -292,7 +292,7 @@ func (s *served) removedWhileOff(t *testing.T, off process.Program) {
 	for end := time.Now().Add(5 * time.Minute); ; {
 		o := gatehouse(t, "cluster", "status", "--profile", s.profile("admin"), "--server", n.Address, "--ca", n.CA, "--json")
 		if strings.Contains(o.stderr, why) {
-			o.fails(t, 5, "", "removed", "wipe its directory")
+			o.assertProblem(t, 5, "", "removed", "wipe its directory")
 			break
 		}
 		if time.Now().After(end) {
@@ -302,9 +302,9 @@ func (s *served) removedWhileOff(t *testing.T, off process.Program) {
 	testwait.For(t, "its log to say why it waits", func() bool { return strings.Contains(s.log.String(), why) })
 }
 
-// startRemoved starts a node that has exited because it was removed. If the removal had reached its
+// assertRemovedNodeCannotServe starts a node that has exited because it was removed. If the removal had reached its
 // disk, it exits again. If not, the others reject it and it waits, like a node removed while it was off.
-func startRemoved(t *testing.T, data string) {
+func assertRemovedNodeCannotServe(t *testing.T, data string) {
 	t.Helper()
 	ctx, stop := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer stop()
@@ -333,15 +333,15 @@ func startRemoved(t *testing.T, data string) {
 func TestTwoNodes(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t, "--peer", testport.Reserve(t), "--node-name", "server-1")
+	s := startNode(t, "--peer", testport.Reserve(t), "--node-name", "server-1")
 	two := process.Program{Binary: binary, Data: filepath.Join(s.dir, "two"), Log: &s.log}
-	succeed(t, "cluster", "join", s.invite(t), "--data", two.Data, "--peer", testport.Reserve(t), "--name", "server-2")
+	mustRun(t, "cluster", "join", s.invite(t), "--data", two.Data, "--peer", testport.Reserve(t), "--name", "server-2")
 	n, err := two.Start(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Kill() })
-	s.until(t, "server-2", "up", func(m *shownMember) bool { return m.Up })
+	s.waitForMember(t, "server-2", "up", func(m *memberJSON) bool { return m.Up })
 	if m := s.member(t, "server-2"); m.Role != "joining" {
 		t.Errorf("two nodes vote: %+v", m)
 	}
@@ -351,11 +351,11 @@ func TestTwoNodes(t *testing.T) {
 			break
 		}
 	}
-	s.learns(t, n.Address)
+	s.assertProfileFailsOver(t, n.Address)
 	// A change on one node is visible on the other.
-	s.enrol(t, "branch", "operator")
+	s.createClient(t, "branch", "operator")
 	if o := gatehouse(t, append([]string{"session", "create", "--profile", s.profile("branch"), "--server", n.Address, "--ca", n.CA},
-		consent...)...); o.code != 0 {
+		consentFlags...)...); o.code != 0 {
 		t.Errorf("at the second node: %+v", o)
 	}
 	for _, drained := range []bool{true, false} {
@@ -363,13 +363,13 @@ func TestTwoNodes(t *testing.T) {
 		if !drained {
 			args = append(args, "--undo")
 		}
-		s.as(t, "admin", args...).code0(t)
+		s.runAs(t, "admin", args...).requireSuccess(t)
 		if m := s.member(t, "server-2"); m.Draining != drained {
 			t.Errorf("%+v", m)
 		}
 	}
 	before := s.authority(t)
-	if o := s.as(t, "admin", "cluster", "rotate-authority"); o.code != 0 || !strings.Contains(o.stdout, "trust no other") {
+	if o := s.runAs(t, "admin", "cluster", "rotate-authority"); o.code != 0 || !strings.Contains(o.stdout, "trust no other") {
 		t.Errorf("%+v", o)
 	}
 	certifies := s.authority(t)
@@ -377,9 +377,9 @@ func TestTwoNodes(t *testing.T) {
 		t.Errorf("%s certifies, %s did before", certifies, before)
 	}
 	moved := testport.Reserve(t)
-	s.as(t, "admin", "cluster", "set-address", "server-2", "no-address", "--json").fails(t, 2, "", "no-address")
-	gatehouse(t, "cluster", "set-address", "server-1", moved, "--data", two.Data, "--json").fails(t, 1, "", "locked")
-	gatehouse(t, "cluster", "renew", "--data", two.Data, "--json").fails(t, 1, "", "locked")
+	s.runAs(t, "admin", "cluster", "set-address", "server-2", "no-address", "--json").assertProblem(t, 2, "", "no-address")
+	gatehouse(t, "cluster", "set-address", "server-1", moved, "--data", two.Data, "--json").assertProblem(t, 1, "", "locked")
+	gatehouse(t, "cluster", "renew", "--data", two.Data, "--json").assertProblem(t, 1, "", "locked")
 	if err := n.Stop(); err != nil {
 		t.Fatal(err)
 	}
@@ -389,64 +389,65 @@ func TestTwoNodes(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 
-	recovers(t, s, two)
+	assertRecovery(t, s, two)
 
 	// A running node announces its own address.
-	s.as(t, "admin", "cluster", "set-address", "server-2", moved).code0(t)
+	s.runAs(t, "admin", "cluster", "set-address", "server-2", moved).requireSuccess(t)
 	if m := s.member(t, "server-2"); m.Address != moved {
 		t.Errorf("%+v", m)
 	}
-	renewed := one[struct {
+	renewed := decodeOne[struct {
 		From      time.Time `json:"not_before"`
 		Until     time.Time `json:"not_after"`
 		Authority string
-	}](t, succeed(t, "cluster", "renew", "--data", two.Data, "--json"))
+	}](t, mustRun(t, "cluster", "renew", "--data", two.Data, "--json"))
 	if now := time.Now(); renewed.From.After(now) || renewed.Until.Before(now.Add(20*24*time.Hour)) {
 		t.Errorf("%+v", renewed)
 	}
 	if renewed.Authority != certifies {
 		t.Errorf("certified by %s, want %s", renewed.Authority, certifies)
 	}
-	if out := succeed(t, "cluster", "renew", "--data", two.Data); !strings.Contains(out, "It was issued by CA "+certifies[:12]) ||
+	if out := mustRun(t, "cluster", "renew", "--data", two.Data); !strings.Contains(out, "It was issued by CA "+certifies[:12]) ||
 		!strings.Contains(out, "help cluster renew") {
 		t.Error(out)
 	}
-	gatehouse(t, "cluster", "set-address", "server-9", moved, "--data", two.Data, "--json").fails(t, 1, "", "server-9")
-	succeed(t, "cluster", "set-address", "server-1", moved, "--data", two.Data)
-	knows := part[map[string]membership.AddressOverride](t, one[object](t, string(readFile(t, filepath.Join(two.Data, "peer", "members.json")))), "moved")
+	gatehouse(t, "cluster", "set-address", "server-9", moved, "--data", two.Data, "--json").assertProblem(t, 1, "", "server-9")
+	mustRun(t, "cluster", "set-address", "server-1", moved, "--data", two.Data)
+	knows := decodeField[map[string]membership.AddressOverride](t,
+		decodeOne[jsonObject](t, string(readFile(t, filepath.Join(two.Data, "peer", "members.json")))), "moved")
 	leader := s.member(t, "server-1")
 	if knows[leader.Node] != (membership.AddressOverride{From: leader.Address, To: moved}) {
 		t.Errorf("%v", knows)
 	}
-	succeed(t, "cluster", "set-address", "server-1", leader.Address, "--data", two.Data)
+	mustRun(t, "cluster", "set-address", "server-1", leader.Address, "--data", two.Data)
 
 	fresh := testport.Reserve(t)
 	two.Flags = []string{"--peer", fresh}
 	if n, err = two.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	s.until(t, "server-2", "up at "+fresh, func(m *shownMember) bool { return m.Up && m.Address == fresh })
+	s.waitForMember(t, "server-2", "up at "+fresh, func(m *memberJSON) bool { return m.Up && m.Address == fresh })
 	// It learns of its removal from the log, which the leader sends again only after a pause.
-	s.enrol(t, "marker", "monitor")
-	written := one[api.Status](t, s.as(t, "admin", "status", "--json").stdout).AppliedIndex
-	s.until(t, "server-2", "caught up", func(m *shownMember) bool { return m.AppliedIndex >= written })
+	s.createClient(t, "marker", "monitor")
+	written := decodeOne[api.Status](t, s.runAs(t, "admin", "status", "--json").stdout).AppliedIndex
+	s.waitForMember(t, "server-2", "caught up", func(m *memberJSON) bool { return m.AppliedIndex >= written })
 
-	s.as(t, "admin", "cluster", "remove", "server-1", "--json").fails(t, 3, "", "the only node with a vote")
-	s.as(t, "admin", "cluster", "transfer", "server-1", "--json").fails(t, 3, "", "the node is already the leader")
-	s.as(t, "admin", "cluster", "remove", "server-2").code0(t)
+	s.runAs(t, "admin", "cluster", "remove", "server-1", "--json").assertProblem(t, 3, "", "the only node with a vote")
+	s.runAs(t, "admin", "cluster", "transfer", "server-1", "--json").assertProblem(t, 3, "", "the node is already the leader")
+	s.runAs(t, "admin", "cluster", "remove", "server-2").requireSuccess(t)
 	if err := n.Wait(5 * time.Minute); err == nil || err.Error() != "exit status 14" {
 		t.Errorf("a node that was removed: %v", err)
 	}
 	if !strings.Contains(s.log.String(), "removed from its cluster") {
 		t.Error("a node that was removed does not say why it ends")
 	}
-	startRemoved(t, two.Data)
+	assertRemovedNodeCannotServe(t, two.Data)
 	if m := s.member(t, "server-2"); m != nil {
 		t.Errorf("%+v", m)
 	}
-	s.removedWhileOff(t, off)
+	s.assertRemovedNodeWaits(t, off)
 	var actions []string
-	for _, l := range does[struct {
+	for _, l := range runJSON[struct {
 		Events []struct {
 			Action string
 			Object struct{ ID string }
@@ -462,19 +463,19 @@ func TestTwoNodes(t *testing.T) {
 	s.stop(t)
 }
 
-// learns checks that the profile trusts the other node at once, learns its address, and fails over to it when the named one is
+// assertProfileFailsOver checks that the profile trusts the other node at once, learns its address, and fails over to it when the named one is
 // down.
-func (s *served) learns(t *testing.T, other string) {
+func (s *testNode) assertProfileFailsOver(t *testing.T, other string) {
 	t.Helper()
-	succeed(t, "status", "--profile", s.profile("admin"), "--server", other)
+	mustRun(t, "status", "--profile", s.profile("admin"), "--server", other)
 	gatehouse(t, "cluster", "status", "--profile", s.profile("admin"))
 	gone := strings.Replace(string(readFile(t, s.profile("admin"))), `"server": "`+s.Address, `"server": "https://`+testport.Reserve(t), 1)
-	saved(t, s.profile("alone"), []byte(gone))
-	succeed(t, "status", "--profile", s.profile("alone"))
+	writeFile(t, s.profile("alone"), []byte(gone))
+	mustRun(t, "status", "--profile", s.profile("alone"))
 }
 
-// code0 checks that a command succeeded.
-func (o outcome) code0(t *testing.T) {
+// requireSuccess checks that a command succeeded.
+func (o commandResult) requireSuccess(t *testing.T) {
 	t.Helper()
 	if o.code != 0 || o.stderr != "" {
 		t.Errorf("%+v", o)

@@ -65,16 +65,16 @@ func TestConfigCheckRefusesWhatRunRefuses(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
 			file := saveFile(t, "gatehouse.yaml", []byte("data: "+dir+"/data\n"+c.text+"\n"))
-			gatehouse(t, "config", "check", file, "--json").fails(t, 2, file, file+":"+c.line+":", c.says)
+			gatehouse(t, "config", "check", file, "--json").assertProblem(t, 2, file, file+":"+c.line+":", c.says)
 			if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 				t.Errorf("the check has created %v, %v", left, err)
 			}
-			succeed(t, "config", "check", file, "--syntax-only")
+			mustRun(t, "config", "check", file, "--syntax-only")
 			code := 1 // unlike 2, it lets the service manager try again
 			if c.name == "key file exists" {
 				code = 12
 			}
-			gatehouse(t, "run", "--config", file, "--json").fails(t, code, "", c.says)
+			gatehouse(t, "run", "--config", file, "--json").assertProblem(t, code, "", c.says)
 		})
 	}
 }
@@ -100,8 +100,8 @@ func TestConfigWithADamagedFont(t *testing.T) {
 	if o.code != 0 {
 		t.Errorf("%+v", o)
 	}
-	o.says(t, "warning", "gatehouse.yaml:3:", "damaged.ttf")
-	s := serve(t, "--fonts-dir", fonts)
+	o.assertErrorLine(t, "warning", "gatehouse.yaml:3:", "damaged.ttf")
+	s := startNode(t, "--fonts-dir", fonts)
 	s.stop(t)
 	if log := s.log.String(); !strings.Contains(log, "damaged.ttf") {
 		t.Errorf("the log does not name the font: %s", log)
@@ -135,12 +135,12 @@ func TestConfigTypos(t *testing.T) {
 	} {
 		t.Run(c.text, func(t *testing.T) {
 			file := saveFile(t, "gatehouse.yaml", []byte("data: /nowhere/data\n"+c.text+"\n"))
-			gatehouse(t, "config", "check", file, "--json").fails(t, 2, file, ":"+c.at+": ", c.says)
-			gatehouse(t, "run", "--config", file, "--json").fails(t, 2, file, ":"+c.at+": ", c.says)
+			gatehouse(t, "config", "check", file, "--json").assertProblem(t, 2, file, ":"+c.at+": ", c.says)
+			gatehouse(t, "run", "--config", file, "--json").assertProblem(t, 2, file, ":"+c.at+": ", c.says)
 		})
 	}
 	good := "data: /srv/my data # comment\r\nqueue: 007\r\nnode-name: Zürich 1\r\nname: ['*.bank.example', '::1', idv_1]\r\n"
-	succeed(t, "config", "check", "--syntax-only", saveFile(t, "good.yaml", []byte("\ufeff"+good)))
+	mustRun(t, "config", "check", "--syntax-only", saveFile(t, "good.yaml", []byte("\ufeff"+good)))
 }
 
 // The check works beside a running node. A node that has run starts with a file that release
@@ -148,18 +148,18 @@ func TestConfigTypos(t *testing.T) {
 func TestConfigOfAnExistingNode(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t, "--listen", testport.Reserve(t))
+	s := startNode(t, "--listen", testport.Reserve(t))
 	text := fmt.Sprintf("data: %s\nlisten: %s\n", s.Data, strings.TrimPrefix(s.Address, "https://"))
 	o := gatehouse(t, "config", "check", saveFile(t, "running.yaml", []byte(text+"forward: file:///nowhere/log\n")))
 	if o.code != 0 || !strings.Contains(o.stdout, "no mistakes") {
 		t.Errorf("%+v", o)
 	}
-	o.says(t, "warning", "running.yaml:3:", "nothing can be forwarded")
+	o.assertErrorLine(t, "warning", "running.yaml:3:", "nothing can be forwarded")
 	s.stop(t)
 
 	file := saveFile(t, "octal.yaml", []byte(text+"applicant-days: 030\n"))
-	gatehouse(t, "config", "check", file, "--json").fails(t, 2, file, "octal")
-	shown := one[map[string]struct{ Values []string }](t, gatehouse(t, "config", "show", file, "--json").stdout)
+	gatehouse(t, "config", "check", file, "--json").assertProblem(t, 2, file, "octal")
+	shown := decodeOne[map[string]struct{ Values []string }](t, gatehouse(t, "config", "show", file, "--json").stdout)
 	if got := shown["applicant-days"].Values; !slices.Equal(got, []string{"24"}) {
 		t.Errorf("applicant-days is %q", got)
 	}
@@ -190,7 +190,7 @@ func TestConfigCheckUsesTheNodesPermissions(t *testing.T) {
 	}
 	text := fmt.Sprintf("data: %s\nseal-file: %[1]s/key\nlisten: 127.0.0.1:0\ncertificate: %s\nkey: %s\n", data, cert, key)
 	file := saveFile(t, "gatehouse.yaml", []byte(text))
-	gatehouse(t, "config", "check", file, "--json").fails(t, 2, file, ":5:6: key", "permission denied")
+	gatehouse(t, "config", "check", file, "--json").assertProblem(t, 2, file, ":5:6: key", "permission denied")
 }
 
 func TestMistakesInWorkersAndDevices(t *testing.T) {

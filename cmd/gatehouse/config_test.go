@@ -18,8 +18,8 @@ import (
 // The example lists every node flag, and is valid.
 func TestConfigExample(t *testing.T) {
 	t.Parallel()
-	example := succeed(t, "config", "example")
-	flags := regexp.MustCompile(`(?m)^  --([a-z-]+)`).FindAllStringSubmatch(succeed(t, "help", "run"), -1)
+	example := mustRun(t, "config", "example")
+	flags := regexp.MustCompile(`(?m)^  --([a-z-]+)`).FindAllStringSubmatch(mustRun(t, "help", "run"), -1)
 	if len(flags) < 20 {
 		t.Fatalf("flags %q", flags)
 	}
@@ -32,11 +32,11 @@ func TestConfigExample(t *testing.T) {
 	used := strings.NewReplacer("#data: DIR", "data: /var/lib/gatehouse", "#name:\n#  - NAME", "name:\n  - idv.bank.example",
 		"#reserve:", "reserve:").Replace(example)
 	file := saveFile(t, "gatehouse.yaml", []byte(used))
-	succeed(t, "config", "check", file, "--syntax-only")
-	shown := one[map[string]struct {
+	mustRun(t, "config", "check", file, "--syntax-only")
+	shown := decodeOne[map[string]struct {
 		Values []string
 		From   string
-	}](t, succeed(t, "config", "show", file, "--json"))
+	}](t, mustRun(t, "config", "show", file, "--json"))
 	if s := shown["name"]; len(s.Values) != 1 || s.Values[0] != "idv.bank.example" || s.From != "file" {
 		t.Errorf("name: %+v", s)
 	}
@@ -81,7 +81,7 @@ func TestConfigMistakes(t *testing.T) {
 			file := saveFile(t, "gatehouse.yaml", []byte(c.text))
 			for _, args := range [][]string{{"config", "check", file}, {"run", "--config", file}} {
 				o := gatehouse(t, append(args, "--json")...)
-				got := one[struct {
+				got := decodeOne[struct {
 					Error struct {
 						problem
 						Mistakes []mistake
@@ -100,7 +100,7 @@ func TestConfigMistakes(t *testing.T) {
 			}
 		})
 	}
-	gatehouse(t, "config", "check", filepath.Join(t.TempDir(), "none.yaml"), "--json").fails(t, 2, "", "does not exist", "config example")
+	gatehouse(t, "config", "check", filepath.Join(t.TempDir(), "none.yaml"), "--json").assertProblem(t, 2, "", "does not exist", "config example")
 }
 
 // The node notifies the service manager when it is ready and when it stops. Flags override the file, whose

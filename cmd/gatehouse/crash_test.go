@@ -28,7 +28,7 @@ const crashSeed = "GATEHOUSE_CRASH_SEED"
 func TestKilledAtRandomMoments(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	c := faulttest.Config{Binary: binary, Dir: onDisk(t), Document: specimenJPEG(t), Selfie: readFile(t, obama2),
+	c := faulttest.Config{Binary: binary, Dir: tempDirOnDisk(t), Document: specimenJPEG(t), Selfie: readFile(t, obama2),
 		Kills: testtier.Sweep(5, 10), Seed: uint64(time.Now().UnixNano())}
 	if text := os.Getenv(crashSeed); text != "" {
 		seed, err := strconv.ParseUint(text, 10, 64)
@@ -56,7 +56,7 @@ func TestKilledAtRandomMoments(t *testing.T) {
 		t.Error("there was too little load for the kills to show anything")
 	}
 	if t.Failed() {
-		keep(t, c.Dir)
+		printNodeLog(t, c.Dir)
 	}
 }
 
@@ -64,8 +64,8 @@ func TestKilledAtRandomMoments(t *testing.T) {
 func TestALossIsSeen(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	dir := onDisk(t)
-	oldAgain := rollingBack(t, dir, 3)
+	dir := tempDirOnDisk(t)
+	oldAgain := writeRollbackWrapper(t, dir, 3)
 	r, err := faulttest.Crashes(t.Context(), faulttest.Config{Binary: oldAgain, Dir: filepath.Join(dir, "run"), Document: specimenJPEG(t),
 		Selfie: readFile(t, obama2), Kills: 3, Seed: 1})
 	if r == nil || r.Kills != 3 {
@@ -80,11 +80,11 @@ func TestALossIsSeen(t *testing.T) {
 func TestALossInAClusterIsSeen(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	dir := onDisk(t)
-	succeed(t, "specimen", "test", "approved", "--out", dir)
+	dir := tempDirOnDisk(t)
+	mustRun(t, "specimen", "test", "approved", "--out", dir)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	r, err := faulttest.Run(ctx, faulttest.Config{Binary: rollingBack(t, dir, 2), Dir: filepath.Join(dir, "run"), Seed: 1,
+	r, err := faulttest.Run(ctx, faulttest.Config{Binary: writeRollbackWrapper(t, dir, 2), Dir: filepath.Join(dir, "run"), Seed: 1,
 		Document: specimenJPEG(t), Selfie: readFile(t, obama2), Specimen: readFile(t, filepath.Join(dir, "approved.jpg")),
 		Nemesis: "power", Rounds: 2, Time: time.Hour, Tell: func(format string, args ...any) {
 			if !strings.HasPrefix(format, "VIOLATION") {
@@ -108,9 +108,9 @@ func TestALossInAClusterIsSeen(t *testing.T) {
 	}
 }
 
-// rollingBack returns a program in dir that copies a node's directory at one start, counted from 1, and brings
+// writeRollbackWrapper returns a program in dir that copies a node's directory at one start, counted from 1, and brings
 // the copy back at the next.
-func rollingBack(t *testing.T, dir string, start int) string {
+func writeRollbackWrapper(t *testing.T, dir string, start int) string {
 	t.Helper()
 	program := filepath.Join(dir, "gatehouse")
 	script := fmt.Sprintf(`#!/bin/sh
@@ -130,8 +130,8 @@ exec '%s' "$@"
 	return program
 }
 
-// onDisk returns a directory on the repository's disk, since /tmp may be in memory.
-func onDisk(t *testing.T) string {
+// tempDirOnDisk returns a directory on the repository's disk, since /tmp may be in memory.
+func tempDirOnDisk(t *testing.T) string {
 	t.Helper()
 	if err := os.MkdirAll("../../build", 0o755); err != nil {
 		t.Fatal(err)
@@ -151,8 +151,8 @@ func onDisk(t *testing.T) string {
 	return dir
 }
 
-// keep prints the end of the node's log and keeps the directory.
-func keep(t *testing.T, dir string) {
+// printNodeLog prints the end of the node's log, and where the directory is kept.
+func printNodeLog(t *testing.T, dir string) {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(dir, "node.log"))
 	if err != nil {

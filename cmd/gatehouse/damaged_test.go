@@ -74,12 +74,12 @@ func TestDamagedBinaryNamesTheFile(t *testing.T) {
 				t.Fatalf("%s does not lie in the binary as it is", w.asset)
 			}
 			place := int64(begin + w.at)
-			write(t, damaged, place, whole[place]^1)
-			defer write(t, damaged, place, whole[place])
+			writeByteAt(t, damaged, place, whole[place]^1)
+			defer writeByteAt(t, damaged, place, whole[place])
 			c := command(t, append(w.args, "--json")...)
 			c.Path = damaged
 			o := run(t, c)
-			o.fails(t, 1, "", w.names)
+			o.assertProblem(t, 1, "", w.names)
 			if !strings.Contains(o.stderr, "release") {
 				t.Errorf("no remedy: %q", o.stderr)
 			}
@@ -88,12 +88,12 @@ func TestDamagedBinaryNamesTheFile(t *testing.T) {
 	t.Run("two files, one sentence", func(t *testing.T) {
 		for _, name := range []string{"default.pack", "libgcc_s.so.1"} {
 			place := int64(offsets[name] + len(asset(t, name))/2)
-			write(t, damaged, place, whole[place]^1)
-			defer write(t, damaged, place, whole[place])
+			writeByteAt(t, damaged, place, whole[place]^1)
+			defer writeByteAt(t, damaged, place, whole[place])
 		}
 		c := command(t, "models", "verify", "--json")
 		c.Path = damaged
-		run(t, c).fails(t, 1, "", ".onnx", "release")
+		run(t, c).assertProblem(t, 1, "", ".onnx", "release")
 	})
 }
 
@@ -110,8 +110,8 @@ func asset(t *testing.T, name string) []byte {
 	return b
 }
 
-// write changes one byte of a program that does not run.
-func write(t *testing.T, name string, at int64, b byte) {
+// writeByteAt changes one byte of a program that does not run.
+func writeByteAt(t *testing.T, name string, at int64, b byte) {
 	t.Helper()
 	f, err := os.OpenFile(name, os.O_WRONLY, 0)
 	if err != nil {

@@ -20,24 +20,24 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// refuses checks that a node fails to start and leaves the directory unchanged.
-func refuses(t *testing.T, code int, dir string, flags []string, words ...string) {
+// requireStartRefused checks that a node fails to start and leaves the directory unchanged.
+func requireStartRefused(t *testing.T, code int, dir string, flags []string, words ...string) {
 	t.Helper()
-	before := tree(t, dir)
+	before := listFiles(t, dir)
 	o := gatehouse(t, append([]string{"run", "--data", dir, "--listen", "127.0.0.1:0", "--json"}, flags...)...)
 	if o.code != code {
 		t.Errorf("exit code %d, want %d", o.code, code)
 	}
 	// The program may print several lines, and the last is the reason.
 	last := o.stderr[strings.LastIndex(strings.TrimSpace(o.stderr), "\n")+1:]
-	outcome{o.code, o.stdout, last}.fails(t, code, "", words...)
-	if after := tree(t, dir); !slices.Equal(before, after) {
+	commandResult{o.code, o.stdout, last}.assertProblem(t, code, "", words...)
+	if after := listFiles(t, dir); !slices.Equal(before, after) {
 		t.Errorf("the directory was\n%q\nand is\n%q", before, after)
 	}
 }
 
-// tree lists the files below a directory with their sizes.
-func tree(t *testing.T, dir string) []string {
+// listFiles lists the files below a directory with their sizes.
+func listFiles(t *testing.T, dir string) []string {
 	t.Helper()
 	var all []string
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -61,8 +61,8 @@ func tree(t *testing.T, dir string) []string {
 	return all
 }
 
-// suspended runs do while the node holds its locks but changes none of its files.
-func (s *served) suspended(t *testing.T, do func()) {
+// whileSuspended runs do while the node holds its locks but changes none of its files.
+func (s *testNode) whileSuspended(t *testing.T, do func()) {
 	t.Helper()
 	if err := s.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
@@ -79,20 +79,20 @@ func (s *served) suspended(t *testing.T, do func()) {
 func TestDirectoriesThatAreNotWhole(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
-	s.enrol(t, "branch", "operator", "auditor")
-	does[shownSession](t, s, "branch", append([]string{"session", "create"}, consent...)...)
-	if o := s.as(t, "branch", "audit", "checkpoint"); o.code != 0 {
+	s := startNode(t)
+	s.createClient(t, "branch", "operator", "auditor")
+	runJSON[sessionJSON](t, s, "branch", append([]string{"session", "create"}, consentFlags...)...)
+	if o := s.runAs(t, "branch", "audit", "checkpoint"); o.code != 0 {
 		t.Fatalf("%+v", o)
 	}
-	s.suspended(t, func() { refuses(t, 1, s.Data, nil, "is locked by another process") })
+	s.whileSuspended(t, func() { requireStartRefused(t, 1, s.Data, nil, "is locked by another process") })
 	other := filepath.Join(s.dir, "other")
 	_, port, err := net.SplitHostPort(strings.TrimPrefix(s.Address, "https://"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	taken := gatehouse(t, "run", "--data", other, "--listen", "127.0.0.1:"+port, "--json")
-	taken.fails(t, 1, "", "address already in use")
+	taken.assertProblem(t, 1, "", "address already in use")
 	s.stop(t)
 
 	for _, c := range []struct {
@@ -138,7 +138,7 @@ func TestDirectoriesThatAreNotWhole(t *testing.T) {
 			if err := c.spoil(dir); err != nil {
 				t.Fatal(err)
 			}
-			refuses(t, 12, dir, nil, c.words...)
+			requireStartRefused(t, 12, dir, nil, c.words...)
 		})
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// inspected is what `face inspect` prints of a file.
-type inspected struct {
+// inspectionJSON is what `face inspect` prints of a file.
+type inspectionJSON struct {
 	File          string
 	Width, Height int
 	Faces         []struct {
@@ -31,9 +31,9 @@ type inspected struct {
 	}
 }
 
-func inspect(t *testing.T, file string) inspected {
+func inspect(t *testing.T, file string) inspectionJSON {
 	t.Helper()
-	return one[inspected](t, succeed(t, "face", "inspect", file, "--json"))
+	return decodeOne[inspectionJSON](t, mustRun(t, "face", "inspect", file, "--json"))
 }
 
 func TestFaceTooSmallToEmbed(t *testing.T) {
@@ -46,7 +46,7 @@ func TestFaceTooSmallToEmbed(t *testing.T) {
 	if r := inspect(t, file); len(r.Faces) != 1 {
 		t.Errorf("face inspect: %d faces", len(r.Faces))
 	}
-	gatehouse(t, "face", "embed", file, "--json").fails(t, 3, file, "small.png", "too small", "use a larger picture")
+	gatehouse(t, "face", "embed", file, "--json").assertProblem(t, 3, file, "small.png", "too small", "use a larger picture")
 }
 
 func TestTwentyFaces(t *testing.T) {
@@ -75,11 +75,11 @@ func TestTurnedFaces(t *testing.T) {
 		file string
 		turn int // that a viewer sees
 	}{
-		{"by a quarter", savePicture(t, "90.png", turned(upright, 1)), 1},
-		{"upside down", savePicture(t, "180.png", turned(upright, 2)), 2},
-		{"by three quarters", savePicture(t, "270.png", turned(upright, 3)), 3},
-		{"turned back by EXIF 6", saveFile(t, "exif6.jpg", oriented(t, turned(upright, 3), 6)), 0},
-		{"turned back by EXIF 3", saveFile(t, "exif3.jpg", oriented(t, turned(upright, 2), 3)), 0},
+		{"by a quarter", savePicture(t, "90.png", rotate(upright, 1)), 1},
+		{"upside down", savePicture(t, "180.png", rotate(upright, 2)), 2},
+		{"by three quarters", savePicture(t, "270.png", rotate(upright, 3)), 3},
+		{"turned back by EXIF 6", saveFile(t, "exif6.jpg", jpegWithOrientation(t, rotate(upright, 3), 6)), 0},
+		{"turned back by EXIF 3", saveFile(t, "exif3.jpg", jpegWithOrientation(t, rotate(upright, 2), 3)), 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -118,8 +118,8 @@ func overlap(a, b [4]float64) float64 {
 	return w * h / (a[2]*a[3] + b[2]*b[3] - w*h)
 }
 
-// readDocument is what `document read` prints of a file.
-type readDocument struct {
+// documentJSON is what `document read` prints of a file.
+type documentJSON struct {
 	File, Type, Country string
 	MRZ                 *struct {
 		Format  string
@@ -137,17 +137,17 @@ type readDocument struct {
 func TestTurnedDocument(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	upright := one[readDocument](t, succeed(t, "document", "read", passport, "--json"))
+	upright := decodeOne[documentJSON](t, mustRun(t, "document", "read", passport, "--json"))
 	if f := upright.Fields; f["number"].Agreement != "confirmed" || f["birth"].Agreement != "confirmed" || f["expiry"].Agreement != "confirmed" {
 		t.Fatalf("upright: %+v", f)
 	}
 	for _, turn := range []int{1, 2, 3} {
 		t.Run([]string{"", "by a quarter", "upside down", "by three quarters"}[turn], func(t *testing.T) {
 			t.Parallel()
-			file := savePicture(t, "turned.png", turned(openPicture(t, passport), turn))
-			d := one[readDocument](t, succeed(t, "document", "read", file, "--json"))
-			if d.MRZ == nil || !slices.Equal(d.MRZ.Lines, printed) || !d.MRZ.Valid || d.Type != "passport" {
-				t.Fatalf("read %+v, printed %q", d.MRZ, printed)
+			file := savePicture(t, "turned.png", rotate(openPicture(t, passport), turn))
+			d := decodeOne[documentJSON](t, mustRun(t, "document", "read", file, "--json"))
+			if d.MRZ == nil || !slices.Equal(d.MRZ.Lines, passportMRZ) || !d.MRZ.Valid || d.Type != "passport" {
+				t.Fatalf("read %+v, printed %q", d.MRZ, passportMRZ)
 			}
 			if !maps.Equal(d.Fields, upright.Fields) || len(d.Conflicts) > 0 {
 				t.Errorf("compared %v, upright %v; conflicts %v, text %v", d.Fields, upright.Fields, d.Conflicts, d.Text)
@@ -161,8 +161,8 @@ func TestNothingToFind(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	pictures := map[string]image.Image{
-		"black.png": plain(800, 600, color.Black), "one.png": plain(1, 1, color.Black), "eight.png": plain(8, 8, color.White),
-		"narrow.png": plain(1, 3000, color.Gray{90}), "faceless.png": gradient(),
+		"black.png": solidPicture(800, 600, color.Black), "one.png": solidPicture(1, 1, color.Black), "eight.png": solidPicture(8, 8, color.White),
+		"narrow.png": solidPicture(1, 3000, color.Gray{90}), "faceless.png": gradient(),
 	}
 	for name, m := range pictures {
 		t.Run(name, func(t *testing.T) {
@@ -172,13 +172,13 @@ func TestNothingToFind(t *testing.T) {
 			if r.Faces == nil || len(r.Faces) > 0 || r.Width != m.Bounds().Dx() || r.Height != m.Bounds().Dy() {
 				t.Errorf("face inspect: %+v", r)
 			}
-			gatehouse(t, "face", "embed", file, "--json").fails(t, 3, file, name, "no face was found", "picture that shows")
-			gatehouse(t, "face", "compare", obama, file, "--json").fails(t, 3, file, name, "no face was found", "picture that shows")
-			noDocument(t, file, "--no-text")
-			v := one[struct {
+			gatehouse(t, "face", "embed", file, "--json").assertProblem(t, 3, file, name, "no face was found", "picture that shows")
+			gatehouse(t, "face", "compare", obama, file, "--json").assertProblem(t, 3, file, name, "no face was found", "picture that shows")
+			assertNoDocument(t, file, "--no-text")
+			v := decodeOne[struct {
 				Decision string
 				Reasons  []struct{ Signal, Text string }
-			}](t, succeed(t, "verify", "--json", "--document", file, "--selfie", file))
+			}](t, mustRun(t, "verify", "--json", "--document", file, "--selfie", file))
 			missed := map[string]bool{}
 			for _, r := range v.Reasons {
 				missed[r.Signal] = r.Text != ""
@@ -194,13 +194,13 @@ func TestNothingToFind(t *testing.T) {
 func TestDocumentWithoutText(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	noDocument(t, savePicture(t, "blank.png", blankDocument(t)))
+	assertNoDocument(t, savePicture(t, "blank.png", blankDocument(t)))
 }
 
-func noDocument(t *testing.T, file string, flags ...string) {
+func assertNoDocument(t *testing.T, file string, flags ...string) {
 	t.Helper()
-	o := one[object](t, succeed(t, append([]string{"document", "read", file, "--json"}, flags...)...))
-	if kind := part[string](t, o, "type"); kind != "unknown" || string(o["mrz"]) != "null" || string(o["conflicts"]) != "[]" {
+	o := decodeOne[jsonObject](t, mustRun(t, append([]string{"document", "read", file, "--json"}, flags...)...))
+	if kind := decodeField[string](t, o, "type"); kind != "unknown" || string(o["mrz"]) != "null" || string(o["conflicts"]) != "[]" {
 		t.Errorf("%s: document read: type %q, mrz %s, conflicts %s", filepath.Base(file), kind, o["mrz"], o["conflicts"])
 	}
 	if text, ok := o["text"]; ok && string(text) != "[]" {
@@ -209,7 +209,7 @@ func noDocument(t *testing.T, file string, flags ...string) {
 }
 
 func gradient() image.Image {
-	m := plain(800, 600, color.White)
+	m := solidPicture(800, 600, color.White)
 	for y := range 600 {
 		for x := range 800 {
 			m.SetRGBA(x, y, color.RGBA{uint8(x * 255 / 800), uint8(y * 255 / 600), 128, 255})

@@ -30,18 +30,18 @@ type forgery struct {
 	consistency []tlog.Hash
 	subtrees    []tlog.Hash
 
-	system            string // origin
-	sysFrom, sysTo    int64
-	sysStart, sysEnd  []byte
-	sysConsistency    []tlog.Hash
-	anchors           [][]byte
-	beyond            []byte // nil: none
-	leaves            [][]byte
-	erasures, sealed  []byte
-	report            []byte
-	manifest          func(map[string]any) // final edit of the manifest
-	entries           func([]byte) []byte
-	firstName, adding string // name of the first entries file; an extra file at the end
+	system               string // origin
+	sysFrom, sysTo       int64
+	sysStart, sysEnd     []byte
+	sysConsistency       []tlog.Hash
+	anchors              [][]byte
+	beyond               []byte // nil: none
+	leaves               [][]byte
+	erasures, sealed     []byte
+	report               []byte
+	manifest             func(map[string]any) // final edit of the manifest
+	entries              func([]byte) []byte
+	firstName, extraFile string // name of the first entries file; an extra file at the end
 }
 
 // forge returns the bundle that the product would write.
@@ -52,8 +52,8 @@ func (b *bank) forge(from, to int64) *forgery {
 		subtrees: b.log.subtrees(from),
 		system:   b.system.origin, leaves: slices.Clone(b.log.leaves[from:to]),
 	}
-	covers := func(size int64) anchored {
-		i := slices.IndexFunc(b.anchors, func(a anchored) bool { return a.size >= size })
+	covers := func(size int64) anchorPosition {
+		i := slices.IndexFunc(b.anchors, func(a anchorPosition) bool { return a.size >= size })
 		if i < 0 {
 			b.t.Fatalf("no anchor covers %d", size)
 		}
@@ -73,9 +73,9 @@ func (b *bank) forge(from, to int64) *forgery {
 		}
 	}
 	if last.size > to {
-		f.beyond = lines(b.log.consistency(to, last.size))
+		f.beyond = hashLines(b.log.consistency(to, last.size))
 	}
-	f.list()
+	f.listErasures()
 	return f
 }
 
@@ -97,8 +97,8 @@ func anchorJSON(leaf []byte, seq int64, proof []tlog.Hash) []byte {
 	return append(line, '\n')
 }
 
-// list lists the erasures among the leaves.
-func (f *forgery) list() {
+// listErasures lists the erasures among the leaves.
+func (f *forgery) listErasures() {
 	f.erasures = nil
 	for _, b := range f.leaves {
 		l, err := audit.DecodeLeaf(b)
@@ -109,8 +109,8 @@ func (f *forgery) list() {
 	}
 }
 
-// lines formats one hash per line.
-func lines(all []tlog.Hash) []byte {
+// hashLines formats one hash per line.
+func hashLines(all []tlog.Hash) []byte {
 	b := []byte{}
 	for _, h := range all {
 		b = append(append(b, h.String()...), '\n')
@@ -118,31 +118,31 @@ func lines(all []tlog.Hash) []byte {
 	return b
 }
 
-// stored is a file in the tar archive.
-type stored struct {
+// tarFile is a file in the tar archive.
+type tarFile struct {
 	name string
 	body []byte
 }
 
 // write returns the bundle with a matching, signed manifest.
-func (b *bank) write(f *forgery) []byte { return pack(b.t, b.members(f)) }
+func (b *bank) write(f *forgery) []byte { return packTar(b.t, b.bundleFiles(f)) }
 
-func (b *bank) members(f *forgery) []stored {
+func (b *bank) bundleFiles(f *forgery) []tarFile {
 	b.t.Helper()
-	var all []stored
+	var all []tarFile
 	add := func(is bool, name string, body []byte) {
 		if is {
-			all = append(all, stored{name, body})
+			all = append(all, tarFile{name, body})
 		}
 	}
 	add(f.from > 0, "checkpoint-start", f.start)
 	add(true, "checkpoint-end", f.end)
-	add(f.from > 0, "consistency", lines(f.consistency))
-	add(f.from > 0, "range-start", lines(f.subtrees))
+	add(f.from > 0, "consistency", hashLines(f.consistency))
+	add(f.from > 0, "range-start", hashLines(f.subtrees))
 	if f.system != "" {
 		add(f.sysFrom > 0, "system/checkpoint-start", f.sysStart)
 		add(true, "system/checkpoint-end", f.sysEnd)
-		add(f.sysFrom > 0, "system/consistency", lines(f.sysConsistency))
+		add(f.sysFrom > 0, "system/consistency", hashLines(f.sysConsistency))
 		add(true, "system/anchors.jsonl", bytes.Join(f.anchors, nil))
 		add(f.beyond != nil, "system/beyond", f.beyond)
 	}
@@ -161,7 +161,7 @@ func (b *bank) members(f *forgery) []stored {
 	add(true, "erasures.jsonl", f.erasures)
 	add(f.sealed != nil, "disclosures.jsonl", f.sealed)
 	add(f.report != nil, "report.html", f.report)
-	add(f.adding != "", f.adding, []byte("x"))
+	add(f.extraFile != "", f.extraFile, []byte("x"))
 	parts := strings.Split(f.origin, "/")
 	m := map[string]any{"format": 1, "origin": f.origin, "cluster": parts[0], "tenant": parts[1], "from": f.from, "to": f.to}
 	if f.system != "" {
@@ -174,7 +174,7 @@ func (b *bank) members(f *forgery) []stored {
 }
 
 // manifest prepends the manifest and its signature to the files.
-func (b *bank) manifest(origin string, m map[string]any, all []stored, change func(map[string]any)) []stored {
+func (b *bank) manifest(origin string, m map[string]any, all []tarFile, change func(map[string]any)) []tarFile {
 	b.t.Helper()
 	var files []map[string]any
 	for _, s := range all {
@@ -188,13 +188,13 @@ func (b *bank) manifest(origin string, m map[string]any, all []stored, change fu
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	return append([]stored{{"bundle.json", raw}, {"bundle.sig", b.vouch(origin, raw)}}, all...)
+	return append([]tarFile{{"bundle.json", raw}, {"bundle.sig", b.signManifest(origin, raw)}}, all...)
 }
 
-// vouch signs a manifest.
-func (b *bank) vouch(origin string, manifest []byte) []byte {
+// signManifest signs a manifest.
+func (b *bank) signManifest(origin string, manifest []byte) []byte {
 	b.t.Helper()
-	return b.sign(origin, fmt.Sprintf("gatehouse/bundle/1\n%s\n%x\n%s\n", origin, sha256.Sum256(manifest), opened.Add(24*time.Hour).Format(time.RFC3339)))
+	return b.sign(origin, fmt.Sprintf("gatehouse/bundle/1\n%s\n%x\n%s\n", origin, sha256.Sum256(manifest), logStart.Add(24*time.Hour).Format(time.RFC3339)))
 }
 
 // disclose seals the openings that change returns for each record that has any.
@@ -247,16 +247,16 @@ func (f *forgery) disclose(t testing.TB, recipient string, change func(seq int64
 	}
 }
 
-func pack(t testing.TB, all []stored) []byte {
+func packTar(t testing.TB, all []tarFile) []byte {
 	t.Helper()
-	return packed(t, func(w *tar.Writer) {
+	return buildTar(t, func(w *tar.Writer) {
 		for _, s := range all {
-			put(t, w, &tar.Header{Name: s.name}, s.body)
+			writeTarFile(t, w, &tar.Header{Name: s.name}, s.body)
 		}
 	})
 }
 
-func packed(t testing.TB, do func(*tar.Writer)) []byte {
+func buildTar(t testing.TB, do func(*tar.Writer)) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
@@ -267,8 +267,8 @@ func packed(t testing.TB, do func(*tar.Writer)) []byte {
 	return b.Bytes()
 }
 
-// put writes a file, with the usual header fields unless h overrides them.
-func put(t testing.TB, w *tar.Writer, h *tar.Header, body []byte) {
+// writeTarFile writes a file, with the usual header fields unless h overrides them.
+func writeTarFile(t testing.TB, w *tar.Writer, h *tar.Header, body []byte) {
 	t.Helper()
 	h.Mode, h.Size = 0o644, int64(len(body))
 	if h.Format == 0 {
@@ -285,9 +285,9 @@ func put(t testing.TB, w *tar.Writer, h *tar.Header, body []byte) {
 	}
 }
 
-func unpack(t testing.TB, b []byte) []stored {
+func unpackTar(t testing.TB, b []byte) []tarFile {
 	t.Helper()
-	var all []stored
+	var all []tarFile
 	for r := tar.NewReader(bytes.NewReader(b)); ; {
 		h, err := r.Next()
 		if err == io.EOF {
@@ -299,9 +299,9 @@ func unpack(t testing.TB, b []byte) []stored {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, stored{h.Name, body})
+		all = append(all, tarFile{h.Name, body})
 	}
 }
 
-// start32 returns an arbitrary hash.
-func (f *forgery) start32() tlog.Hash { return sha256.Sum256(f.start) }
+// arbitraryHash returns an arbitrary hash.
+func (f *forgery) arbitraryHash() tlog.Hash { return sha256.Sum256(f.start) }

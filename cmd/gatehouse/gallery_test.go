@@ -17,16 +17,16 @@ import (
 
 const entryID = "blk_06c2t0e6o1qk5f3b2a1s9d8f7g"
 
-func matchesOf(outcome string, candidates ...any) map[string]any {
+func matchesBody(outcome string, candidates ...any) map[string]any {
 	return map[string]any{"outcome": outcome, "compared": 12345, "other_models": 0, "engine": "exact", "threshold": 0.51234,
 		"threshold_fmr": 8.1e-7, "fpir": 0.01,
 		"beyond_calibration": false, "candidates": slices.Concat([]any{}, candidates)}
 }
 
-func foundFaces() map[string]any {
-	subjects := matchesOf("found", map[string]any{"session": sessionID, "subject": subjectID, "similarity": 0.98765, "fmr": 1e-9, "fpir": 1.2e-5})
+func faceSearchBody() map[string]any {
+	subjects := matchesBody("found", map[string]any{"session": sessionID, "subject": subjectID, "similarity": 0.98765, "fmr": 1e-9, "fpir": 1.2e-5})
 	subjects["engine"], subjects["recall"], subjects["beyond_calibration"] = "graph", 0.9987, true
-	blocklist := matchesOf("unknown")
+	blocklist := matchesBody("unknown")
 	blocklist["compared"], blocklist["other_models"] = 1, 2
 	return map[string]any{"model": "space", "subjects": subjects, "blocklist": blocklist}
 }
@@ -44,11 +44,11 @@ func galleryReply(task map[string]any) map[string]any {
 }
 
 func entryReply() map[string]any {
-	return map[string]any{"id": entryID, "session": sessionID, "created_at": at, "created_by": "cli_1"}
+	return map[string]any{"id": entryID, "session": sessionID, "created_at": fixedTime, "created_by": "cli_1"}
 }
 
 // form returns the parts of the sent form by name.
-func (s sent) form(t *testing.T) map[string]string {
+func (s recordedRequest) form(t *testing.T) map[string]string {
 	t.Helper()
 	_, params, err := mime.ParseMediaType(s.header.Get("Content-Type"))
 	if err != nil {
@@ -73,14 +73,15 @@ func TestGalleryCommands(t *testing.T) {
 	t.Parallel()
 	entry := entryReply()
 	entry["reason"] = "forged\npassport \x1b[2J"
-	n := newStandIn(t, map[string]reply{
-		"POST /v1/faces/search": {200, foundFaces()}, "GET /v1/gallery": {200, galleryReply(map[string]any{"name": "graph", "busy": true, "done": 3, "of": 9})},
+	n := newFakeNode(t, map[string]reply{
+		"POST /v1/faces/search":    {200, faceSearchBody()},
+		"GET /v1/gallery":          {200, galleryReply(map[string]any{"name": "graph", "busy": true, "done": 3, "of": 9})},
 		"POST /v1/gallery/rebuild": {202, galleryReply(map[string]any{"name": "rebuild", "busy": false, "done": 9, "of": 9})},
 		"POST /v1/gallery/verify":  {200, map[string]any{"ok": true, "templates": 12345, "other_models": 3, "missing": 0, "different": 0, "extra": 0}},
 		"POST /v1/blocklist":       {201, entryReply()}, "GET /v1/blocklist": {200,
-			map[string]any{"entries": []any{entryReply(), map[string]any{"id": "blk_2", "created_at": at, "created_by": "cli_1"}}, "next": "nnn"}},
+			map[string]any{"entries": []any{entryReply(), map[string]any{"id": "blk_2", "created_at": fixedTime, "created_by": "cli_1"}}, "next": "nnn"}},
 		"GET /v1/blocklist/" + entryID:    {200, entry},
-		"DELETE /v1/blocklist/" + entryID: {200, map[string]any{"id": entryID, "removed_at": at, "pending": []string{"backups"}}},
+		"DELETE /v1/blocklist/" + entryID: {200, map[string]any{"id": entryID, "removed_at": fixedTime, "pending": []string{"backups"}}},
 	})
 	n.save(t, "reason", "forged passport\r\n")
 	for _, c := range []struct {
@@ -111,8 +112,8 @@ func TestGalleryCommands(t *testing.T) {
 		{"blocklist remove " + entryID + " --reason error --yes", "DELETE /v1/blocklist/" + entryID + "?reason=error",
 			nil, "", []string{"removed 2026-11-24", "backups"}},
 	} {
-		o := n.do(t, words(c.args)...)
-		got := n.last(t)
+		o := n.run(t, words(c.args)...)
+		got := n.lastRequest(t)
 		if o.code != 0 || o.stderr != "" || got.request != c.asks || c.body != "" && got.body != c.body || strings.Contains(o.stdout, "\x1b") {
 			t.Errorf("%s: %+v, asked %s %.200s", c.args, o, got.request, got.body)
 			continue
@@ -133,7 +134,7 @@ func TestGalleryCommands(t *testing.T) {
 		if _, why, named := strings.Cut(c.args, "--purpose "); named && got.header.Get("Purpose") != words(why)[0] {
 			t.Errorf("%s: purpose %q", c.args, got.header.Get("Purpose"))
 		}
-		if json := n.do(t, append(words(c.args), "--json")...); json.code != 0 || json.stderr != "" || len(decode[any](t, json.stdout)) != 1 {
+		if json := n.run(t, append(words(c.args), "--json")...); json.code != 0 || json.stderr != "" || len(decodeAll[any](t, json.stdout)) != 1 {
 			t.Errorf("%s --json: %+v", c.args, json)
 		}
 	}
@@ -141,9 +142,9 @@ func TestGalleryCommands(t *testing.T) {
 
 func TestGalleryVerifyFinds(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"POST /v1/gallery/verify": {200,
+	n := newFakeNode(t, map[string]reply{"POST /v1/gallery/verify": {200,
 		map[string]any{"ok": false, "templates": 5, "other_models": 0, "missing": 1, "different": 2, "extra": 3, "first": sessionID}}})
-	o := n.do(t, "gallery", "verify")
+	o := n.run(t, "gallery", "verify")
 	if o.code != 12 {
 		t.Errorf("%+v", o)
 	}
@@ -152,7 +153,7 @@ func TestGalleryVerifyFinds(t *testing.T) {
 			t.Errorf("lacks %q: %s", w, o.stdout)
 		}
 	}
-	if o := n.do(t, "gallery", "verify", "--json"); o.code != 12 || one[struct{ OK bool }](t, o.stdout).OK {
+	if o := n.run(t, "gallery", "verify", "--json"); o.code != 12 || decodeOne[struct{ OK bool }](t, o.stdout).OK {
 		t.Errorf("%+v", o)
 	}
 }
@@ -173,7 +174,7 @@ func TestGalleryRebuildWaits(t *testing.T) {
 		{"failed", map[string]any{"name": "rebuild", "busy": false, "done": 101, "of": 200, "error": "a template is damaged"}, 1, "a template is damaged"},
 		{"restarted", nil, 1, "restarted"},
 	} {
-		n := newStandIn(t, nil)
+		n := newFakeNode(t, nil)
 		asked := 0
 		n.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			task := c.last
@@ -186,13 +187,13 @@ func TestGalleryRebuildWaits(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		o := n.do(t, "gallery", "rebuild")
+		o := n.run(t, "gallery", "rebuild")
 		if o.code != c.code || !strings.Contains(o.stderr, "rebuild: 0 of 200, ") || !strings.Contains(o.stderr, "rebuild: 100 of 200, ") ||
 			strings.Contains(o.stderr, "101 of") || !strings.Contains(o.stderr, c.says) {
 			t.Errorf("%s: %+v", c.name, o)
 		}
 		asked = 0
-		if o := n.do(t, "gallery", "rebuild", "--json"); o.code != c.code || c.code == 0 && o.stderr != "" {
+		if o := n.run(t, "gallery", "rebuild", "--json"); o.code != c.code || c.code == 0 && o.stderr != "" {
 			t.Errorf("%s --json: %+v", c.name, o)
 		}
 	}
@@ -200,7 +201,7 @@ func TestGalleryRebuildWaits(t *testing.T) {
 
 func TestGalleryWrongUsage(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, nil)
+	n := newFakeNode(t, nil)
 	n.save(t, "empty", " \n")
 	n.save(t, "long", strings.Repeat("ä", 1001))
 	for _, c := range []struct {
@@ -245,14 +246,14 @@ func TestGalleryWrongUsage(t *testing.T) {
 			t.Errorf("%s: %+v", c.args, o)
 		}
 	}
-	if n.count() != 0 {
-		t.Errorf("the node was asked %d times", n.count())
+	if n.requestCount() != 0 {
+		t.Errorf("the node was asked %d times", n.requestCount())
 	}
 }
 
 func TestGalleryHelp(t *testing.T) {
 	t.Parallel()
-	overview := succeed(t, "help", "--all")
+	overview := mustRun(t, "help", "--all")
 	for _, c := range []struct {
 		name string
 		says []string
@@ -270,7 +271,7 @@ func TestGalleryHelp(t *testing.T) {
 		if !strings.Contains(overview, "\n  "+c.name+" ") {
 			t.Errorf("the overview lacks %q", c.name)
 		}
-		page := succeed(t, append(words(c.name), "--help")...)
+		page := mustRun(t, append(words(c.name), "--help")...)
 		for _, w := range append(c.says, "Usage: gatehouse "+c.name+" ", "Example:\n  gatehouse "+c.name, "--profile FILE", "--json") {
 			if !strings.Contains(page, w) {
 				t.Errorf("%s lacks %q: %q", c.name, w, page)
@@ -282,9 +283,9 @@ func TestGalleryHelp(t *testing.T) {
 // A session's result shows the face search candidates.
 func TestResultShowsTheSearchResult(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"GET /v1/sessions/" + sessionID +
-		"/result": {200, map[string]any{"session": sessionID, "document": map[string]any{}, "face": map[string]any{}, "likeness": foundFaces()}}})
-	o := n.do(t, "session", "result", sessionID, "--purpose", "review")
+	n := newFakeNode(t, map[string]reply{"GET /v1/sessions/" + sessionID +
+		"/result": {200, map[string]any{"session": sessionID, "document": map[string]any{}, "face": map[string]any{}, "likeness": faceSearchBody()}}})
+	o := n.run(t, "session", "result", sessionID, "--purpose", "review")
 	for _, w := range []string{"Similar faces at the time of the decision:", "Subjects: FOUND, among 12345 faces", "similarity 0.9877", "Blocklist: unknown"} {
 		if o.code != 0 || !strings.Contains(o.stdout, w) {
 			t.Errorf("lacks %q: %+v", w, o)
@@ -298,13 +299,13 @@ func TestGalleryOfANode(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	const why = "Kanarienvogel reichte am 3. Maerz einen falschen Pass ein"
-	var c cage
-	c.biometric(t, obama2)
-	c.biometric(t, biden)
+	var c canarySet
+	c.addBiometricData(t, obama2)
+	c.addBiometricData(t, biden)
 	c.add("reason", why, "falschen Pass")
-	s := serve(t, "--log-level", "debug", "--log-format", "json")
-	s.enrol(t, "branch", "operator")
-	s.enrol(t, "office", "compliance", "auditor")
+	s := startNode(t, "--log-level", "debug", "--log-format", "json")
+	s.createClient(t, "branch", "operator")
+	s.createClient(t, "office", "compliance", "auditor")
 	made := s.verify(t, "branch")
 	type matches struct {
 		Outcome    string
@@ -314,7 +315,7 @@ func TestGalleryOfANode(t *testing.T) {
 	type faces struct{ Subjects, Blocklist matches }
 	find := func(file string) faces {
 		t.Helper()
-		return does[faces](t, s, "office", "gallery", "search", file, "--purpose", "compliance")
+		return runJSON[faces](t, s, "office", "gallery", "search", file, "--purpose", "compliance")
 	}
 	if f := find(obama2); f.Subjects.Outcome != "found" || len(f.Subjects.Candidates) != 1 || f.Subjects.Candidates[0].Session != made.ID {
 		t.Errorf("%+v", f)
@@ -324,42 +325,42 @@ func TestGalleryOfANode(t *testing.T) {
 	}
 	type entry struct{ ID, Session, Reason string }
 	reason := s.secretFile(t, "reason", why+"\n")
-	pictured := does[entry](t, s, "office", "blocklist", "add", biden, "--reason-file", reason)
-	decided := does[entry](t, s, "office", "blocklist", "add", "--session", made.ID, "--reason-file", reason)
+	pictured := runJSON[entry](t, s, "office", "blocklist", "add", biden, "--reason-file", reason)
+	decided := runJSON[entry](t, s, "office", "blocklist", "add", "--session", made.ID, "--reason-file", reason)
 	if decided.Session != made.ID || pictured.Session != "" {
 		t.Errorf("%+v %+v", pictured, decided)
 	}
 	if f := find(biden); f.Blocklist.Outcome != "found" || f.Blocklist.Candidates[0].Entry != pictured.ID {
 		t.Errorf("%+v", f)
 	}
-	if e := does[entry](t, s, "office", "blocklist", "show", pictured.ID, "--purpose", "review"); e.Reason != why {
+	if e := runJSON[entry](t, s, "office", "blocklist", "show", pictured.ID, "--purpose", "review"); e.Reason != why {
 		t.Errorf("%+v", e)
 	}
-	if human := s.as(t, "office", "blocklist", "list"); human.code != 0 || !strings.Contains(human.stdout, pictured.ID) ||
+	if human := s.runAs(t, "office", "blocklist", "list"); human.code != 0 || !strings.Contains(human.stdout, pictured.ID) ||
 		strings.Contains(human.stdout, "Pass") {
 		t.Errorf("%+v", human)
 	}
-	does[any](t, s, "office", "blocklist", "remove", pictured.ID, "--reason", "error", "--yes")
+	runJSON[any](t, s, "office", "blocklist", "remove", pictured.ID, "--reason", "error", "--yes")
 	if f := find(biden); f.Blocklist.Outcome != "unknown" || f.Blocklist.Compared != 1 {
 		t.Errorf("%+v", f)
 	}
-	if o := s.as(t, "office", "gallery", "rebuild", "--graph"); o.code != 0 || !strings.Contains(o.stdout, "graph: done") {
+	if o := s.runAs(t, "office", "gallery", "rebuild", "--graph"); o.code != 0 || !strings.Contains(o.stdout, "graph: done") {
 		t.Errorf("%+v", o)
 	}
-	if o := s.as(t, "office", "gallery", "rebuild"); o.code != 0 || !strings.Contains(o.stdout, "rebuild: done") {
+	if o := s.runAs(t, "office", "gallery", "rebuild"); o.code != 0 || !strings.Contains(o.stdout, "rebuild: done") {
 		t.Errorf("%+v", o)
 	}
-	if v := does[struct {
+	if v := runJSON[struct {
 		OK        bool
 		Templates int
 	}](t, s, "office", "gallery", "verify"); !v.OK || v.Templates != 2 {
 		t.Errorf("%+v", v)
 	}
-	wrong := s.as(t, "office", "blocklist", "add", s.secretFile(t, "note.jpg", "\xff\xd8\xff"+why), "--reason-file", reason, "--json")
+	wrong := s.runAs(t, "office", "blocklist", "add", s.secretFile(t, "note.jpg", "\xff\xd8\xff"+why), "--reason-file", reason, "--json")
 	if wrong.code != 3 {
 		t.Errorf("%+v", wrong)
 	}
-	log := s.as(t, "office", "audit", "tail", "--from", "0", "--json")
+	log := s.runAs(t, "office", "audit", "tail", "--from", "0", "--json")
 	for _, action := range []string{"face.search", "blocklist.add", "blocklist.remove", "access.template", "gallery.rebuild", "gallery.verify"} {
 		if !strings.Contains(log.stdout, `"`+action+`"`) {
 			t.Errorf("the log has no %s", action)

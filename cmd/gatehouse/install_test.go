@@ -23,18 +23,18 @@ func TestInstallIntoAnImage(t *testing.T) {
 	type installed struct{ Steps []string }
 	root := t.TempDir()
 	install := []string{"install", "--root", root, "--json", "--name", "idv.bank.example", "--queue", "7"}
-	would := one[installed](t, succeed(t, append(install, "--dry-run")...)).Steps
+	would := decodeOne[installed](t, mustRun(t, append(install, "--dry-run")...)).Steps
 	if left, err := os.ReadDir(root); len(would) < 8 || err != nil || len(left) > 0 {
 		t.Fatalf("a dry run would do %q, and left %v, %v", would, left, err)
 	}
-	if did := one[installed](t, succeed(t, install...)).Steps; !slices.Equal(did, would) {
+	if did := decodeOne[installed](t, mustRun(t, install...)).Steps; !slices.Equal(did, would) {
 		t.Errorf("did %q, and not %q", did, would)
 	}
-	if again := one[installed](t, succeed(t, install...)).Steps; len(again) > 0 {
+	if again := decodeOne[installed](t, mustRun(t, install...)).Steps; len(again) > 0 {
 		t.Errorf("again: %q", again)
 	}
 	config := filepath.Join(root, "etc/gatehouse/gatehouse.yaml")
-	succeed(t, "config", "check", config)
+	mustRun(t, "config", "check", config)
 	b, err := os.ReadFile(config)
 	for _, line := range []string{"data: /var/lib/gatehouse", "name:\n  - idv.bank.example", "queue: 7", "listen: 0.0.0.0:8443", "#stall: TIME"} {
 		if err != nil || !strings.Contains(string(b), "\n"+line+"\n") {
@@ -44,9 +44,9 @@ func TestInstallIntoAnImage(t *testing.T) {
 	if same, err := exec.Command("cmp", binary, filepath.Join(root, "opt/gatehouse/current/bin/gatehouse")).CombinedOutput(); err != nil {
 		t.Errorf("the release is another file: %s", same)
 	}
-	gatehouse(t, "install", "--root", root, "--json", "--queue", "8").fails(t, 2, "", "already exists", "--queue")
+	gatehouse(t, "install", "--root", root, "--json", "--queue", "8").assertProblem(t, 2, "", "already exists", "--queue")
 
-	gone := one[installed](t, succeed(t, "uninstall", "--root", root, "--json")).Steps
+	gone := decodeOne[installed](t, mustRun(t, "uninstall", "--root", root, "--json")).Steps
 	if _, err := os.Stat(config); err != nil || len(gone) < 4 {
 		t.Errorf("removed %q; the configuration: %v", gone, err)
 	}
@@ -63,7 +63,7 @@ func TestDoctor(t *testing.T) {
 	o := gatehouse(t, "doctor", "--config", file, "--json")
 	failed := false
 	var names []string
-	for _, c := range one[checks](t, o.stdout).Checks {
+	for _, c := range decodeOne[checks](t, o.stdout).Checks {
 		names = append(names, c.Name)
 		failed = failed || c.Verdict == "fail"
 		if c.Found == "" || (c.Verdict == "pass") != (c.Remedy == "") {
@@ -79,14 +79,14 @@ func TestDoctor(t *testing.T) {
 	if o.code != 1 || !strings.Contains(o.stdout, "GPU driver") || !strings.Contains(o.stdout, "this is not a CUDA pack") {
 		t.Errorf("%+v", o)
 	}
-	gatehouse(t, "doctor", "--device", "gpu", "--json").fails(t, 2, "", "unknown device")
+	gatehouse(t, "doctor", "--device", "gpu", "--json").assertProblem(t, 2, "", "unknown device")
 
 	// For a running node, it reports the node's own information.
-	s := serve(t)
+	s := startNode(t)
 	o = gatehouse(t, "doctor", "--config", saveFile(t, "running.yaml", []byte("data: "+s.Data+"\nlisten: "+strings.TrimPrefix(s.Address, "https://")+"\n")),
 		"--profile", s.profile("admin"), "--json")
 	found := map[string]string{}
-	for _, c := range one[checks](t, o.stdout).Checks {
+	for _, c := range decodeOne[checks](t, o.stdout).Checks {
 		found[c.Name] = c.Verdict
 	}
 	if found["node: read"] != "pass" || found["cluster"] != "pass" {
@@ -101,7 +101,7 @@ func TestInstallRestoreNamesAMissingFolder(t *testing.T) {
 		t.Skip("this server has an installation of its own")
 	}
 	gatehouse(t, "install", "--dry-run", "--json", "--listen", "127.0.0.1:0", "--restore", "--from", "/mnt/no-such-backup", "--keys-from", "/mnt/no-such-keys").
-		fails(t, 1, "", "/mnt/no-such-backup", "mounted")
+		assertProblem(t, 1, "", "/mnt/no-such-backup", "mounted")
 }
 
 func TestInstallRestoreRefusesWrongUsage(t *testing.T) {
@@ -112,7 +112,7 @@ func TestInstallRestoreRefusesWrongUsage(t *testing.T) {
 		"cannot be combined":      "--restore --from /mnt/b --keys-from /mnt/k --join ghj1.x",
 		"--approved-by":           "--restore --from /mnt/b --keys-from /mnt/k --approved-by a/b",
 	} {
-		gatehouse(t, append([]string{"install", "--dry-run", "--json"}, strings.Fields(args)...)...).fails(t, 2, "", want)
+		gatehouse(t, append([]string{"install", "--dry-run", "--json"}, strings.Fields(args)...)...).assertProblem(t, 2, "", want)
 	}
 }
 
@@ -125,6 +125,6 @@ func TestInstallRefusesWrongUsageForTheBackup(t *testing.T) {
 		"installs no node":     "--prune --from /mnt/b --keys-from /mnt/k --join ghj1.x",
 		"--store-credentials":  "--prune --from https://localhost/b --keys-from /mnt/k",
 	} {
-		gatehouse(t, append([]string{"install", "--dry-run", "--json"}, strings.Fields(args)...)...).fails(t, 2, "", want)
+		gatehouse(t, append([]string{"install", "--dry-run", "--json"}, strings.Fields(args)...)...).assertProblem(t, 2, "", want)
 	}
 }

@@ -39,7 +39,7 @@ func TestInterruptedBatch(t *testing.T) {
 				t.Fatalf("%d further lines, stderr %q", n, o.stderr)
 			}
 			o.stdout = string(rest[bytes.LastIndexByte(bytes.TrimSpace(rest), '\n')+1:])
-			o.fails(t, 1, "", "interrupted")
+			o.assertProblem(t, 1, "", "interrupted")
 		})
 	}
 }
@@ -68,14 +68,14 @@ func TestInterruptedWhileReading(t *testing.T) {
 			if o.code != 1 {
 				t.Errorf("exit code %d", o.code)
 			}
-			o.says(t, "interrupted")
+			o.assertErrorLine(t, "interrupted")
 		})
 	}
 }
 
 // interrupt starts a command and sends the signal when begun returns; meanwhile
 // reads its output.
-func interrupt(t *testing.T, c *exec.Cmd, signal os.Signal, begun func() error, meanwhile func()) outcome {
+func interrupt(t *testing.T, c *exec.Cmd, signal os.Signal, begun func() error, meanwhile func()) commandResult {
 	t.Helper()
 	var errOut strings.Builder
 	c.Stderr = &errOut
@@ -92,5 +92,5 @@ func interrupt(t *testing.T, c *exec.Cmd, signal os.Signal, begun func() error, 
 	}
 	meanwhile()
 	c.Wait()
-	return outcome{code: c.ProcessState.ExitCode(), stderr: errOut.String()}
+	return commandResult{code: c.ProcessState.ExitCode(), stderr: errOut.String()}
 }

@@ -13,7 +13,7 @@ import (
 func TestKeyRotationExplainsItsPause(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel() // it mostly waits for the node's next step
-	s := serve(t)
+	s := startNode(t)
 	wait := command(t, "keys", "rotate", "--wait", "--profile", s.profile("admin"))
 	stderr, err := wait.StderrPipe()
 	if err == nil {
@@ -34,7 +34,7 @@ func TestKeyRotationExplainsItsPause(t *testing.T) {
 	if err := wait.Wait(); wait.ProcessState.ExitCode() != 1 || !strings.Contains(pause, "keys to replace") || !strings.Contains(pause, "pause 1 of 2") {
 		t.Errorf("%v after %q", err, pause)
 	}
-	if o := s.as(t, "admin", "keys", "status"); !strings.Contains(o.stdout, pause) {
+	if o := s.runAs(t, "admin", "keys", "status"); !strings.Contains(o.stdout, pause) {
 		t.Errorf("the status lacks %q: %+v", pause, o)
 	}
 }

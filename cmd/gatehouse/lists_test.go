@@ -16,10 +16,10 @@ import (
 func TestListsOfANode(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
-	s.enrol(t, "officer", "compliance")
-	s.enrol(t, "second", "compliance")
-	if o := s.as(t, "officer", "screen", "Utopia Trading"); o.code != 0 || !strings.Contains(o.stdout, "compared with nothing") {
+	s := startNode(t)
+	s.createClient(t, "officer", "compliance")
+	s.createClient(t, "second", "compliance")
+	if o := s.runAs(t, "officer", "screen", "Utopia Trading"); o.code != 0 || !strings.Contains(o.stdout, "compared with nothing") {
 		t.Errorf("%+v", o)
 	}
 	file := filepath.Join(t.TempDir(), "Watch list.csv")
@@ -29,46 +29,46 @@ func TestListsOfANode(t *testing.T) {
 		}
 	}
 	write("w-1,organisation,Utopia Trading\nw-2,pet,Rex\n")
-	if o := s.as(t, "officer", "lists", "import", file); o.code != 3 || !strings.Contains(o.stderr, "Watch list.csv, line 3") {
+	if o := s.runAs(t, "officer", "lists", "import", file); o.code != 3 || !strings.Contains(o.stderr, "Watch list.csv, line 3") {
 		t.Errorf("%+v", o)
 	}
 	write("w-1,organisation,Utopia Trading\n")
-	if o := s.as(t, "officer", "lists", "import", file); o.code != 0 || !strings.Contains(o.stdout, "1 added, 0 changed, 0 removed") ||
+	if o := s.runAs(t, "officer", "lists", "import", file); o.code != 0 || !strings.Contains(o.stdout, "1 added, 0 changed, 0 removed") ||
 		!strings.Contains(o.stdout, "gatehouse lists activate watch-list lst_") || !strings.Contains(o.stdout, "w-1 | organisation | Utopia Trading") {
 		t.Errorf("%+v", o)
 	}
-	if l := does[api.ScreeningList](t, s, "officer", "lists", "show", "watch-list"); len(*l.Changes) != 1 {
+	if l := runJSON[api.ScreeningList](t, s, "officer", "lists", "show", "watch-list"); len(*l.Changes) != 1 {
 		t.Errorf("%+v", l)
 	}
-	does[api.ScreeningList](t, s, "officer", "lists", "activate", "watch-list")
-	if o := s.as(t, "officer", "lists", "activate", "watch-list"); o.code != 3 || !strings.Contains(o.stderr, "no version is pending") {
+	runJSON[api.ScreeningList](t, s, "officer", "lists", "activate", "watch-list")
+	if o := s.runAs(t, "officer", "lists", "activate", "watch-list"); o.code != 3 || !strings.Contains(o.stderr, "no version is pending") {
 		t.Errorf("%+v", o)
 	}
-	if o := s.as(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "entries: 1, names: 1") {
+	if o := s.runAs(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "entries: 1, names: 1") {
 		t.Errorf("%+v", o)
 	}
-	if o := s.as(t, "officer", "screen", "UTOPIA  TRADING", "--kind", "company", "--born", "23.11.1962", "--nationality", "VEN"); o.code != 0 ||
+	if o := s.runAs(t, "officer", "screen", "UTOPIA  TRADING", "--kind", "company", "--born", "23.11.1962", "--nationality", "VEN"); o.code != 0 ||
 		!strings.Contains(o.stdout, "watch-list w-1") || !strings.Contains(o.stdout, "ALERT") {
 		t.Errorf("%+v", o)
 	}
-	if o := s.as(t, "officer", "screen", "Utopia Insurance"); o.code != 0 || !strings.Contains(o.stdout, "Weaker candidates") {
+	if o := s.runAs(t, "officer", "screen", "Utopia Insurance"); o.code != 0 || !strings.Contains(o.stdout, "Weaker candidates") {
 		t.Errorf("%+v", o)
 	}
-	if o := s.as(t, "officer", "screen", "Utopia Insurance", "--threshold", "0.5"); o.code != 0 || !strings.Contains(o.stdout, "ALERT") {
+	if o := s.runAs(t, "officer", "screen", "Utopia Insurance", "--threshold", "0.5"); o.code != 0 || !strings.Contains(o.stdout, "ALERT") {
 		t.Errorf("%+v", o)
 	}
-	if o := s.as(t, "officer", "screen", "--document", "C01X00T47"); o.code != 0 || !strings.Contains(o.stdout, "0 alerts") {
+	if o := s.runAs(t, "officer", "screen", "--document", "C01X00T47"); o.code != 0 || !strings.Contains(o.stdout, "0 alerts") {
 		t.Errorf("%+v", o)
 	}
-	if o := s.as(t, "officer", "lists", "undo", "watch-list"); o.code != 3 || !strings.Contains(o.stderr, "another person") {
+	if o := s.runAs(t, "officer", "lists", "undo", "watch-list"); o.code != 3 || !strings.Contains(o.stderr, "another person") {
 		t.Errorf("%+v", o)
 	}
-	if o := s.as(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "confirms it with: gatehouse lists undo watch-list lst_") {
+	if o := s.runAs(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "confirms it with: gatehouse lists undo watch-list lst_") {
 		t.Errorf("%+v", o)
 	}
-	does[api.ScreeningList](t, s, "second", "lists", "undo", "watch-list")
-	does[api.ScreeningList](t, s, "officer", "lists", "remove", "watch-list")
-	if o := s.as(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "no screening lists") {
+	runJSON[api.ScreeningList](t, s, "second", "lists", "undo", "watch-list")
+	runJSON[api.ScreeningList](t, s, "officer", "lists", "remove", "watch-list")
+	if o := s.runAs(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "no screening lists") {
 		t.Errorf("%+v", o)
 	}
 
@@ -78,9 +78,10 @@ func TestListsOfANode(t *testing.T) {
 	if err := os.WriteFile(file, []byte(old), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	does[api.ScreeningList](t, s, "officer", "lists", "import", file)
-	does[api.ScreeningList](t, s, "officer", "lists", "activate", "un")
-	if o := s.as(t, "officer", "lists", "status"); o.code != 1 || !strings.Contains(o.stdout, "OUTDATED") || !strings.Contains(o.stdout, "it was published") {
+	runJSON[api.ScreeningList](t, s, "officer", "lists", "import", file)
+	runJSON[api.ScreeningList](t, s, "officer", "lists", "activate", "un")
+	if o := s.runAs(t, "officer", "lists", "status"); o.code != 1 || !strings.Contains(o.stdout, "OUTDATED") ||
+		!strings.Contains(o.stdout, "it was published") {
 		t.Errorf("%+v", o)
 	}
 	s.stop(t)
@@ -90,8 +91,8 @@ func TestListsOfANode(t *testing.T) {
 func TestFilesAsBanksHaveThem(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
-	s.enrol(t, "officer", "compliance")
+	s := startNode(t)
+	s.createClient(t, "officer", "compliance")
 	file := filepath.Join(t.TempDir(), "watch.csv")
 	write := func(rows string) {
 		if err := os.WriteFile(file, []byte("CUST_NAME,BIRTH_DT\n"+rows), 0o600); err != nil {
@@ -100,7 +101,7 @@ func TestFilesAsBanksHaveThem(t *testing.T) {
 	}
 	run := func(code int, says string, args ...string) {
 		t.Helper()
-		if o := s.as(t, "officer", args...); o.code != code || !strings.Contains(o.stdout+o.stderr, says) {
+		if o := s.runAs(t, "officer", args...); o.code != code || !strings.Contains(o.stdout+o.stderr, says) {
 			t.Errorf("%v: %+v; want %q", args, o, says)
 		}
 	}
@@ -126,20 +127,20 @@ func TestFilesAsBanksHaveThem(t *testing.T) {
 func TestNodesScreenAlike(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	c := formThree(t, binary)
+	c := startCluster(t, binary)
 	first, away := c.nodes[0], c.nodes[2]
-	first.enrol(t, "officer", "compliance")
+	first.createClient(t, "officer", "compliance")
 	away.stop(t)
 	file := filepath.Join(t.TempDir(), "watch.csv")
 	rows := "id,type,name\nw-1,person,Anna Maria Eriksson\nw-2,person,Анна Мария Эрикссон\nw-3,person,Anna Maria Ericsson\nw-4,person,Erika Mustermann\n"
 	if err := os.WriteFile(file, []byte(rows), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	does[api.ScreeningList](t, first, "officer", "lists", "import", file)
-	does[api.ScreeningList](t, first, "officer", "lists", "activate", "watch")
-	hits := func(s *served) []api.ScreeningHit {
+	runJSON[api.ScreeningList](t, first, "officer", "lists", "import", file)
+	runJSON[api.ScreeningList](t, first, "officer", "lists", "activate", "watch")
+	hits := func(s *testNode) []api.ScreeningHit {
 		t.Helper()
-		found, err := insist(t.Context(), func() (*api.Screening, error) {
+		found, err := retry(t.Context(), func() (*api.Screening, error) {
 			return c.branch[s].Screen(t.Context(), "", api.ScreeningRequest{Name: "Eriksson, Anna Maria"})
 		})
 		if err != nil || found.Missing != nil || len(found.Hits) < 2 {

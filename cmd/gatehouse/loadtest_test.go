@@ -18,22 +18,22 @@ func TestLoadTestNeedsItsTenant(t *testing.T) {
 	t.Parallel()
 	status := map[string]any{"version": "1", "cluster": "clu_1", "node": "nod_1", "role": "leader", "audit": []any{},
 		"forwarding": []any{}, "jobs": map[string]any{"workers": 3}, "disk": map[string]any{}}
-	real := newStandIn(t, map[string]reply{"GET /v1/status": {http.StatusOK, status}})
-	real.do(t, "loadtest", "steady", "--json").fails(t, 3, real.path("profile.json"), "not for load tests", "tenant create --load-test")
-	operator := newStandIn(t, map[string]reply{"GET /v1/status": refusalOf(http.StatusForbidden)})
-	operator.do(t, "loadtest", "steady", "--json").fails(t, 3, operator.path("profile.json"), "administrator", "tenant create --load-test")
-	for _, n := range []*standIn{real, operator} {
-		if n.count() != 1 {
-			t.Errorf("%d requests were sent: %+v", n.count(), n.asked)
+	real := newFakeNode(t, map[string]reply{"GET /v1/status": {http.StatusOK, status}})
+	real.run(t, "loadtest", "steady", "--json").assertProblem(t, 3, real.path("profile.json"), "not for load tests", "tenant create --load-test")
+	operator := newFakeNode(t, map[string]reply{"GET /v1/status": problemReply(http.StatusForbidden)})
+	operator.run(t, "loadtest", "steady", "--json").assertProblem(t, 3, operator.path("profile.json"), "administrator", "tenant create --load-test")
+	for _, n := range []*fakeNode{real, operator} {
+		if n.requestCount() != 1 {
+			t.Errorf("%d requests were sent: %+v", n.requestCount(), n.requests)
 		}
 	}
 	for _, line := range []string{"loadtest", "loadtest flood", "loadtest steady ramp", "loadtest steady --for 1s",
 		"loadtest hours --for 25h", "loadtest steady --rate -1", "loadtest steady --rate NaN"} {
-		if o := real.do(t, words(line)...); o.code != 2 || !strings.Contains(o.stderr, "gatehouse help loadtest") {
+		if o := real.run(t, words(line)...); o.code != 2 || !strings.Contains(o.stderr, "gatehouse help loadtest") {
 			t.Errorf("%s: %+v", line, o)
 		}
 	}
-	if real.count() != 1 {
+	if real.requestCount() != 1 {
 		t.Error("wrong usage was sent")
 	}
 }
@@ -42,14 +42,14 @@ func TestLoadTestNeedsItsTenant(t *testing.T) {
 func TestLoadTest(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
-	if o := s.as(t, "admin", "capacity"); o.code != 1 || !strings.Contains(o.stderr, "no verification") {
+	s := startNode(t)
+	if o := s.runAs(t, "admin", "capacity"); o.code != 1 || !strings.Contains(o.stderr, "no verification") {
 		t.Errorf("the capacity of a node that has verified nobody: %+v", o)
 	}
-	if o := s.as(t, "admin", "tenant", "create", "--organisation", "Load test", "--load-test", "--out", s.profile("load")); o.code != 0 {
+	if o := s.runAs(t, "admin", "tenant", "create", "--organisation", "Load test", "--load-test", "--out", s.profile("load")); o.code != 0 {
 		t.Fatalf("%+v", o)
 	}
-	if o := s.as(t, "load", "loadtest", "steady", "--monitor", s.profile("load")); o.code != 4 || !strings.Contains(o.stderr, "role monitor") {
+	if o := s.runAs(t, "load", "loadtest", "steady", "--monitor", s.profile("load")); o.code != 4 || !strings.Contains(o.stderr, "role monitor") {
 		t.Errorf("a monitor that sees nothing: %+v", o)
 	}
 	// A cluster that an earlier release has set up has no CA, so its profiles trust each node's own certificate.
@@ -63,8 +63,8 @@ func TestLoadTest(t *testing.T) {
 		t.Fatal(err)
 	}
 	page := filepath.Join(t.TempDir(), "page.html")
-	o := s.as(t, "load", "loadtest", "steady", "--rate", "12", "--for", "30s", "--monitor", s.profile("admin"), "--html", page, "--json")
-	r := one[struct {
+	o := s.runAs(t, "load", "loadtest", "steady", "--rate", "12", "--for", "30s", "--monitor", s.profile("admin"), "--html", page, "--json")
+	r := decodeOne[struct {
 		Due, Decided, Failed int
 		Times                []struct {
 			Stage string
@@ -91,14 +91,14 @@ func TestLoadTest(t *testing.T) {
 	}
 	var c capacity
 	testwait.For(t, "the cost of the last verification, which is noted after its response", func() bool {
-		c = one[capacity](t, s.as(t, "admin", "capacity", "--json").stdout)
+		c = decodeOne[capacity](t, s.runAs(t, "admin", "capacity", "--json").stdout)
 		return c.Measured >= 7
 	})
 	if c.PerMinute <= 0 || c.Measured != 7 || c.LimitedBy == "" {
 		t.Errorf("%+v", c)
 	}
 	// Its credentials are gone, and it is in no statistics.
-	if o := s.as(t, "load", "client", "list"); strings.Count(o.stdout, "revoked") != 4 {
+	if o := s.runAs(t, "load", "client", "list"); strings.Count(o.stdout, "revoked") != 4 {
 		t.Errorf("%s", o.stdout)
 	}
 	s.stop(t)

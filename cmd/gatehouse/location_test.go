@@ -25,10 +25,10 @@ func TestLocationFlagsAreChecked(t *testing.T) {
 func TestDecisionsAndBundlesRecordTheirLocation(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t, "--zone", "room 1", "--site", "Zürich", "--country", "ch")
-	s.enrol(t, "branch", "operator")
-	s.enrol(t, "audit", "auditor")
-	says := func(o outcome, texts ...string) {
+	s := startNode(t, "--zone", "room 1", "--site", "Zürich", "--country", "ch")
+	s.createClient(t, "branch", "operator")
+	s.createClient(t, "audit", "auditor")
+	says := func(o commandResult, texts ...string) {
 		t.Helper()
 		for _, text := range texts {
 			if o.code != 0 || !strings.Contains(o.stdout, text) {
@@ -38,16 +38,16 @@ func TestDecisionsAndBundlesRecordTheirLocation(t *testing.T) {
 	}
 	const where = "zone room 1, site Zürich, country CH"
 	v := s.verify(t, "branch")
-	says(s.as(t, "branch", "session", "get", v.ID), "Decided on: node nod_", where)
+	says(s.runAs(t, "branch", "session", "get", v.ID), "Decided on: node nod_", where)
 
 	dir := t.TempDir()
 	policy, bundle := filepath.Join(dir, "policy"), filepath.Join(dir, "log.ekab")
-	if err := os.WriteFile(policy, []byte(s.as(t, "audit", "audit", "trust").stdout), 0o600); err != nil {
+	if err := os.WriteFile(policy, []byte(s.runAs(t, "audit", "audit", "trust").stdout), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	says(s.as(t, "audit", "audit", "export", "--out", bundle), bundle)
+	says(s.runAs(t, "audit", "audit", "export", "--out", bundle), bundle)
 	says(gatehouse(t, "audit", "verify", bundle, "--trust", policy), "1 time: "+where)
-	members := unpack(t, readFile(t, bundle))
-	says(outcome{stdout: string(members[len(members)-1].body)}, "Exported at", ">site Zürich, country CH<", where)
-	says(s.as(t, "admin", "cluster", "status"), "ZONE", "room 1  Zürich  CH")
+	members := unpackTar(t, readFile(t, bundle))
+	says(commandResult{stdout: string(members[len(members)-1].body)}, "Exported at", ">site Zürich, country CH<", where)
+	says(s.runAs(t, "admin", "cluster", "status"), "ZONE", "room 1  Zürich  CH")
 }

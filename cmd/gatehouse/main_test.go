@@ -26,6 +26,7 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx/onnxtest"
+	"gatehouse/store/testtier"
 )
 
 const (
@@ -38,23 +39,23 @@ const (
 
 // TestMain creates these in a world-readable directory.
 var (
-	binary   string
-	passport string   // the picture of a specimen with the portrait of obama
-	printed  []string // its machine-readable lines
+	binary      string
+	passport    string   // the picture of a specimen with the portrait of obama
+	passportMRZ []string // its machine-readable lines
 )
 
 func TestMain(m *testing.M) {
 	os.Setenv("GATEHOUSE_ACCEPT_SPECIMENS", "1") // tests have no other documents; earlier releases refuse the flag
-	if root := os.Getenv(enterVariable); root != "" {
-		enter(root)
+	if root := os.Getenv(rootVariable); root != "" {
+		execInRoot(root)
 	}
-	if dir := os.Getenv(aloneVariable); dir != "" {
+	if dir := os.Getenv(isolatedVariable); dir != "" {
 		binary, passport = filepath.Join(dir, "gatehouse"), filepath.Join(dir, "passport.png")
 		os.Exit(m.Run())
 	}
 	dir, err := publicDir()
 	if err == nil {
-		err = prepare(dir)
+		err = prepareFixtures(dir)
 	}
 	code := 1
 	if err != nil {
@@ -74,7 +75,7 @@ func publicDir() (string, error) {
 	return dir, os.Chmod(dir, 0o755)
 }
 
-func prepare(dir string) error {
+func prepareFixtures(dir string) error {
 	binary, passport = filepath.Join(dir, "gatehouse"), filepath.Join(dir, "passport.png")
 	for _, built := range []string{assets + "default.pack", "../internal/assets/built/sums.json"} {
 		if _, err := os.Stat(built); err != nil {
@@ -105,7 +106,7 @@ func prepare(dir string) error {
 		if err := errors.Join(json.Unmarshal(drawn, &s), json.Unmarshal(read, &d)); err != nil {
 			return err
 		}
-		if printed = s.Lines; d.MRZ.Trusted {
+		if passportMRZ = s.Lines; d.MRZ.Trusted {
 			return nil
 		}
 	}
@@ -132,10 +133,13 @@ const nextVersion = "7.1.0"
 // buildNextRelease runs only once, because each build links a whole node.
 var buildNextRelease = sync.OnceValues(func() (string, error) {
 	program := binary + "-next"
-	return program, build(program, nextVersion, "killpoints")
+	if testtier.IsChaos() { // The tag recompiles most packages.
+		return program, build(program, nextVersion, "killpoints")
+	}
+	return program, build(program, nextVersion)
 })
 
-// nextRelease returns a second build of the program, which has a later version and kill points.
+// nextRelease returns a second build of the program, which has a later version and, in 'make chaos', kill points.
 func nextRelease(t *testing.T) string {
 	t.Helper()
 	program, err := buildNextRelease()
@@ -143,14 +147,14 @@ func nextRelease(t *testing.T) string {
 	return program
 }
 
-// outcome is how a run of the binary ended.
-type outcome struct {
+// commandResult is how a run of the binary ended.
+type commandResult struct {
 	code           int
 	stdout, stderr string
 }
 
 // gatehouse runs a command line, in this process unless it needs the built program.
-func gatehouse(t *testing.T, args ...string) outcome {
+func gatehouse(t *testing.T, args ...string) commandResult {
 	t.Helper()
 	if len(args) > 0 && needsProcess(args) && !slices.Contains(args, "--help") {
 		return run(t, command(t, args...))
@@ -159,7 +163,7 @@ func gatehouse(t *testing.T, args ...string) outcome {
 	defer cancel()
 	var stdout, stderr strings.Builder
 	code := app.Run(ctx, cli.Build{}, args, &stdout, &stderr)
-	return outcome{code, stdout.String(), stderr.String()}
+	return commandResult{code, stdout.String(), stderr.String()}
 }
 
 // needsProcess reports whether a command line needs the built program: it
@@ -183,7 +187,7 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 	return exec.CommandContext(ctx, binary, args...)
 }
 
-func run(t *testing.T, c *exec.Cmd) outcome {
+func run(t *testing.T, c *exec.Cmd) commandResult {
 	t.Helper()
 	var out, errOut strings.Builder
 	c.Stderr = &errOut
@@ -194,11 +198,11 @@ func run(t *testing.T, c *exec.Cmd) outcome {
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)
 	}
-	return outcome{c.ProcessState.ExitCode(), out.String(), errOut.String()}
+	return commandResult{c.ProcessState.ExitCode(), out.String(), errOut.String()}
 }
 
-// succeed runs a command that must exit with 0 and print nothing on stderr.
-func succeed(t *testing.T, args ...string) string {
+// mustRun runs a command that must exit with 0 and print nothing on stderr.
+func mustRun(t *testing.T, args ...string) string {
 	t.Helper()
 	o := gatehouse(t, args...)
 	progress := regexp.MustCompile(`(?m)^\w+: \d+/\d+\n`) // appears only on a slow machine
@@ -208,8 +212,8 @@ func succeed(t *testing.T, args ...string) string {
 	return o.stdout
 }
 
-// decode reads the JSON documents that a command printed, each as a T.
-func decode[T any](t *testing.T, stdout string) []T {
+// decodeAll reads the JSON documents that a command printed, each as a T.
+func decodeAll[T any](t *testing.T, stdout string) []T {
 	t.Helper()
 	var all []T
 	for d := json.NewDecoder(strings.NewReader(stdout)); ; {
@@ -223,21 +227,21 @@ func decode[T any](t *testing.T, stdout string) []T {
 	}
 }
 
-// one reads the only JSON document that a command printed.
-func one[T any](t *testing.T, stdout string) T {
+// decodeOne reads the only JSON document that a command printed.
+func decodeOne[T any](t *testing.T, stdout string) T {
 	t.Helper()
-	all := decode[T](t, stdout)
+	all := decodeAll[T](t, stdout)
 	if len(all) != 1 {
 		t.Fatalf("%d JSON documents instead of one: %q", len(all), stdout)
 	}
 	return all[0]
 }
 
-// object is a JSON object with unparsed fields.
-type object map[string]json.RawMessage
+// jsonObject is a JSON object with unparsed fields.
+type jsonObject map[string]json.RawMessage
 
-// has checks that an object has these fields, none of them null.
-func (o object) has(t *testing.T, what string, names ...string) {
+// assertFields checks that an object has these fields, none of them null.
+func (o jsonObject) assertFields(t *testing.T, what string, names ...string) {
 	t.Helper()
 	for _, n := range names {
 		if v, ok := o[n]; !ok || string(v) == "null" {
@@ -246,8 +250,8 @@ func (o object) has(t *testing.T, what string, names ...string) {
 	}
 }
 
-// part decodes one field of an object.
-func part[T any](t *testing.T, o object, name string) T {
+// decodeField decodes one field of an object.
+func decodeField[T any](t *testing.T, o jsonObject, name string) T {
 	t.Helper()
 	var v T
 	if err := json.Unmarshal(o[name], &v); err != nil {
@@ -264,22 +268,22 @@ type problem struct {
 	Exit   int    `json:"exit_code"`
 }
 
-// fails checks that a command with --json ended with a code, one sentence on
+// assertProblem checks that a command with --json ended with a code, one sentence on
 // stderr that holds all the words, and the same as a problem object.
-func (o outcome) fails(t *testing.T, code int, file string, words ...string) {
+func (o commandResult) assertProblem(t *testing.T, code int, file string, words ...string) {
 	t.Helper()
 	if o.code != code {
 		t.Errorf("exit code %d, want %d", o.code, code)
 	}
-	o.says(t, words...)
-	p := one[struct{ Error problem }](t, o.stdout).Error
+	o.assertErrorLine(t, words...)
+	p := decodeOne[struct{ Error problem }](t, o.stdout).Error
 	if p.Title == "" || p.Exit != code || p.File != file || !strings.Contains(o.stderr, p.Detail) || p.Detail == "" {
 		t.Errorf("problem %+v of file %q, exit code %d, stderr %q", p, file, code, o.stderr)
 	}
 }
 
-// says checks that stderr is one line that holds all the words.
-func (o outcome) says(t *testing.T, words ...string) {
+// assertErrorLine checks that stderr is one line that holds all the words.
+func (o commandResult) assertErrorLine(t *testing.T, words ...string) {
 	t.Helper()
 	if strings.Count(o.stderr, "\n") != 1 || !strings.HasPrefix(o.stderr, "gatehouse") || !strings.HasSuffix(o.stderr, "\n") {
 		t.Errorf("stderr is not one line: %q", o.stderr)

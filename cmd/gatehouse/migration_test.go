@@ -17,25 +17,25 @@ func TestModelMigration(t *testing.T) {
 	t.Parallel()
 	builtin := enginetest.Packs(t)
 	next, old := builtin[0].Name(), builtin[1].Name()
-	s := serve(t, "--models", old)
-	s.enrol(t, "office", "operator", "reviewer", "compliance")
-	s.enrol(t, "first", "platform_admin")
-	s.enrol(t, "second", "platform_admin")
+	s := startNode(t, "--models", old)
+	s.createClient(t, "office", "operator", "reviewer", "compliance")
+	s.createClient(t, "first", "platform_admin")
+	s.createClient(t, "second", "platform_admin")
 	says := func(code int, profile, command string, words ...string) {
 		t.Helper()
-		o := s.as(t, profile, strings.Fields(command)...)
+		o := s.runAs(t, profile, strings.Fields(command)...)
 		for _, w := range words {
 			if o.code != code || !strings.Contains(o.stdout+o.stderr, w) {
 				t.Fatalf("%s: want exit code %d and %q: %+v", command, code, w, o)
 			}
 		}
 	}
-	status := func() api.Models { return does[api.Models](t, s, "admin", "models", "status") }
-	verify := func(name string) shownSession {
+	status := func() api.Models { return runJSON[api.Models](t, s, "admin", "models", "status") }
+	verify := func(name string) sessionJSON {
 		return s.verify(t, "office", "--subject-ref-file", s.secretFile(t, "reference", name+"\n"))
 	}
 	customer := verify("customer")
-	entry := does[struct{ ID string }](t, s, "office", "blocklist", "add", biden, "--reason-file", s.secretFile(t, "reason", "stolen\n")).ID
+	entry := runJSON[struct{ ID string }](t, s, "office", "blocklist", "add", biden, "--reason-file", s.secretFile(t, "reason", "stolen\n")).ID
 	findsBoth := func() {
 		t.Helper()
 		says(0, "office", "gallery search --purpose review "+obama2, customer.ID)

@@ -27,72 +27,72 @@ import (
 func TestMixedReleases(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	old := release(t, earlier.Version2)
-	c := formThree(t, old)
+	old := buildEarlierRelease(t, earlier.Version2)
+	c := startCluster(t, old)
 	first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]
-	c.serves("all old", third)
+	c.assertServing("all old", third)
 	policy := filepath.Join(first.dir, "policy")
-	if err := os.WriteFile(policy, []byte(first.as(t, "branch", "audit", "trust").stdout), 0o600); err != nil {
+	if err := os.WriteFile(policy, []byte(first.runAs(t, "branch", "audit", "trust").stdout), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	quiet := c.traffic()
+	quiet := c.startTraffic()
 
-	c.swap(first, binary)
-	for _, leader := range []*served{first, second} {
-		c.led(leader)
-		c.serves("one of three is new, "+filepath.Base(leader.Data)+" leads", first, third)
+	c.replaceBinary(first, binary)
+	for _, leader := range []*testNode{first, second} {
+		c.transferLeadership(leader)
+		c.assertServing("one of three is new, "+filepath.Base(leader.Data)+" leads", first, third)
 	}
-	c.waits(first, second)
-	c.joins(first, old)
-	c.joins(second, binary)
+	c.assertFinaliseBlocked(first, second)
+	c.assertCanJoin(first, old)
+	c.assertCanJoin(second, binary)
 
 	// The second node was down for long: an old leader sends a snapshot to a new node.
 	second.stop(t)
-	c.moves(5)
+	c.waitForWrites(5)
 	third.stop(t)
-	forget(t, third.Program)
+	compactLog(t, third.Program)
 	third.start(t)
-	c.led(third)
+	c.transferLeadership(third)
 	second.Binary = binary
 	second.start(t)
-	c.sent(second)
-	for _, leader := range []*served{third, second} {
-		c.led(leader)
-		c.serves("two of three are new, "+filepath.Base(leader.Data)+" leads", leader)
+	c.requireSnapshot(second)
+	for _, leader := range []*testNode{third, second} {
+		c.transferLeadership(leader)
+		c.assertServing("two of three are new, "+filepath.Base(leader.Data)+" leads", leader)
 	}
-	c.waits(first, third)
+	c.assertFinaliseBlocked(first, third)
 
 	// It is rolled back and was down for long: a new leader sends a snapshot to an old node.
 	second.stop(t)
-	c.moves(5)
+	c.waitForWrites(5)
 	first.stop(t)
-	forget(t, first.Program)
+	compactLog(t, first.Program)
 	first.start(t)
-	c.led(first)
+	c.transferLeadership(first)
 	second.Binary = old
 	second.start(t)
-	c.sent(second)
-	c.serves("one has gone back", second)
+	c.requireSnapshot(second)
+	c.assertServing("one has gone back", second)
 
-	c.swap(third, binary)
-	second.stop(t) // a node that is down may return with the old release
-	c.moves(3)     // another one leads, if it did
-	third.as(t, "admin", "cluster", "finalise", "--json").fails(t, 3, "", "server-2", "version, 2")
+	c.replaceBinary(third, binary)
+	second.stop(t)     // a node that is down may return with the old release
+	c.waitForWrites(3) // another one leads, if it did
+	third.runAs(t, "admin", "cluster", "finalise", "--json").assertProblem(t, 3, "", "server-2", "version, 2")
 	knowing := fmt.Sprintf("all members support version %d", commands.Version)
-	if o := third.as(t, "admin", "cluster", "status"); strings.Contains(o.stdout, knowing) {
+	if o := third.runAs(t, "admin", "cluster", "status"); strings.Contains(o.stdout, knowing) {
 		t.Errorf("%+v", o)
 	}
 	second.Binary = binary
 	second.start(t)
-	c.led(third)
-	c.active(2)
-	third.as(t, "admin", "cluster", "status").advises(t, knowing)
-	third.as(t, "admin", "cluster", "finalise").code0(t)
-	c.active(commands.Version)
-	if o := third.as(t, "admin", "cluster", "rotate-authority"); o.code != 0 {
+	c.transferLeadership(third)
+	c.assertActiveVersion(2)
+	third.runAs(t, "admin", "cluster", "status").assertAdvice(t, knowing)
+	third.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
+	c.assertActiveVersion(commands.Version)
+	if o := third.runAs(t, "admin", "cluster", "rotate-authority"); o.code != 0 {
 		t.Errorf("%+v", o)
 	}
-	c.serves("finalised")
+	c.assertServing("finalised")
 
 	// A rollback now fails, without affecting the other nodes.
 	second.stop(t)
@@ -102,33 +102,33 @@ func TestMixedReleases(t *testing.T) {
 		!strings.Contains(o.stderr, "a newer release of gatehouse wrote") {
 		t.Errorf("the release before, after the end: %+v", o)
 	}
-	c.moves(5)
-	c.serves("one is away")
+	c.waitForWrites(5)
+	c.assertServing("one is away")
 	second.start(t)
-	c.serves("all new", second)
+	c.assertServing("all new", second)
 	quiet()
-	c.steady()
-	c.keeps()
-	c.audited(policy)
+	c.waitForEqualStates()
+	c.assertNoLostWrites()
+	c.assertAuditLogComplete(policy)
 	for _, s := range c.nodes {
 		s.stop(t)
 	}
 }
 
-// swap replaces a node's binary while the others serve requests.
-func (c *three) swap(s *served, program string) {
+// replaceBinary replaces a node's binary while the others serve requests.
+func (c *testCluster) replaceBinary(s *testNode, program string) {
 	c.Helper()
 	s.stop(c.T) // also checks the directory with the node's own binary
-	c.moves(3)
+	c.waitForWrites(3)
 	s.Binary = program
 	s.start(c.T)
-	c.moves(3)
+	c.waitForWrites(3)
 }
 
-// active checks the active command version on every node.
-func (c *three) active(version uint32) {
+// assertActiveVersion checks the active command version on every node.
+func (c *testCluster) assertActiveVersion(version uint32) {
 	c.Helper()
-	c.steady()
+	c.waitForEqualStates()
 	for _, s := range c.running() {
 		of, err := c.admin[s].Cluster(c.Context())
 		if err != nil || of.ActiveVersion != int64(version) {
@@ -137,35 +137,35 @@ func (c *three) active(version uint32) {
 	}
 }
 
-// waits checks that a new node reports what blocks finalise, and that neither node activates a version that
+// assertFinaliseBlocked checks that a new node reports what blocks finalise, and that neither node activates a version that
 // the old one does not know.
-func (c *three) waits(now, old *served) {
+func (c *testCluster) assertFinaliseBlocked(now, old *testNode) {
 	c.Helper()
 	name := filepath.Base(old.Data)
-	now.as(c.T, "admin", "cluster", "status").advises(c.T, name)
-	now.as(c.T, "admin", "cluster", "finalise", "--json").fails(c.T, 3, "", name, "version, 2")
-	now.as(c.T, "admin", "cluster", "rotate-authority", "--json").fails(c.T, 3, "", "cluster finalise")
-	if o := old.as(c.T, "admin", "cluster", "finalise"); o.code != 3 {
+	now.runAs(c.T, "admin", "cluster", "status").assertAdvice(c.T, name)
+	now.runAs(c.T, "admin", "cluster", "finalise", "--json").assertProblem(c.T, 3, "", name, "version, 2")
+	now.runAs(c.T, "admin", "cluster", "rotate-authority", "--json").assertProblem(c.T, 3, "", "cluster finalise")
+	if o := old.runAs(c.T, "admin", "cluster", "finalise"); o.code != 3 {
 		c.Errorf("finalise at a node of the earlier release: %+v", o)
 	}
-	c.active(2)
+	c.assertActiveVersion(2)
 }
 
-// joins checks that a server can be replaced mid-upgrade: a node of one release admits a binary of the other.
-func (c *three) joins(by *served, program string) {
+// assertCanJoin checks that a server can be replaced mid-upgrade: a node of one release admits a binary of the other.
+func (c *testCluster) assertCanJoin(by *testNode, program string) {
 	c.Helper()
 	name, data := "beside-"+filepath.Base(by.Data), filepath.Join(c.TempDir(), "data")
 	if o := run(c.T, exec.Command(program, "cluster", "join", by.invite(c.T), "--data", data, "--peer", testport.Reserve(c.T), "--name", name)); o.code != 0 {
 		c.Errorf("invited by %s: %+v", filepath.Base(by.Data), o)
 		return
 	}
-	by.as(c.T, "admin", "cluster", "remove", name).code0(c.T)
+	by.runAs(c.T, "admin", "cluster", "remove", name).requireSuccess(c.T)
 }
 
-// sent checks that a node received its state as a snapshot.
-func (c *three) sent(s *served) {
+// requireSnapshot checks that a node received its state as a snapshot.
+func (c *testCluster) requireSnapshot(s *testNode) {
 	c.Helper()
-	c.steady()
+	c.waitForEqualStates()
 	all, err := filepath.Glob(filepath.Join(s.Data, "raft", "snapshots", "*", "state.bin"))
 	if err != nil {
 		c.Fatal(err)
@@ -176,8 +176,8 @@ func (c *three) sent(s *served) {
 	}
 }
 
-// audited checks that each node's bundle has every event, under the keys that were pinned before the upgrade.
-func (c *three) audited(policy string) {
+// assertAuditLogComplete checks that each node's bundle has every event, under the keys that were pinned before the upgrade.
+func (c *testCluster) assertAuditLogComplete(policy string) {
 	c.Helper()
 	head, err := c.branch[c.nodes[0]].Checkpoint(c.Context(), "")
 	if err != nil {
@@ -189,17 +189,17 @@ func (c *three) audited(policy string) {
 	}
 	for _, s := range c.nodes {
 		bundle := s.Data + ".ekab"
-		s.as(c.T, "branch", "audit", "export", "--out", bundle).code0(c.T)
-		v := one[verdict](c.T, succeed(c.T, "audit", "verify", bundle, "--trust", policy, "--json"))
+		s.runAs(c.T, "branch", "audit", "export", "--out", bundle).requireSuccess(c.T)
+		v := decodeOne[verdict](c.T, mustRun(c.T, "audit", "verify", bundle, "--trust", policy, "--json"))
 		if v.From != 0 || v.To < has.Size || v.Leaves != v.To {
 			c.Errorf("the bundle of %s: %+v, the log had %d events", filepath.Base(s.Data), v, has.Size)
 		}
 	}
 }
 
-// forget compacts a stopped node's log up to its state, as a snapshot and 65,536 more entries would. A
+// compactLog compacts a stopped node's log up to its state, as a snapshot and 65,536 more entries would. A
 // lagging peer then needs a snapshot.
-func forget(t *testing.T, p process.Program) {
+func compactLog(t *testing.T, p process.Program) {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()

@@ -55,6 +55,6 @@ func TestEntryOfANewerRelease(t *testing.T) {
 	}
 	for range 2 {
 		o := gatehouse(t, "run", "--data", data, "--listen", "127.0.0.1:0", "--log-level", "error", "--json")
-		o.fails(t, 13, "", "type 4711", "newer release")
+		o.assertProblem(t, 13, "", "type 4711", "newer release")
 	}
 }

@@ -20,8 +20,8 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// served is a node of the real binary, with profiles of its callers.
-type served struct {
+// testNode is a node of the real binary, with profiles of its callers.
+type testNode struct {
 	*process.Node
 	process.Program
 	dir string
@@ -46,22 +46,22 @@ func (l *lockedBuffer) String() string {
 	return l.b.String()
 }
 
-// serve starts and sets up a new node, with the profile admin.
-func serve(t *testing.T, flags ...string) *served {
+// startNode starts and sets up a new node, with the profile admin.
+func startNode(t *testing.T, flags ...string) *testNode {
 	t.Helper()
-	s := &served{dir: t.TempDir()}
+	s := &testNode{dir: t.TempDir()}
 	s.Program = process.Program{Binary: binary, Data: filepath.Join(s.dir, "data"), Log: &s.log, Flags: flags}
-	s.endWith(t)
+	s.killOnCleanup(t)
 	s.start(t)
 	if s.SetupCode == "" || s.Sealed {
 		t.Fatalf("a new node: %+v", s.Node)
 	}
-	succeed(t, "setup", "--server", s.Address, "--ca", s.CA, "--code", s.SetupCode, "--organisation", "Bank", "--profile", s.profile("admin"))
+	mustRun(t, "setup", "--server", s.Address, "--ca", s.CA, "--code", s.SetupCode, "--organisation", "Bank", "--profile", s.profile("admin"))
 	return s
 }
 
-// endWith stops the node when the test ends, and prints its log on failure.
-func (s *served) endWith(t *testing.T) {
+// killOnCleanup stops the node when the test ends, and prints its log on failure.
+func (s *testNode) killOnCleanup(t *testing.T) {
 	t.Cleanup(func() {
 		if s.Node != nil {
 			s.Kill()
@@ -72,7 +72,7 @@ func (s *served) endWith(t *testing.T) {
 	})
 }
 
-func (s *served) start(t *testing.T) {
+func (s *testNode) start(t *testing.T) {
 	t.Helper()
 	n, err := s.Program.Start(t.Context())
 	if err != nil {
@@ -82,7 +82,7 @@ func (s *served) start(t *testing.T) {
 }
 
 // stop shuts the node down and checks its directory.
-func (s *served) stop(t *testing.T) {
+func (s *testNode) stop(t *testing.T) {
 	t.Helper()
 	n := s.Node
 	s.Node = nil
@@ -95,61 +95,61 @@ func (s *served) stop(t *testing.T) {
 	}
 }
 
-func (s *served) profile(name string) string { return filepath.Join(s.dir, name+".json") }
+func (s *testNode) profile(name string) string { return filepath.Join(s.dir, name+".json") }
 
-// enrol creates a client with roles, and its profile.
-func (s *served) enrol(t *testing.T, name string, roles ...string) {
+// createClient creates a client with roles, and its profile.
+func (s *testNode) createClient(t *testing.T, name string, roles ...string) {
 	t.Helper()
 	args := []string{"client", "create", "--name", name, "--out", s.profile(name)}
 	for _, r := range roles {
 		args = append(args, "--role", r)
 	}
-	if o := s.as(t, "admin", args...); o.code != 0 {
+	if o := s.runAs(t, "admin", args...); o.code != 0 {
 		t.Fatalf("client create: %+v", o)
 	}
 }
 
-// as runs a command with a profile: after a restart the node has another port.
-func (s *served) as(t *testing.T, profile string, args ...string) outcome {
+// runAs runs a command with a profile: after a restart the node has another port.
+func (s *testNode) runAs(t *testing.T, profile string, args ...string) commandResult {
 	t.Helper()
 	return gatehouse(t, append(args, "--profile", s.profile(profile), "--server", s.Address)...)
 }
 
-// does runs a command that must succeed, and reads its JSON.
-func does[T any](t *testing.T, s *served, profile string, args ...string) T {
+// runJSON runs a command that must succeed, and reads its JSON.
+func runJSON[T any](t *testing.T, s *testNode, profile string, args ...string) T {
 	t.Helper()
-	o := s.as(t, profile, append(args, "--json")...)
+	o := s.runAs(t, profile, append(args, "--json")...)
 	if o.code != 0 || o.stderr != "" {
 		t.Fatalf("gatehouse %q: exit code %d, stderr %q", args, o.code, o.stderr)
 	}
-	return one[T](t, o.stdout)
+	return decodeOne[T](t, o.stdout)
 }
 
-type shownSession struct {
+type sessionJSON struct {
 	ID, Subject, State string
 	Decision           *struct{ Outcome string }
 	Evidence           []struct{ Slot, ID string }
 }
 
-var consent = []string{"--consent-text", "1", "--consent-channel", "branch"}
+var consentFlags = []string{"--consent-text", "1", "--consent-channel", "branch"}
 
-func (s *served) verify(t *testing.T, profile string, more ...string) shownSession {
+func (s *testNode) verify(t *testing.T, profile string, more ...string) sessionJSON {
 	t.Helper()
-	return s.decided(t, profile, does[shownSession](t, s, profile,
-		slices.Concat([]string{"session", "verify", "--document", passport, "--selfie", obama2, "--wait", "30s"}, consent, more)...))
+	return s.waitForDecision(t, profile, runJSON[sessionJSON](t, s, profile,
+		slices.Concat([]string{"session", "verify", "--document", passport, "--selfie", obama2, "--wait", "30s"}, consentFlags, more)...))
 }
 
-// decided keeps waiting for a session, since a busy machine can exceed the longest single wait.
-func (s *served) decided(t *testing.T, profile string, of shownSession) shownSession {
+// waitForDecision keeps waiting for a session, since a busy machine can exceed the longest single wait.
+func (s *testNode) waitForDecision(t *testing.T, profile string, of sessionJSON) sessionJSON {
 	t.Helper()
 	for of.State == "submitted" || of.State == "processing" {
-		of = does[shownSession](t, s, profile, "session", "get", of.ID, "--wait", "30s")
+		of = runJSON[sessionJSON](t, s, profile, "session", "get", of.ID, "--wait", "30s")
 	}
 	return of
 }
 
 // get requests a route directly, without the command line.
-func (s *served) get(t *testing.T, path, key string) (int, string) {
+func (s *testNode) get(t *testing.T, path, key string) (int, string) {
 	t.Helper()
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(readFile(t, s.CA))
@@ -175,7 +175,7 @@ func (s *served) get(t *testing.T, path, key string) (int, string) {
 }
 
 // key returns a profile's API key.
-func (s *served) key(t *testing.T, profile string) string {
+func (s *testNode) key(t *testing.T, profile string) string {
 	t.Helper()
 	var p struct{ Key string }
 	if err := json.Unmarshal(readFile(t, s.profile(profile)), &p); err != nil || p.Key == "" {
@@ -188,15 +188,15 @@ func (s *served) key(t *testing.T, profile string) string {
 func TestFirstDay(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
+	s := startNode(t)
 	code := s.SetupCode
-	s.enrol(t, "branch", "operator")
-	s.enrol(t, "auditor", "auditor")
+	s.createClient(t, "branch", "operator")
+	s.createClient(t, "auditor", "auditor")
 	made := s.verify(t, "branch")
 	if made.State != "approved" || made.Decision == nil || made.Decision.Outcome != "approved" || len(made.Evidence) != 2 {
 		t.Errorf("%+v", made)
 	}
-	events := does[struct {
+	events := runJSON[struct {
 		Events []struct {
 			Action string
 			Seq    int64
@@ -214,10 +214,10 @@ func TestFirstDay(t *testing.T) {
 		t.Fatalf("the decision is not in the log: %+v", events)
 	}
 	head := filepath.Join(s.dir, "monday.checkpoint")
-	if o := s.as(t, "auditor", "audit", "checkpoint", "--out", head); o.code != 0 {
+	if o := s.runAs(t, "auditor", "audit", "checkpoint", "--out", head); o.code != 0 {
 		t.Errorf("audit checkpoint: %+v", o)
 	}
-	proved := does[struct{ Proved bool }](t, s, "auditor", "audit", "prove", strconv.FormatInt(events[decided].Seq, 10))
+	proved := runJSON[struct{ Proved bool }](t, s, "auditor", "audit", "prove", strconv.FormatInt(events[decided].Seq, 10))
 	if !proved.Proved {
 		t.Error("the decision is not proved")
 	}
@@ -233,11 +233,11 @@ func TestFirstDay(t *testing.T) {
 	if _, err := os.Stat(s.profile("thief")); err == nil {
 		t.Error("a setup that was refused left a profile")
 	}
-	again := does[shownSession](t, s, "branch", "session", "get", made.ID)
+	again := runJSON[sessionJSON](t, s, "branch", "session", "get", made.ID)
 	if again.State != made.State || again.Decision == nil || *again.Decision != *made.Decision || !slices.Equal(again.Evidence, made.Evidence) {
 		t.Errorf("the node remembers %+v, it was %+v", again, made)
 	}
-	extended := does[struct{ Consistent bool }](t, s, "auditor", "audit", "consistency", head)
+	extended := runJSON[struct{ Consistent bool }](t, s, "auditor", "audit", "consistency", head)
 	if !extended.Consistent {
 		t.Error("the log does not extend monday's")
 	}

@@ -24,36 +24,36 @@ type reply struct {
 	body   any
 }
 
-// sent is a request that the fake node received.
-type sent struct {
+// recordedRequest is a request that the fake node received.
+type recordedRequest struct {
 	request string // method, path and query
 	header  http.Header
 	body    string
 }
 
-// standIn is a fake node for testing a command's own behaviour. Routes that are not in replies return 404.
-type standIn struct {
+// fakeNode is a fake node for testing a command's own behaviour. Routes that are not in replies return 404.
+type fakeNode struct {
 	*httptest.Server
-	dir     string
-	replies map[string]reply // by method and path
-	mu      sync.Mutex
-	asked   []sent
+	dir      string
+	replies  map[string]reply // by method and path
+	mu       sync.Mutex
+	requests []recordedRequest
 }
 
-func newStandIn(t *testing.T, replies map[string]reply) *standIn {
+func newFakeNode(t *testing.T, replies map[string]reply) *fakeNode {
 	t.Helper()
-	n := &standIn{dir: t.TempDir(), replies: replies}
+	n := &fakeNode{dir: t.TempDir(), replies: replies}
 	n.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		b, err := io.ReadAll(r.Body)
 		if err != nil {
 			t.Error(err)
 		}
 		n.mu.Lock()
-		n.asked = append(n.asked, sent{r.Method + " " + r.RequestURI, r.Header, string(b)})
+		n.requests = append(n.requests, recordedRequest{r.Method + " " + r.RequestURI, r.Header, string(b)})
 		n.mu.Unlock()
 		answer, ok := n.replies[r.Method+" "+r.URL.Path]
 		if !ok {
-			answer = refusalOf(http.StatusNotFound)
+			answer = problemReply(http.StatusNotFound)
 		}
 		w.Header().Set("Content-Type", "application/json")
 		if answer.status >= 400 {
@@ -80,20 +80,20 @@ func newStandIn(t *testing.T, replies map[string]reply) *standIn {
 	return n
 }
 
-func (n *standIn) save(t *testing.T, name, content string) {
+func (n *fakeNode) save(t *testing.T, name, content string) {
 	t.Helper()
 	if err := os.WriteFile(n.path(name), []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (n *standIn) path(name string) string { return filepath.Join(n.dir, name) }
+func (n *fakeNode) path(name string) string { return filepath.Join(n.dir, name) }
 
-func (n *standIn) ca() string {
+func (n *fakeNode) ca() string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: n.Certificate().Raw}))
 }
 
-func (n *standIn) profile(key string) string {
+func (n *fakeNode) profile(key string) string {
 	b, err := json.Marshal(map[string]string{"server": n.URL, "ca": n.ca(), "key": key})
 	if err != nil {
 		panic(err)
@@ -101,30 +101,30 @@ func (n *standIn) profile(key string) string {
 	return string(b)
 }
 
-// do runs a command with the fake node's profile.
-func (n *standIn) do(t *testing.T, args ...string) outcome {
+// run runs a command with the fake node's profile.
+func (n *fakeNode) run(t *testing.T, args ...string) commandResult {
 	t.Helper()
 	return gatehouse(t, append(args, "--profile", n.path("profile.json"))...)
 }
 
-// last returns the most recent request.
-func (n *standIn) last(t *testing.T) sent {
+// lastRequest returns the most recent request.
+func (n *fakeNode) lastRequest(t *testing.T) recordedRequest {
 	t.Helper()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if len(n.asked) == 0 {
+	if len(n.requests) == 0 {
 		t.Fatal("nothing was asked")
 	}
-	return n.asked[len(n.asked)-1]
+	return n.requests[len(n.requests)-1]
 }
 
-func (n *standIn) count() int {
+func (n *fakeNode) requestCount() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return len(n.asked)
+	return len(n.requests)
 }
 
-func refusalOf(status int) reply {
+func problemReply(status int) reply {
 	return reply{status, map[string]any{"type": "urn:gatehouse:problem:x", "title": "Title", "status": status,
 		"detail": fmt.Sprintf("detail of %d", status), "next": "do this", "request_id": "req_1"}}
 }

@@ -59,11 +59,11 @@ func TestOneFileNeedsTheCLibraryAlone(t *testing.T) {
 
 func TestLeastCLibraryIsTold(t *testing.T) {
 	t.Parallel()
-	v := one[struct {
+	v := decodeOne[struct {
 		Min   string `json:"libc_min"`
 		Alone string `json:"libc_min_alone"`
 		Here  string `json:"libc_here"`
-	}](t, succeed(t, "version", "--json"))
+	}](t, mustRun(t, "version", "--json"))
 	withHost := newestGlibc(t, binary, assets+"libonnxruntime.so")
 	alone := newestGlibc(t, binary, assets+"libonnxruntime.so", assets+"libstdc++.so.6", assets+"libgcc_s.so.1")
 	if v.Min != withHost || v.Alone != alone {
@@ -78,9 +78,9 @@ func TestLeastCLibraryIsTold(t *testing.T) {
 // needs the build machine's glibc, unless 'make release' built it, which rejects newer requirements.
 func TestLibrariesRunOnOldServers(t *testing.T) {
 	t.Parallel()
-	told := one[struct {
+	told := decodeOne[struct {
 		Files map[string]string `json:"libc_files"`
-	}](t, succeed(t, "version", "--json")).Files
+	}](t, mustRun(t, "version", "--json")).Files
 	if len(told) != 8 {
 		t.Errorf("told: %q", told)
 	}
@@ -175,21 +175,22 @@ func TestRunsOnTheCLibraryAlone(t *testing.T) {
 			root := newRoot(t, r.dirs...)
 			inside := func(args ...string) string {
 				t.Helper()
-				o := inRoot(t, root, args...)
+				o := runInRoot(t, root, args...)
 				if o.code != 0 {
 					t.Errorf("gatehouse %q: exit code %d, stderr %q", args, o.code, o.stderr)
 				}
 				return o.stdout
 			}
-			v := one[struct{ Decision string }](t, inside("verify", "--document", "passport.png", "--selfie", "obama2.jpg", "--accept-specimens", "--json"))
+			v := decodeOne[struct{ Decision string }](t,
+				inside("verify", "--document", "passport.png", "--selfie", "obama2.jpg", "--accept-specimens", "--json"))
 			if v.Decision != "accepted" {
 				t.Errorf("verify: %s", v.Decision)
 			}
-			c := one[struct{ Match bool }](t, inside("face", "compare", "obama.jpg", "obama2.jpg", "--json"))
+			c := decodeOne[struct{ Match bool }](t, inside("face", "compare", "obama.jpg", "obama2.jpg", "--json"))
 			if !c.Match {
 				t.Error("face compare: no match")
 			}
-			if out := inside("models", "verify"); out != succeed(t, "models", "verify") {
+			if out := inside("models", "verify"); out != mustRun(t, "models", "verify") {
 				t.Errorf("models verify: %q", out)
 			}
 			if out := inside("version"); !strings.Contains(out, "glibc") {
@@ -201,8 +202,8 @@ func TestRunsOnTheCLibraryAlone(t *testing.T) {
 		})
 	}
 	t.Run("from nowhere", func(t *testing.T) {
-		o := inRoot(t, newRoot(t), "models", "verify", "--json")
-		o.fails(t, 1, "", "libgcc_s.so.1", "mount /proc or give a writable TMPDIR")
+		o := runInRoot(t, newRoot(t), "models", "verify", "--json")
+		o.assertProblem(t, 1, "", "libgcc_s.so.1", "mount /proc or give a writable TMPDIR")
 	})
 }
 
@@ -274,22 +275,22 @@ func copyFile(t *testing.T, from, to string) {
 	}
 }
 
-// inRoot runs the binary of a root inside it, without a network.
-func inRoot(t *testing.T, root string, args ...string) outcome {
+// runInRoot runs the binary of a root inside it, without a network.
+func runInRoot(t *testing.T, root string, args ...string) commandResult {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := exec.Command(self, append([]string{"/gatehouse"}, args...)...)
-	c.Env = []string{enterVariable + "=" + root}
-	c.SysProcAttr = alone()
+	c.Env = []string{rootVariable + "=" + root}
+	c.SysProcAttr = newNamespaces()
 	return run(t, c)
 }
 
-// alone gives a process its own network and mount namespaces, and the rights to change them if it is not
+// newNamespaces gives a process its own network and mount namespaces, and the rights to change them if it is not
 // root.
-func alone() *syscall.SysProcAttr {
+func newNamespaces() *syscall.SysProcAttr {
 	a := &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS}
 	if os.Getuid() != 0 {
 		a.Cloneflags |= syscall.CLONE_NEWUSER
@@ -299,12 +300,12 @@ func alone() *syscall.SysProcAttr {
 	return a
 }
 
-// enterVariable tells a child of this test to call enter.
-const enterVariable = "GATEHOUSE_TEST_ROOT"
+// rootVariable tells a child of this test to call enter.
+const rootVariable = "GATEHOUSE_TEST_ROOT"
 
-// enter executes the command in its arguments inside root, and mounts /proc if root has that directory. The
+// execInRoot executes the command in its arguments inside root, and mounts /proc if root has that directory. The
 // process must have its own mount namespace.
-func enter(root string) {
+func execInRoot(root string) {
 	steps := []func() error{
 		func() error { return syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, "") },
 		func() error {

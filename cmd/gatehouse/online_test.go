@@ -14,7 +14,7 @@ const sessionID, subjectID = "ses_06c2t0e6o1qk5f3b2a1s9d8f7g", "sub_06c2t0e6o1qk
 
 func TestOnlineHelp(t *testing.T) {
 	t.Parallel()
-	overview := succeed(t, "help", "--all")
+	overview := mustRun(t, "help", "--all")
 	for _, c := range []struct {
 		name string
 		says []string
@@ -69,7 +69,7 @@ func TestOnlineHelp(t *testing.T) {
 		if !strings.Contains(overview, "\n  "+c.name+" ") {
 			t.Errorf("the overview lacks %q", c.name)
 		}
-		page := succeed(t, append(words(c.name), "--help")...)
+		page := mustRun(t, append(words(c.name), "--help")...)
 		for _, w := range append(c.says, "Usage: gatehouse "+c.name+" ", "Example:\n  ", "gatehouse "+c.name, "--profile FILE",
 			"--server URL", "--ca FILE", "--key-file FILE", "--json") {
 			if !strings.Contains(page, w) {
@@ -91,7 +91,7 @@ func TestOnlineHelp(t *testing.T) {
 
 func TestOnlineWrongUsage(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, nil)
+	n := newFakeNode(t, nil)
 	for _, c := range []struct{ args, says string }{
 		{"setup", "--code CODE"},
 		{"setup --server https://x --ca y", "--code CODE"},
@@ -195,22 +195,22 @@ func TestOnlineWrongUsage(t *testing.T) {
 			if o.code != 2 || o.stdout != "" {
 				t.Errorf("exit code %d, stdout %q", o.code, o.stdout)
 			}
-			o.says(t, c.says, "gatehouse help")
+			o.assertErrorLine(t, c.says, "gatehouse help")
 		})
 	}
-	if n.count() != 0 {
-		t.Errorf("%d requests were sent", n.count())
+	if n.requestCount() != 0 {
+		t.Errorf("%d requests were sent", n.requestCount())
 	}
 }
 
 // The longest name wins: no wrong word makes 'seal status' seal.
 func TestLongestNameWins(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"GET /v1/seal": {200, map[string]any{"sealed": false, "slots": []any{}}}})
-	if o := n.do(t, "seal", "status"); o.code != 0 || n.last(t).request != "GET /v1/seal" {
-		t.Errorf("%+v: %s", o, n.last(t).request)
+	n := newFakeNode(t, map[string]reply{"GET /v1/seal": {200, map[string]any{"sealed": false, "slots": []any{}}}})
+	if o := n.run(t, "seal", "status"); o.code != 0 || n.lastRequest(t).request != "GET /v1/seal" {
+		t.Errorf("%+v: %s", o, n.lastRequest(t).request)
 	}
-	if o := n.do(t, "seal", "statsu"); o.code != 2 || n.count() != 1 {
+	if o := n.run(t, "seal", "statsu"); o.code != 2 || n.requestCount() != 1 {
 		t.Errorf("%+v", o)
 	}
 }
@@ -218,12 +218,12 @@ func TestLongestNameWins(t *testing.T) {
 func TestProblemsBecomeExitCodes(t *testing.T) {
 	t.Parallel()
 	for status, code := range map[int]int{400: 3, 401: 4, 403: 4, 404: 3, 408: 1, 409: 3, 410: 3, 413: 3, 415: 3, 422: 3, 429: 5, 500: 1, 503: 5, 507: 1} {
-		n := newStandIn(t, map[string]reply{"GET /v1/sessions/" + sessionID: refusalOf(status)})
-		o := n.do(t, "session", "get", sessionID, "--json")
-		o.fails(t, code, "", "detail of", "do this", "req_1")
-		p := part[object](t, one[object](t, o.stdout), "error")
-		p.has(t, "problem", "type", "title", "status", "next", "request_id")
-		if got := part[int](t, p, "status"); got != status || strings.Contains(o.stdout+o.stderr, apiKey) {
+		n := newFakeNode(t, map[string]reply{"GET /v1/sessions/" + sessionID: problemReply(status)})
+		o := n.run(t, "session", "get", sessionID, "--json")
+		o.assertProblem(t, code, "", "detail of", "do this", "req_1")
+		p := decodeField[jsonObject](t, decodeOne[jsonObject](t, o.stdout), "error")
+		p.assertFields(t, "problem", "type", "title", "status", "next", "request_id")
+		if got := decodeField[int](t, p, "status"); got != status || strings.Contains(o.stdout+o.stderr, apiKey) {
 			t.Errorf("%d: %s %s", status, o.stdout, o.stderr)
 		}
 	}
@@ -232,17 +232,17 @@ func TestProblemsBecomeExitCodes(t *testing.T) {
 func TestANodeThatIsNotThere(t *testing.T) {
 	t.Parallel()
 	address := testport.Reserve(t)
-	n := newStandIn(t, nil)
-	n.do(t, "status", "--server", "https://"+address, "--json").fails(t, 5, "", address, "check the address")
-	n.do(t, "status", "--server", strings.Replace(n.URL, "127.0.0.1", "localhost", 1), "--json").fails(t, 1, "", "not trusted")
-	n.do(t, "status", "--server", "http://"+address, "--json").fails(t, 1, "", "https://host:port")
-	n.do(t, "session", "get", "..", "--json").fails(t, 3, "", "not an identifier")
+	n := newFakeNode(t, nil)
+	n.run(t, "status", "--server", "https://"+address, "--json").assertProblem(t, 5, "", address, "check the address")
+	n.run(t, "status", "--server", strings.Replace(n.URL, "127.0.0.1", "localhost", 1), "--json").assertProblem(t, 1, "", "not trusted")
+	n.run(t, "status", "--server", "http://"+address, "--json").assertProblem(t, 1, "", "https://host:port")
+	n.run(t, "session", "get", "..", "--json").assertProblem(t, 3, "", "not an identifier")
 }
 
 // A refused profile is reported with the reason and the file.
 func TestProfilesRefused(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"GET /v1/status": {200, map[string]any{"version": "1"}}})
+	n := newFakeNode(t, map[string]reply{"GET /v1/status": {200, map[string]any{"version": "1"}}})
 	n.save(t, "open.json", n.profile(apiKey))
 	if err := os.Chmod(n.path("open.json"), 0o640); err != nil {
 		t.Fatal(err)
@@ -254,22 +254,22 @@ func TestProfilesRefused(t *testing.T) {
 	for name, says := range map[string]string{"open.json": "chmod 600", "more.json": "not a profile", "broken.json": "not a profile",
 		"large.json": "65536 bytes", "missing.json": "gatehouse setup"} {
 		o := gatehouse(t, "status", "--json", "--profile", n.path(name))
-		o.fails(t, 3, n.path(name), says)
+		o.assertProblem(t, 3, n.path(name), says)
 		if strings.Contains(o.stdout+o.stderr, apiKey) {
 			t.Errorf("%s: the key is shown: %q", name, o.stderr)
 		}
 	}
-	n.do(t, "status", "--json", "--key-file", n.path("empty")).fails(t, 3, n.path("empty"), "no key")
-	n.do(t, "status", "--json", "--ca", n.path("nowhere.pem")).fails(t, 3, n.path("nowhere.pem"), "check the path")
-	if n.count() != 0 {
-		t.Errorf("%d requests were sent", n.count())
+	n.run(t, "status", "--json", "--key-file", n.path("empty")).assertProblem(t, 3, n.path("empty"), "no key")
+	n.run(t, "status", "--json", "--ca", n.path("nowhere.pem")).assertProblem(t, 3, n.path("nowhere.pem"), "check the path")
+	if n.requestCount() != 0 {
+		t.Errorf("%d requests were sent", n.requestCount())
 	}
 }
 
 // The profile is found in its default locations, and can be overridden.
 func TestProfileIsFound(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"GET /v1/status": {200, map[string]any{"version": "1"}}})
+	n := newFakeNode(t, map[string]reply{"GET /v1/status": {200, map[string]any{"version": "1"}}})
 	n.save(t, "other-key", "gh_other\n")
 	home := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(home, ".config", "gatehouse"), 0o700); err != nil {
@@ -292,19 +292,19 @@ func TestProfileIsFound(t *testing.T) {
 		cmd := command(t, append([]string{"status"}, words(c.args)...)...)
 		cmd.Env = append([]string{"HOME=" + home}, c.env...)
 		o := run(t, cmd)
-		if o.code != 0 || n.last(t).header.Get("Authorization") != c.key {
-			t.Errorf("%s: %+v, %q", c.name, o, n.last(t).header.Get("Authorization"))
+		if o.code != 0 || n.lastRequest(t).header.Get("Authorization") != c.key {
+			t.Errorf("%s: %+v, %q", c.name, o, n.lastRequest(t).header.Get("Authorization"))
 		}
 	}
 	cmd := command(t, "status", "--json")
 	cmd.Env = []string{"HOME=" + home}
-	run(t, cmd).fails(t, 4, "", "gatehouse setup", filepath.Join(home, ".config", "gatehouse", "client.json"))
+	run(t, cmd).assertProblem(t, 4, "", "gatehouse setup", filepath.Join(home, ".config", "gatehouse", "client.json"))
 	if err := os.WriteFile(filepath.Join(home, ".config", "gatehouse", "client.json"), []byte(n.profile("gh_home")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	cmd = command(t, "status")
 	cmd.Env = []string{"HOME=" + home}
-	if o := run(t, cmd); o.code != 0 || n.last(t).header.Get("Authorization") != "Bearer gh_home" {
+	if o := run(t, cmd); o.code != 0 || n.lastRequest(t).header.Get("Authorization") != "Bearer gh_home" {
 		t.Errorf("%+v", o)
 	}
 }
@@ -312,11 +312,11 @@ func TestProfileIsFound(t *testing.T) {
 // Without a valid credential, the error names the flags to use, not the HTTP header.
 func TestACredentialIsMissing(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"GET /v1/status": {401,
+	n := newFakeNode(t, map[string]reply{"GET /v1/status": {401,
 		map[string]any{"type": "urn:gatehouse:problem:unauthorized", "title": "A credential is required", "status": 401,
 			"detail": "the credential is unknown or was revoked", "next": "send 'Authorization: Bearer gh_…'"}}})
-	o := n.do(t, "status", "--json")
-	o.fails(t, 4, "", "revoked", "--profile or --key-file")
+	o := n.run(t, "status", "--json")
+	o.assertProblem(t, 4, "", "revoked", "--profile or --key-file")
 	if strings.Contains(o.stdout+o.stderr, "Authorization") {
 		t.Errorf("%+v", o)
 	}
@@ -328,7 +328,7 @@ var enrolledReply = reply{201, map[string]any{"tenant": "ten_1", "key": "gh_new"
 // An API key is written once, to a file that only its owner can read, and nowhere else.
 func TestEnrolling(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"POST /v1/setup": enrolledReply, "POST /v1/tenants": enrolledReply, "POST /v1/clients": enrolledReply})
+	n := newFakeNode(t, map[string]reply{"POST /v1/setup": enrolledReply, "POST /v1/tenants": enrolledReply, "POST /v1/clients": enrolledReply})
 	for _, c := range []struct{ name, args, flag string }{
 		{"setup", "setup --server " + n.URL + " --ca " + n.path("ca.pem") + " --code AAAA-BBBB", "--profile"},
 		{"tenant", "tenant create --organisation x --profile " + n.path("profile.json"), "--out"},
@@ -336,11 +336,11 @@ func TestEnrolling(t *testing.T) {
 	} {
 		to := filepath.Join(t.TempDir(), "new", "dir", "client.json")
 		args := append(words(c.args), c.flag, to)
-		out := succeed(t, append(args, "--json")...)
-		o := one[object](t, out)
-		o.has(t, c.name, "tenant", "client", "profile")
-		if strings.Contains(out, "gh_new") || n.last(t).header.Get("Idempotency-Key") == "" {
-			t.Errorf("%s: %q, %v", c.name, out, n.last(t).header)
+		out := mustRun(t, append(args, "--json")...)
+		o := decodeOne[jsonObject](t, out)
+		o.assertFields(t, c.name, "tenant", "client", "profile")
+		if strings.Contains(out, "gh_new") || n.lastRequest(t).header.Get("Idempotency-Key") == "" {
+			t.Errorf("%s: %q, %v", c.name, out, n.lastRequest(t).header)
 		}
 		st, err := os.Stat(to)
 		if err != nil || st.Mode() != 0o600 {
@@ -354,25 +354,25 @@ func TestEnrolling(t *testing.T) {
 		if err := json.Unmarshal(b, &p); err != nil || p.Server != n.URL || p.CA != n.ca() || p.Key != "gh_new" {
 			t.Errorf("%s: %+v, %v", c.name, p, err)
 		}
-		before := n.count()
-		gatehouse(t, append(args, "--json")...).fails(t, 3, to, "--force")
-		if n.count() != before {
+		before := n.requestCount()
+		gatehouse(t, append(args, "--json")...).assertProblem(t, 3, to, "--force")
+		if n.requestCount() != before {
 			t.Errorf("%s: a key was made that could not be kept", c.name)
 		}
-		succeed(t, append(args, "--force")...)
+		mustRun(t, append(args, "--force")...)
 		left, err := os.ReadDir(filepath.Dir(to))
 		if err != nil || len(left) != 1 {
 			t.Errorf("%s: left behind: %v, %v", c.name, left, err)
 		}
 	}
-	if s := n.asked[0]; s.body != `{"code":"AAAA-BBBB","name":"administrator","organisation":"default"}` || s.header.Get("Authorization") != "" {
+	if s := n.requests[0]; s.body != `{"code":"AAAA-BBBB","name":"administrator","organisation":"default"}` || s.header.Get("Authorization") != "" {
 		t.Errorf("%+v", s)
 	}
-	if out := succeed(t, "client", "create", "--name", "x", "--role", "operator", "--role", "auditor", "--profile",
+	if out := mustRun(t, "client", "create", "--name", "x", "--role", "operator", "--role", "auditor", "--profile",
 		n.path("profile.json")); !strings.Contains(out, "gh_new") || !strings.Contains(out, "shown only once") {
 		t.Errorf("%q", out)
 	}
-	if body := n.last(t).body; body != `{"name":"x","roles":["operator","auditor"]}` {
+	if body := n.lastRequest(t).body; body != `{"name":"x","roles":["operator","auditor"]}` {
 		t.Errorf("%s", body)
 	}
 }
@@ -380,9 +380,9 @@ func TestEnrolling(t *testing.T) {
 // Nothing is left of a profile whose key was refused.
 func TestARefusedSetupLeavesNothing(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"POST /v1/setup": refusalOf(401)})
+	n := newFakeNode(t, map[string]reply{"POST /v1/setup": problemReply(401)})
 	to := filepath.Join(t.TempDir(), "client.json")
-	gatehouse(t, "setup", "--server", n.URL, "--ca", n.path("ca.pem"), "--code", "x", "--profile", to, "--json").fails(t, 4, "", "detail of 401")
+	gatehouse(t, "setup", "--server", n.URL, "--ca", n.path("ca.pem"), "--code", "x", "--profile", to, "--json").assertProblem(t, 4, "", "detail of 401")
 	if left, err := os.ReadDir(filepath.Dir(to)); err != nil || len(left) != 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}

@@ -52,14 +52,14 @@ func saveFile(t *testing.T, name string, b []byte) string {
 	return path
 }
 
-func plain(width, height int, c color.Color) *image.RGBA {
+func solidPicture(width, height int, c color.Color) *image.RGBA {
 	m := image.NewRGBA(image.Rect(0, 0, width, height))
 	draw.Draw(m, m.Rect, image.NewUniform(c), image.Point{}, draw.Src)
 	return m
 }
 
-// turned rotates a picture clockwise by quarter turns.
-func turned(m *image.RGBA, quarters int) *image.RGBA {
+// rotate rotates a picture clockwise by quarter turns.
+func rotate(m *image.RGBA, quarters int) *image.RGBA {
 	for range quarters {
 		w, h := m.Rect.Dx(), m.Rect.Dy()
 		out := image.NewRGBA(image.Rect(0, 0, h, w))
@@ -73,8 +73,8 @@ func turned(m *image.RGBA, quarters int) *image.RGBA {
 	return m
 }
 
-// oriented writes a JPEG whose EXIF segment says how to turn it upright.
-func oriented(t *testing.T, m image.Image, orientation uint16) []byte {
+// jpegWithOrientation writes a JPEG whose EXIF segment says how to turn it upright.
+func jpegWithOrientation(t *testing.T, m image.Image, orientation uint16) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	if err := jpeg.Encode(&b, m, &jpeg.Options{Quality: 95}); err != nil {
@@ -111,7 +111,7 @@ func collage(t *testing.T, columns, rows, side int) *image.RGBA {
 // blankDocument returns an identity card on a table, with a portrait but no text.
 func blankDocument(t *testing.T) *image.RGBA {
 	t.Helper()
-	m := plain(1400, 1000, color.RGBA{90, 70, 50, 255})
+	m := solidPicture(1400, 1000, color.RGBA{90, 70, 50, 255})
 	draw.Draw(m, image.Rect(100, 100, 1300, 900), image.NewUniform(color.RGBA{225, 230, 235, 255}), image.Point{}, draw.Src)
 	portrait := openPicture(t, obama)
 	xdraw.CatmullRom.Scale(m, image.Rect(150, 250, 500, 700), portrait, portrait.Rect, draw.Src, nil)

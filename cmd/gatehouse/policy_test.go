@@ -8,14 +8,15 @@ import (
 // What each command sends, and what it prints.
 func TestPolicyCommands(t *testing.T) {
 	t.Parallel()
-	counts := reply{200, map[string]any{"version": 2, "document": "format: 1\r\n# a\tb", "current": 2, "since": at, "revision": 7, "approved_by": "cli_2",
-		"waiting": map[string]any{"change": 9, "version": 3, "proposed_by": "cli_1", "proposed_at": at},
-		"earlier": []any{map[string]any{"version": 1, "created_at": at, "created_by": "cli_1"}}}}
+	counts := reply{200, map[string]any{"version": 2, "document": "format: 1\r\n# a\tb", "current": 2, "since": fixedTime, "revision": 7,
+		"approved_by": "cli_2",
+		"waiting":     map[string]any{"change": 9, "version": 3, "proposed_by": "cli_1", "proposed_at": fixedTime},
+		"earlier":     []any{map[string]any{"version": 1, "created_at": fixedTime, "created_by": "cli_1"}}}}
 	tried := reply{200, map[string]any{"cases": 3, "sessions": 2,
-		"changes": []any{map[string]any{"path": "thresholds.match_fmr", "is": "0.001"}}, "looked_back_to": at,
-		"differences": []any{map[string]any{"session": sessionID, "created_at": at, "was": "review", "is": "approved",
+		"changes": []any{map[string]any{"path": "thresholds.match_fmr", "is": "0.001"}}, "looked_back_to": fixedTime,
+		"differences": []any{map[string]any{"session": sessionID, "created_at": fixedTime, "was": "review", "is": "approved",
 			"reasons": []any{"match.doubtful"}, "reviewed": "rejected"}}}}
-	n := newStandIn(t, map[string]reply{
+	n := newFakeNode(t, map[string]reply{
 		"GET /v1/rules": counts, "POST /v1/rules": counts, "POST /v1/rules/undo": counts, "POST /v1/rules/approval": counts, "POST /v1/rules/trial": tried,
 		"GET /v1/settings": counts, "POST /v1/settings/trial": tried,
 		"GET /v1/usage":               {200, map[string]any{"verifications_last_minute": 3, "bytes": 5000, "quota": map[string]any{"bytes": 9000}}},
@@ -43,8 +44,8 @@ func TestPolicyCommands(t *testing.T) {
 		{"tenant usage", "GET /v1/usage", "", []string{"3, no limit verifications", "5000 of 9000 bytes", "unknown"}},
 		{"tenant quota ten_1 --reserved-percent 40", "PUT /v1/tenants/ten_1/quota", `{"reserved_percent":40}`, []string{"40 % of the workers"}},
 	} {
-		o := n.do(t, words(c.args)...)
-		got := n.last(t)
+		o := n.run(t, words(c.args)...)
+		got := n.lastRequest(t)
 		if o.code != 0 || got.request != c.asks || c.body != "" && got.body != c.body || strings.Contains(o.stdout+o.stderr, "\x1b") {
 			t.Errorf("%s: %+v, asked %s %.200s", c.args, o, got.request, got.body)
 		}
@@ -59,15 +60,15 @@ func TestPolicyCommands(t *testing.T) {
 // Every mistake in a file has a line of its own.
 func TestPolicyMistakes(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t,
+	n := newFakeNode(t,
 		map[string]reply{"POST /v1/rules": {422, map[string]any{"type": "urn:gatehouse:problem:bad-document", "title": "x", "status": 422, "detail": "x",
 			"mistakes": []any{map[string]any{"line": 3, "column": 5, "text": "unknown signal"}, map[string]any{"text": "no rules"}}}}})
 	n.save(t, "bank.yaml", "format: 1\n")
-	o := n.do(t, "rules", "activate", n.path("bank.yaml"))
+	o := n.run(t, "rules", "activate", n.path("bank.yaml"))
 	if o.code != 3 || !strings.Contains(o.stderr, "bank.yaml:3:5: unknown signal\n") || !strings.Contains(o.stderr, "bank.yaml: no rules\n") {
 		t.Errorf("%+v", o)
 	}
-	if o := n.do(t, "rules", "activate", n.path("missing.yaml")); o.code != 3 {
+	if o := n.run(t, "rules", "activate", n.path("missing.yaml")); o.code != 3 {
 		t.Errorf("%+v", o)
 	}
 }

@@ -23,8 +23,8 @@ import (
 )
 
 // submit sends a whole verification once, and does not wait for its decision.
-func (c *three) submit(ctx context.Context, n *client.Client, reference string) (_ *api.Session, err error) {
-	v := client.Verification{Session: request(reference)}
+func (c *testCluster) submit(ctx context.Context, n *client.Client, reference string) (_ *api.Session, err error) {
+	v := client.Verification{Session: sessionRequest(reference)}
 	for to, b := range map[**client.Picture][]byte{&v.DocumentFront: c.document, &v.Selfie: c.selfie} {
 		if *to, err = client.NewPicture(bytes.NewReader(b), int64(len(b))); err != nil {
 			return nil, err
@@ -33,29 +33,29 @@ func (c *three) submit(ctx context.Context, n *client.Client, reference string) 
 	return n.Verify(ctx, reference, 0, v)
 }
 
-// settles waits until the workers are done with submitted sessions, and notes them as acknowledged. It returns the states
+// waitForJobs waits until the workers are done with submitted sessions, and records them as acknowledged. It returns the states
 // of those that got no decision.
-func (c *three) settles(ids []string) (undecided []api.SessionState) {
+func (c *testCluster) waitForJobs(ids []string) (undecided []api.SessionState) {
 	c.Helper()
-	ctx, cancel := context.WithTimeout(c.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.Context(), clusterTimeout)
 	defer cancel()
 	for _, id := range ids {
 		a := &api.Session{State: api.SessionStateSubmitted}
 		for a.State == api.SessionStateSubmitted || a.State == api.SessionStateProcessing {
 			var err error
-			if a, err = insist(ctx, func() (*api.Session, error) { return c.any.Session(ctx, id, longest) }); err != nil {
+			if a, err = retry(ctx, func() (*api.Session, error) { return c.anyNode.Session(ctx, id, maxWait) }); err != nil {
 				c.Fatalf("session %s still waits for a worker: %v", id, err)
 			}
 		}
-		if c.note(a); a.Decision == nil {
+		if c.recordAcked(a); a.Decision == nil {
 			undecided = append(undecided, a.State)
 		}
 	}
 	return undecided
 }
 
-// term returns the line of a node's metrics that has its Raft term.
-func (s *served) term(t *testing.T) string {
+// raftTerm returns the line of a node's metrics that has its Raft term.
+func (s *testNode) raftTerm(t *testing.T) string {
 	t.Helper()
 	code, metrics := s.get(t, "/metrics", s.key(t, "admin"))
 	line := regexp.MustCompile(`(?m)^gatehouse_raft_term .*`).FindString(metrics)
@@ -70,7 +70,8 @@ func TestTooLittleAddressSpace(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	const script = `ulimit -v 3500000 && exec "$0" run --data "$1" --listen 127.0.0.1:0`
-	run(t, exec.CommandContext(t.Context(), "sh", "-c", script, binary, filepath.Join(t.TempDir(), "data"))).refuses(t, 1, "limited to 3.3 GiB", "LimitAS")
+	run(t, exec.CommandContext(t.Context(), "sh", "-c", script, binary, filepath.Join(t.TempDir(), "data"))).
+		requireFailure(t, 1, "limited to 3.3 GiB", "LimitAS")
 }
 
 // The kernel refuses the leader any more memory while it verifies. Unlike a kill, that runs the code behind each failed
@@ -78,13 +79,13 @@ func TestTooLittleAddressSpace(t *testing.T) {
 // may end without a decision, because a decoder that dies for lack of memory looks like one that a damaged picture has crashed.
 func TestOutOfMemory(t *testing.T) {
 	testtier.Chaos(t)
-	c := formThree(t, binary)
+	c := startCluster(t, binary)
 	victim := c.nodes[0]
-	c.led(victim)
-	c.serves("with enough memory", victim)
-	stop := c.traffic()
-	c.moves(3)
-	first, err := insist(t.Context(), func() (*api.Session, error) { return c.submit(t.Context(), c.branch[victim], "first") })
+	c.transferLeadership(victim)
+	c.assertServing("with enough memory", victim)
+	stop := c.startTraffic()
+	c.waitForWrites(3)
+	first, err := retry(t.Context(), func() (*api.Session, error) { return c.submit(t.Context(), c.branch[victim], "first") })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,26 +98,26 @@ func TestOutOfMemory(t *testing.T) {
 			accepted = append(accepted, a.Id)
 		}
 	}
-	ended := victim.Wait(patience)
+	ended := victim.Wait(clusterTimeout)
 	why := regexp.MustCompile(`out of memory|cannot allocate memory|bad_alloc|pthread_create failed`).FindString(victim.log.String())
 	if victim.Runs() || why == "" {
 		t.Fatalf("the node has not run out of memory: %v", ended)
 	}
-	c.moves(3) // the other two continue
+	c.waitForWrites(3) // the other two continue
 	victim.start(t)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), clusterTimeout)
 	defer cancel()
 	if err := victim.Ready(ctx); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("%q with %d accepted verifications; ready %v after the restart", why, len(accepted), time.Since(victim.Began).Round(time.Millisecond))
 	stop()
-	if undecided := c.settles(accepted); len(undecided) > 0 {
+	if undecided := c.waitForJobs(accepted); len(undecided) > 0 {
 		t.Errorf("without a decision: %v", undecided)
 	}
-	c.serves("after the restart", victim)
-	c.steady()
-	c.keeps()
+	c.assertServing("after the restart", victim)
+	c.waitForEqualStates()
+	c.assertNoLostWrites()
 	victim.stop(t)
 }
 
@@ -157,12 +158,12 @@ func TestFloodLeavesRaftAlive(t *testing.T) {
 		requestsPerTick = 100 // 2,000 per second, and one verification beside them
 		addresses, held = 4, 512
 	)
-	c := formThree(t, binary)
+	c := startCluster(t, binary)
 	leader := c.nodes[0]
 	// Each waiting request dials. On a slow machine they would exceed their address's share, and be closed without an answer.
 	dial := dialAtMost(held / 4)
 	flooder := func(name string) *client.Client {
-		leader.enrol(t, name, "operator")
+		leader.createClient(t, name, "operator")
 		n, err := client.New(client.Config{Server: leader.Address, CA: readFile(t, leader.CA), Key: leader.key(t, name), Once: true, Dial: dial})
 		if err != nil {
 			t.Fatal(err)
@@ -170,8 +171,8 @@ func TestFloodLeavesRaftAlive(t *testing.T) {
 		return n
 	}
 	creator, verifier := flooder("creator"), flooder("verifier")
-	c.led(leader)
-	term := leader.term(t)
+	c.transferLeadership(leader)
+	term := leader.raftTerm(t)
 	for i := range addresses * held {
 		from := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(2+i%addresses))}}
 		conn, err := from.DialContext(t.Context(), "tcp", strings.TrimPrefix(leader.Address, "https://"))
@@ -193,7 +194,7 @@ func TestFloodLeavesRaftAlive(t *testing.T) {
 		switch p := (*client.Problem)(nil); {
 		case err == nil && a.State == api.SessionStateCreated:
 			statuses[http.StatusCreated]++
-			c.note(a)
+			c.recordAcked(a)
 		case err == nil:
 			statuses[http.StatusAccepted]++
 			verified = append(verified, a.Id)
@@ -203,9 +204,9 @@ func TestFloodLeavesRaftAlive(t *testing.T) {
 			t.Errorf("neither accepted nor refused: %v", err)
 		}
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), clusterTimeout)
 	defer cancel()
-	stop := c.traffic() // of a branch that behaves; it fails the test if a write is not answered
+	stop := c.startTraffic() // of a branch that behaves; it fails the test if a write is not answered
 	pace := time.NewTicker(tick)
 	defer pace.Stop()
 	for i := range ticks {
@@ -213,24 +214,24 @@ func TestFloodLeavesRaftAlive(t *testing.T) {
 		flood.Go(func() { count(c.submit(ctx, verifier, fmt.Sprint("verified ", i))) })
 		for j := range requestsPerTick {
 			reference := fmt.Sprint("created ", i, " ", j)
-			flood.Go(func() { count(creator.CreateSession(ctx, reference, request(reference))) })
+			flood.Go(func() { count(creator.CreateSession(ctx, reference, sessionRequest(reference))) })
 		}
 	}
 	flood.Wait()
-	c.moves(1)
+	c.waitForWrites(1)
 	stop()
 	t.Logf("answers by status: %v", statuses)
 	if statuses[http.StatusCreated] == 0 || statuses[http.StatusAccepted] == 0 || statuses[http.StatusTooManyRequests] == 0 {
 		t.Error("the leader must accept some of the flood, and refuse the rest")
 	}
-	if undecided := c.settles(verified); len(undecided) > 0 {
+	if undecided := c.waitForJobs(verified); len(undecided) > 0 {
 		t.Errorf("accepted verifications ended without a decision: %v", undecided)
 	}
 	for _, s := range c.nodes {
-		if now := s.term(t); now != term {
+		if now := s.raftTerm(t); now != term {
 			t.Errorf("there was an election: %s, before the flood %s", now, term)
 		}
 	}
-	c.steady()
-	c.keepsAt(c.nodes[1])
+	c.waitForEqualStates()
+	c.assertNoLostWritesOn(c.nodes[1])
 }

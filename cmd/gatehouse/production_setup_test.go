@@ -17,21 +17,21 @@ import (
 func TestEnableABackupWithANewSecret(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s, data, keys := serve(t), t.TempDir(), t.TempDir()
+	s, data, keys := startNode(t), t.TempDir(), t.TempDir()
 	secret := filepath.Join(s.dir, "secret")
 	enable := []string{"backup", "enable", "--to", data, "--keys-to", keys, "--new-secret"}
-	if o := s.as(t, "admin", enable...); o.code == 0 || !strings.Contains(o.stderr, "leave --new-secret out") {
+	if o := s.runAs(t, "admin", enable...); o.code == 0 || !strings.Contains(o.stderr, "leave --new-secret out") {
 		t.Errorf("nobody has entered the printed secret: %+v", o)
 	}
 	enable = append(enable, "--secret-file", secret)
-	if o := s.as(t, "admin", enable...); o.code != 0 {
+	if o := s.runAs(t, "admin", enable...); o.code != 0 {
 		t.Fatalf("%+v", o)
 	}
-	if o := s.as(t, "admin", enable...); o.code != 3 || !strings.Contains(o.stderr, "already exists") {
+	if o := s.runAs(t, "admin", enable...); o.code != 3 || !strings.Contains(o.stderr, "already exists") {
 		t.Errorf("the only copy of the secret would be overwritten: %+v", o)
 	}
-	s.as(t, "admin", "backup", "now").code0(t)
-	gatehouse(t, "backup", "verify", "--from", data, "--keys-from", keys, "--secret-file", secret, "--scratch", t.TempDir(), "--json").code0(t)
+	s.runAs(t, "admin", "backup", "now").requireSuccess(t)
+	gatehouse(t, "backup", "verify", "--from", data, "--keys-from", keys, "--secret-file", secret, "--scratch", t.TempDir(), "--json").requireSuccess(t)
 }
 
 // scrape asks the first target for its metrics with nothing but the files of 'monitoring setup'.
@@ -74,10 +74,10 @@ func scrape(t *testing.T, dir string) {
 func TestMonitoringSetup(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s, dir := serve(t), filepath.Join(t.TempDir(), "gatehouse")
+	s, dir := startNode(t), filepath.Join(t.TempDir(), "gatehouse")
 	setUp := func() string {
 		t.Helper()
-		client := does[struct{ Client string }](t, s, "admin", "monitoring", "setup", dir).Client
+		client := runJSON[struct{ Client string }](t, s, "admin", "monitoring", "setup", dir).Client
 		scrape(t, dir)
 		return client
 	}
@@ -85,13 +85,13 @@ func TestMonitoringSetup(t *testing.T) {
 	if again := setUp(); first == "" || again != "" {
 		t.Errorf("the first run has created the client %q, and the second %q", first, again)
 	}
-	s.as(t, "admin", "client", "revoke", first).code0(t)
+	s.runAs(t, "admin", "client", "revoke", first).requireSuccess(t)
 	setUp()
 
 	if err := os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte("global: {}\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if o := s.as(t, "admin", "monitoring", "setup", dir); o.code != 3 {
+	if o := s.runAs(t, "admin", "monitoring", "setup", dir); o.code != 3 {
 		t.Errorf("over the bank's own configuration: %+v", o)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 func TestRecoverWrongUsage(t *testing.T) {
 	t.Parallel()
-	out := succeed(t, "help", "data", "recover")
+	out := mustRun(t, "help", "data", "recover")
 	for _, w := range []string{"NEVER START A LOST NODE AGAIN", "--peers FILE", "--approved-by CODE", "Example:\n"} {
 		if !strings.Contains(out, w) {
 			t.Errorf("the manual lacks %q", w)
@@ -31,36 +31,36 @@ func TestRecoverWrongUsage(t *testing.T) {
 		if o.code != 2 || o.stdout != "" {
 			t.Errorf("%s: %+v", args, o)
 		}
-		o.says(t, says, "gatehouse help")
+		o.assertErrorLine(t, says, "gatehouse help")
 	}
 }
 
-func saved(t *testing.T, name string, b []byte) {
+func writeFile(t *testing.T, name string, b []byte) {
 	t.Helper()
 	if err := os.WriteFile(name, b, 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// recovers recovers a copy of a stopped non-voter, as if the only voter were lost.
-func recovers(t *testing.T, s *served, from process.Program) {
+// assertRecovery recovers a copy of a stopped non-voter, as if the only voter were lost.
+func assertRecovery(t *testing.T, s *testNode, from process.Program) {
 	t.Helper()
 	dir := filepath.Join(s.dir, "survivor")
 	if out, err := exec.Command("cp", "-a", from.Data, dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	line := succeed(t, "data", "recover", "--data", dir)
-	own := one[struct {
+	line := mustRun(t, "data", "recover", "--data", dir)
+	own := decodeOne[struct {
 		Cluster, Node string
 		Term, Index   uint64
 		Applied       uint64 `json:"applied_index"`
-	}](t, succeed(t, "data", "recover", "--data", dir, "--json"))
+	}](t, mustRun(t, "data", "recover", "--data", dir, "--json"))
 	f := strings.Fields(line)
 	if len(f) != 5 || f[0] != own.Cluster || f[1] != own.Node || own.Term == 0 || own.Index < own.Applied {
 		t.Fatalf("%q, %+v", line, own)
 	}
 	peers := filepath.Join(s.dir, "peers")
-	recover := func(more ...string) outcome {
+	recover := func(more ...string) commandResult {
 		return gatehouse(t, append([]string{"data", "recover", "--data", dir, "--peers", peers}, more...)...)
 	}
 	for text, says := range map[string]string{
@@ -73,21 +73,21 @@ func recovers(t *testing.T, s *served, from process.Program) {
 		strings.Join([]string{f[0], f[1], f[2], "1", "2"}, " "):  "inconsistent",
 		strings.Join([]string{f[0], f[1], f[2], "99", "2"}, " "): "it has run since",
 	} {
-		saved(t, peers, []byte(text))
-		recover("--json").fails(t, 1, "", says)
+		writeFile(t, peers, []byte(text))
+		recover("--json").assertProblem(t, 1, "", says)
 	}
 	if err := os.Remove(peers); err != nil {
 		t.Fatal(err)
 	}
-	recover("--json").fails(t, 1, "", "no such file")
-	saved(t, peers, []byte("# what is left\n\n"+line))
+	recover("--json").assertProblem(t, 1, "", "no such file")
+	writeFile(t, peers, []byte("# what is left\n\n"+line))
 	if o := recover(); o.code != 0 || !strings.Contains(o.stdout, "Nothing has been changed yet") || !strings.Contains(o.stdout, "--cluster "+own.Cluster) {
 		t.Errorf("%+v", o)
 	}
-	recover("--cluster", "clu_1", "--json").fails(t, 2, "", own.Cluster)
+	recover("--cluster", "clu_1", "--json").assertProblem(t, 2, "", own.Cluster)
 	o := recover("--cluster", own.Cluster, "--approved-by", "INC-1,INC-2", "--json")
-	o.code0(t)
-	done := one[struct {
+	o.requireSuccess(t)
+	done := decodeOne[struct {
 		Kept         string
 		Lost, Voters []string
 		Epoch        int
@@ -105,10 +105,10 @@ func recovers(t *testing.T, s *served, from process.Program) {
 		t.Fatal(err)
 	}
 	defer n.Kill()
-	shows := func(args ...string) outcome {
+	shows := func(args ...string) commandResult {
 		return gatehouse(t, append(args, "--profile", s.profile("admin"), "--server", n.Address, "--ca", n.CA, "--json")...)
 	}
-	if members := one[shownCluster](t, shows("cluster", "status").stdout).Members; len(members) != 1 || members[0].Node != own.Node {
+	if members := decodeOne[clusterJSON](t, shows("cluster", "status").stdout).Members; len(members) != 1 || members[0].Node != own.Node {
 		t.Errorf("%+v", members)
 	}
 	events := shows("audit", "tail", "--log", "system", "--from", "0").stdout
@@ -120,5 +120,5 @@ func recovers(t *testing.T, s *served, from process.Program) {
 	if closed := shows("audit", "tail", "--log", "system", "--epoch", "1", "--from", "0"); !strings.Contains(closed.stdout, "cluster.found") {
 		t.Errorf("%+v", closed)
 	}
-	shows("audit", "tail", "--epoch", "7").fails(t, 3, "", "out of range (1 to 2)")
+	shows("audit", "tail", "--epoch", "7").assertProblem(t, 3, "", "out of range (1 to 2)")
 }

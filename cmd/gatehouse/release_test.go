@@ -30,9 +30,9 @@ type signingKey struct {
 }
 
 // releaseKey is the one that the programs of these tests trust.
-func releaseKey() signingKey { return keyOf("release.test") }
+func releaseKey() signingKey { return newSigningKey("release.test") }
 
-func keyOf(name string) signingKey {
+func newSigningKey(name string) signingKey {
 	secret, public, err := note.GenerateKey(strings.NewReader(strings.Repeat(name, 32)), name)
 	if err != nil {
 		panic(err)
@@ -44,8 +44,8 @@ func keyOf(name string) signingKey {
 	return signingKey{s, public}
 }
 
-// bundled makes the bundle of a program, with these signatures.
-func bundled(t *testing.T, program, release string, signers ...signingKey) string {
+// writeBundle makes the bundle of a program, with these signatures.
+func writeBundle(t *testing.T, program, release string, signers ...signingKey) string {
 	t.Helper()
 	f, err := os.Open(program)
 	if err != nil {
@@ -65,7 +65,7 @@ func bundled(t *testing.T, program, release string, signers ...signingKey) strin
 		}
 		b = next
 	}
-	name := filepath.Join(onDisk(t), "gatehouse-"+release+".bundle")
+	name := filepath.Join(tempDirOnDisk(t), "gatehouse-"+release+".bundle")
 	if err == nil {
 		err = os.WriteFile(name, b.Bytes(), 0o644)
 	}
@@ -75,8 +75,8 @@ func bundled(t *testing.T, program, release string, signers ...signingKey) strin
 	return name
 }
 
-// installed moves a node to the installed server layout for its next start, with its current release.
-func (s *served) installed(t *testing.T, release string) installer.Layout {
+// install moves a node to the installed server layout for its next start, with its current release.
+func (s *testNode) install(t *testing.T, release string) installer.Layout {
 	t.Helper()
 	l := installer.Layout{Root: s.Data + ".root"}
 	f, err := os.Open(s.Binary)
@@ -93,7 +93,7 @@ func (s *served) installed(t *testing.T, release string) installer.Layout {
 
 // upgrade runs a command for the node and acts as its service manager. The command is killed when it prints
 // kill. The other nodes are queried while the node is down.
-func (s *served) upgrade(t *testing.T, command, kill string, others ...*served) outcome {
+func (s *testNode) upgrade(t *testing.T, command, kill string, others ...*testNode) commandResult {
 	t.Helper()
 	servers := s.Address
 	for _, o := range others {
@@ -116,7 +116,7 @@ func (s *served) upgrade(t *testing.T, command, kill string, others ...*served) 
 				t.Fatal(err)
 			}
 			t.Logf("%s: upgrade %s: %d\n%s%s", filepath.Base(s.Data), command, c.ProcessState.ExitCode(), said.String(), out.String())
-			return outcome{c.ProcessState.ExitCode(), out.String(), said.String()}
+			return commandResult{c.ProcessState.ExitCode(), out.String(), said.String()}
 		case <-time.After(20 * time.Millisecond):
 		}
 		if kill != "" && strings.Contains(out.String(), kill) {
@@ -143,43 +143,43 @@ func (s *served) upgrade(t *testing.T, command, kill string, others ...*served) 
 	}
 }
 
-// refuses checks the exit code, and that the reason is one line with all the words.
-func (o outcome) refuses(t *testing.T, code int, words ...string) {
+// requireFailure checks the exit code, and that the reason is one line with all the words.
+func (o commandResult) requireFailure(t *testing.T, code int, words ...string) {
 	t.Helper()
 	if o.code != code {
 		t.Errorf("exit code %d, want %d", o.code, code)
 	}
-	o.says(t, words...)
+	o.assertErrorLine(t, words...)
 }
 
 // A bad release is refused before anything changes.
 func TestAReleaseIsRefused(t *testing.T) {
 	t.Parallel()
 	program := filepath.Join(t.TempDir(), "gatehouse")
-	saved(t, program, []byte("#!/bin/sh\nexit 1\n"))
+	writeFile(t, program, []byte("#!/bin/sh\nexit 1\n"))
 	root := t.TempDir()
-	stage := func(file string) outcome { return gatehouse(t, "upgrade", "stage", file, "--root", root) }
-	good := bundled(t, program, "7.0.0", releaseKey())
-	v := one[struct {
+	stage := func(file string) commandResult { return gatehouse(t, "upgrade", "stage", file, "--root", root) }
+	good := writeBundle(t, program, "7.0.0", releaseKey())
+	v := decodeOne[struct {
 		Version string
 		Signers []string
-	}](t, succeed(t, "bundle", "verify", good, "--json"))
+	}](t, mustRun(t, "bundle", "verify", good, "--json"))
 	if v.Version != "7.0.0" || len(v.Signers) != 1 || !strings.HasPrefix(v.Signers[0], "release.test+") {
 		t.Errorf("%+v", v)
 	}
 	b := readFile(t, good)
 	b[len(b)/2] ^= 1
 	changed := filepath.Join(t.TempDir(), "changed")
-	saved(t, changed, b)
+	writeFile(t, changed, b)
 	for file, says := range map[string]string{
-		changed:                      "was changed or damaged",
-		bundled(t, program, "7.0.0"): "too few release keys have signed it: 0 of 1",
-		bundled(t, program, "7.0.0", keyOf("eve.test")): "a key that this program does not trust: eve.test+",
-		bundled(t, program, "../../etc", releaseKey()):  "not a version",
+		changed:                          "was changed or damaged",
+		writeBundle(t, program, "7.0.0"): "too few release keys have signed it: 0 of 1",
+		writeBundle(t, program, "7.0.0", newSigningKey("eve.test")): "a key that this program does not trust: eve.test+",
+		writeBundle(t, program, "../../etc", releaseKey()):          "not a version",
 		program:                          "not a release of Gatehouse",
 		filepath.Join(root, "not-there"): "cannot be opened",
 	} {
-		stage(file).refuses(t, 3, says)
+		stage(file).requireFailure(t, 3, says)
 	}
 	if left, err := os.ReadDir(root); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
@@ -192,9 +192,9 @@ func TestAReleaseIsRefused(t *testing.T) {
 	if err := (installer.Layout{Root: root}).SwitchRelease("7.0.0"); err != nil {
 		t.Fatal(err)
 	}
-	stage(bundled(t, program, "6.9.0", releaseKey())).refuses(t, 3, "6.9.0 is older than 7.0.0", "upgrade back")
-	saved(t, program, []byte("#!/bin/sh\nexit 2\n"))
-	stage(bundled(t, program, "7.0.0", releaseKey())).refuses(t, 1, "another build of release 7.0.0")
+	stage(writeBundle(t, program, "6.9.0", releaseKey())).requireFailure(t, 3, "6.9.0 is older than 7.0.0", "upgrade back")
+	writeFile(t, program, []byte("#!/bin/sh\nexit 2\n"))
+	stage(writeBundle(t, program, "7.0.0", releaseKey())).requireFailure(t, 1, "another build of release 7.0.0")
 }
 
 func TestUpgradeWrongUsage(t *testing.T) {
@@ -210,13 +210,13 @@ func TestUpgradeWrongUsage(t *testing.T) {
 		if o.code != 2 {
 			t.Errorf("%s: %+v", line, o)
 		}
-		o.says(t, says)
+		o.assertErrorLine(t, says)
 	}
 	// The profile names a node other than this server's.
-	n := newStandIn(t, map[string]reply{"GET /v1/status": {200, map[string]any{"node": "nod_2"}}})
-	n.do(t, "upgrade", "apply", "--data", n.dir).refuses(t, 3, "node.json", "--data")
+	n := newFakeNode(t, map[string]reply{"GET /v1/status": {200, map[string]any{"node": "nod_2"}}})
+	n.run(t, "upgrade", "apply", "--data", n.dir).requireFailure(t, 3, "node.json", "--data")
 	n.save(t, "node.json", `{"node": "nod_1"}`)
-	n.do(t, "upgrade", "apply", "--data", n.dir).refuses(t, 2, "no address of this server's node", "--server")
+	n.run(t, "upgrade", "apply", "--data", n.dir).requireFailure(t, 2, "no address of this server's node", "--server")
 }
 
 // One node goes to the next release and back, by the commands that an operator runs.
@@ -224,26 +224,26 @@ func TestUpgradeOfANode(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	next := nextRelease(t)
-	s := serve(t, "--listen", testport.Reserve(t))
-	now := one[struct{ Version string }](t, succeed(t, "version", "--json")).Version
-	l := s.installed(t, now)
+	s := startNode(t, "--listen", testport.Reserve(t))
+	now := decodeOne[struct{ Version string }](t, mustRun(t, "version", "--json")).Version
+	l := s.install(t, now)
 	runs := func(want string) {
 		t.Helper()
-		if v := one[struct{ Version string }](t, s.as(t, "admin", "status", "--json").stdout); v.Version != want {
+		if v := decodeOne[struct{ Version string }](t, s.runAs(t, "admin", "status", "--json").stdout); v.Version != want {
 			t.Errorf("the node runs %s, and not %s", v.Version, want)
 		}
 	}
-	s.upgrade(t, "back", "").refuses(t, 3, "to go back to")
+	s.upgrade(t, "back", "").requireFailure(t, 3, "to go back to")
 	if o := s.upgrade(t, "apply", ""); o.code != 0 || !strings.Contains(o.stdout, "runs release "+now) {
 		t.Errorf("nothing is to be done: %+v", o)
 	}
-	succeed(t, "upgrade", "stage", bundled(t, next, nextVersion, releaseKey()), "--root", l.Root)
+	mustRun(t, "upgrade", "stage", writeBundle(t, next, nextVersion, releaseKey()), "--root", l.Root)
 	if o := s.upgrade(t, "status", ""); o.code != 0 || !strings.Contains(o.stdout, "'gatehouse upgrade apply' for release "+nextVersion) {
 		t.Errorf("%+v", o)
 	}
-	s.upgrade(t, "apply", "").code0(t)
+	s.upgrade(t, "apply", "").requireSuccess(t)
 	runs(nextVersion)
-	s.upgrade(t, "back", "").code0(t)
+	s.upgrade(t, "back", "").requireSuccess(t)
 	runs(now)
 }
 
@@ -252,8 +252,8 @@ func TestUpgradeOfANode(t *testing.T) {
 func TestUpgradeFromTheRelease(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	old := release(t, earlier.Previous)
-	c := formThree(t, old)
+	old := buildEarlierRelease(t, earlier.Previous)
+	c := startCluster(t, old)
 	version := func(program string) string {
 		var v struct{ Version string }
 		if err := json.Unmarshal([]byte(run(t, exec.Command(program, "version", "--json")).stdout), &v); err != nil {
@@ -262,39 +262,39 @@ func TestUpgradeFromTheRelease(t *testing.T) {
 		return v.Version
 	}
 	before, now := version(old), version(binary)
-	file := bundled(t, binary, now, releaseKey())
+	file := writeBundle(t, binary, now, releaseKey())
 	for _, s := range c.nodes {
-		succeed(t, "upgrade", "stage", file, "--root", s.installed(t, before).Root)
+		mustRun(t, "upgrade", "stage", file, "--root", s.install(t, before).Root)
 	}
-	quiet := c.traffic()
-	runs := func(release string, all ...*served) {
+	quiet := c.startTraffic()
+	runs := func(release string, all ...*testNode) {
 		t.Helper()
 		for _, s := range all {
-			if v := one[struct{ Version string }](t, s.as(t, "admin", "status", "--json").stdout); v.Version != release {
+			if v := decodeOne[struct{ Version string }](t, s.runAs(t, "admin", "status", "--json").stdout); v.Version != release {
 				t.Errorf("%s runs %s, and not %s", filepath.Base(s.Data), v.Version, release)
 			}
 		}
 	}
 	first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]
-	c.led(first)
-	first.upgrade(t, "apply", "", c.nodes...).refuses(t, 3, "this node leads, so it comes last: upgrade server-")
+	c.transferLeadership(first)
+	first.upgrade(t, "apply", "", c.nodes...).requireFailure(t, 3, "this node leads, so it comes last: upgrade server-")
 	if o := second.upgrade(t, "apply", "restarting the node", c.nodes...); o.code != -1 {
 		t.Errorf("it was not killed: %+v", o)
 	}
-	third.upgrade(t, "apply", "", c.nodes...).refuses(t, 3, "server-2")
-	second.upgrade(t, "apply", "", c.nodes...).code0(t)
-	c.moves(3)
-	third.upgrade(t, "apply", "", c.nodes...).code0(t)
+	third.upgrade(t, "apply", "", c.nodes...).requireFailure(t, 3, "server-2")
+	second.upgrade(t, "apply", "", c.nodes...).requireSuccess(t)
+	c.waitForWrites(3)
+	third.upgrade(t, "apply", "", c.nodes...).requireSuccess(t)
 	runs(now, second, third)
 	runs(before, first)
-	c.serves("two of three are new", first, third)
-	first.upgrade(t, "apply", "", c.nodes...).code0(t)
+	c.assertServing("two of three are new", first, third)
+	first.upgrade(t, "apply", "", c.nodes...).requireSuccess(t)
 	runs(now, c.nodes...)
 	for _, s := range c.nodes {
-		s.upgrade(t, "back", "", c.nodes...).code0(t)
+		s.upgrade(t, "back", "", c.nodes...).requireSuccess(t)
 	}
 	runs(before, c.nodes...)
-	c.serves("all have gone back", second)
+	c.assertServing("all have gone back", second)
 	for left := slices.Clone(c.nodes); len(left) > 0; { // the current leader goes last
 		s := left[0]
 		if left = left[1:]; s.upgrade(t, "apply", "", c.nodes...).code == 3 {
@@ -302,11 +302,11 @@ func TestUpgradeFromTheRelease(t *testing.T) {
 		}
 	}
 	runs(now, c.nodes...)
-	first.as(t, "admin", "cluster", "finalise").code0(t)
-	second.upgrade(t, "back", "", c.nodes...).refuses(t, 3, "has finalised a later release than "+before)
+	first.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
+	second.upgrade(t, "back", "", c.nodes...).requireFailure(t, 3, "has finalised a later release than "+before)
 	quiet()
-	c.steady()
-	c.keeps()
+	c.waitForEqualStates()
+	c.assertNoLostWrites()
 	for _, s := range c.nodes {
 		s.stop(t)
 	}
@@ -323,14 +323,14 @@ func TestStagingIsCutOff(t *testing.T) {
 	if err := errors.Join(l.InstallRelease("6.0.0", f), l.SwitchRelease("6.0.0")); err != nil {
 		t.Fatal(err)
 	}
-	file, armed := bundled(t, program, nextVersion, releaseKey()), filepath.Join(t.TempDir(), "point")
-	stage := func() outcome {
+	file, armed := writeBundle(t, program, nextVersion, releaseKey()), filepath.Join(t.TempDir(), "point")
+	stage := func() commandResult {
 		c := exec.Command(program, "upgrade", "stage", file, "--root", l.Root)
 		c.Env = append(os.Environ(), killpoint.Variable+"="+armed)
 		return run(t, c)
 	}
 	for _, at := range []killpoint.Point{killpoint.ReleaseWritten, killpoint.ReleasePlaced} {
-		saved(t, armed, []byte(at))
+		writeFile(t, armed, []byte(at))
 		if o := stage(); o.code != -1 {
 			t.Errorf("%s: it did not die: %+v", at, o)
 		}

@@ -27,14 +27,14 @@ const (
 )
 
 // unpackRelease returns a stopped node on a directory that a release has written, and the paths of the files beside it.
-func unpackRelease(t *testing.T, archive string) (s *served, in func(name string) string) {
-	s = &served{dir: t.TempDir()}
+func unpackRelease(t *testing.T, archive string) (s *testNode, in func(name string) string) {
+	s = &testNode{dir: t.TempDir()}
 	in = func(name string) string { return filepath.Join(s.dir, name) }
 	if out, err := exec.Command("tar", "-xzf", archive, "-C", s.dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	s.Program = process.Program{Binary: binary, Data: in("data"), Log: &s.log, Flags: []string{"--seal-file", in("data.seal")}}
-	s.endWith(t)
+	s.killOnCleanup(t)
 	return s, in
 }
 
@@ -43,7 +43,7 @@ func unpackRelease(t *testing.T, archive string) (s *served, in func(name string
 func TestDirectoryOfTheRelease(t *testing.T) {
 	t.Parallel()
 	s, in := unpackRelease(t, releasedDirectory)
-	answered := func(name string) shownSession { return one[shownSession](t, string(readFile(t, in(name+".json")))) }
+	answered := func(name string) sessionJSON { return decodeOne[sessionJSON](t, string(readFile(t, in(name+".json")))) }
 	customer, doubtful, erased := answered("approved"), answered("review"), answered("erased")
 	type list struct {
 		Candidates []struct{ Similarity float64 }
@@ -51,36 +51,36 @@ func TestDirectoryOfTheRelease(t *testing.T) {
 	type found struct{ Subjects, Blocklist list }
 	holds := func() {
 		t.Helper()
-		for _, was := range []shownSession{customer, doubtful} {
-			if now := does[shownSession](t, s, "branch", "session", "get", was.ID); now.State != was.State || !slices.Equal(now.Evidence, was.Evidence) {
+		for _, was := range []sessionJSON{customer, doubtful} {
+			if now := runJSON[sessionJSON](t, s, "branch", "session", "get", was.ID); now.State != was.State || !slices.Equal(now.Evidence, was.Evidence) {
 				t.Errorf("%+v, it was %+v", now, was)
 			}
-			s.as(t, "branch", "session", "result", was.ID, "--purpose", "audit").code0(t)
+			s.runAs(t, "branch", "session", "result", was.ID, "--purpose", "audit").requireSuccess(t)
 		}
-		s.as(t, "branch", "session", "evidence", customer.ID, "selfie", "--purpose", "audit", "--out", in("selfie.jpg"), "--force").code0(t)
+		s.runAs(t, "branch", "session", "evidence", customer.ID, "selfie", "--purpose", "audit", "--out", in("selfie.jpg"), "--force").requireSuccess(t)
 		if sum := fmt.Sprintf("%x", sha256.Sum256(readFile(t, in("selfie.jpg")))); sum != releasedSelfie {
 			t.Errorf("the selfie is %s", sum)
 		}
-		if o := s.as(t, "branch", "session", "result", erased.ID, "--purpose", "audit"); o.code == 0 || !strings.Contains(o.stderr, "erased") {
+		if o := s.runAs(t, "branch", "session", "result", erased.ID, "--purpose", "audit"); o.code == 0 || !strings.Contains(o.stderr, "erased") {
 			t.Errorf("who was erased: %+v", o)
 		}
-		if c := does[found](t, s, "branch", "gallery", "search", in("selfie.jpg"), "--purpose", "audit").Subjects.Candidates; len(c) == 0 ||
+		if c := runJSON[found](t, s, "branch", "gallery", "search", in("selfie.jpg"), "--purpose", "audit").Subjects.Candidates; len(c) == 0 ||
 			c[0].Similarity < 0.999 {
 			t.Errorf("the customer's own selfie finds %+v", c)
 		}
-		if f := does[found](t, s, "branch", "gallery", "search", samples+"biden.jpg", "--purpose", "audit"); len(f.Blocklist.Candidates) != 1 ||
+		if f := runJSON[found](t, s, "branch", "gallery", "search", samples+"biden.jpg", "--purpose", "audit"); len(f.Blocklist.Candidates) != 1 ||
 			len(f.Subjects.Candidates) != 0 {
 			t.Errorf("who is erased and blocked: %+v", f)
 		}
-		if !does[struct{ Consistent bool }](t, s, "branch", "audit", "consistency", in("checkpoint")).Consistent {
+		if !runJSON[struct{ Consistent bool }](t, s, "branch", "audit", "consistency", in("checkpoint")).Consistent {
 			t.Error("the log does not extend that of the release")
 		}
 	}
 	s.start(t)
 	holds()
-	s.as(t, "admin", "cluster", "finalise").code0(t)
+	s.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
 	of := "cas_" + strings.TrimPrefix(doubtful.ID, "ses_")
-	for end := time.Now().Add(2 * time.Minute); s.as(t, "branch", "case", "claim", of).code != 0; time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(2 * time.Minute); s.runAs(t, "branch", "case", "claim", of).code != 0; time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("the session in review has no case")
 		}
@@ -96,48 +96,48 @@ func TestDirectoryOfTheRelease(t *testing.T) {
 func TestDirectoryOfVersion5(t *testing.T) {
 	t.Parallel()
 	s, in := unpackRelease(t, "testdata/directory.0.4.0.tar.gz")
-	hasSelfies := func(s *served, profile string, want int) {
+	hasSelfies := func(s *testNode, profile string, want int) {
 		t.Helper()
-		all := does[api.Sessions](t, s, profile, "session", "list").Sessions
+		all := runJSON[api.Sessions](t, s, profile, "session", "list").Sessions
 		if len(all) != want {
 			t.Errorf("sessions: %+v", all)
 		}
 		for _, one := range all {
-			s.as(t, profile, "session", "result", one.Id, "--purpose", "audit").code0(t)
-			s.as(t, profile, "session", "evidence", one.Id, "selfie", "--purpose", "audit", "--out", in("selfie.jpg"), "--force").code0(t)
+			s.runAs(t, profile, "session", "result", one.Id, "--purpose", "audit").requireSuccess(t)
+			s.runAs(t, profile, "session", "evidence", one.Id, "selfie", "--purpose", "audit", "--out", in("selfie.jpg"), "--force").requireSuccess(t)
 		}
 	}
-	isProposed := func() bool { return does[api.Retention](t, s, "admin", "retention", "show").Proposal != nil }
+	isProposed := func() bool { return runJSON[api.Retention](t, s, "admin", "retention", "show").Proposal != nil }
 	s.start(t)
 	if !isProposed() {
 		t.Error("the proposal has lapsed before the upgrade is finalised")
 	}
-	s.as(t, "admin", "cluster", "finalise").code0(t)
+	s.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
 	testwait.For(t, "the proposal lapses", func() bool { return !isProposed() })
 	hasSelfies(s, "staff", 2)
-	if changed := does[api.FaceChanges](t, s, "staff", "report", "faces"); len(changed.Customers) != 1 {
+	if changed := runJSON[api.FaceChanges](t, s, "staff", "report", "faces"); len(changed.Customers) != 1 {
 		t.Errorf("the report of changed faces: %+v", changed)
 	}
-	if !does[struct{ Consistent bool }](t, s, "staff", "audit", "consistency", in("checkpoint")).Consistent {
+	if !runJSON[struct{ Consistent bool }](t, s, "staff", "audit", "consistency", in("checkpoint")).Consistent {
 		t.Error("the log does not extend that of the release")
 	}
 	s.stop(t)
 
 	const exported = "ten_06hc5agmetrc5frtknshk4410o"
-	other := serve(t)
-	if o := other.as(t, "admin", "tenant", "import", in("second.tar.age"), "--identity", in("receiver.key")); o.code != 0 {
+	other := startNode(t)
+	if o := other.runAs(t, "admin", "tenant", "import", in("second.tar.age"), "--identity", in("receiver.key")); o.code != 0 {
 		t.Fatalf("%+v", o)
 	}
-	other.as(t, "admin", "tenant", "resume", exported).code0(t)
-	profile := one[map[string]any](t, string(readFile(t, other.profile("admin"))))
-	profile["key"] = one[map[string]any](t, string(readFile(t, in("second-staff.json"))))["key"]
+	other.runAs(t, "admin", "tenant", "resume", exported).requireSuccess(t)
+	profile := decodeOne[map[string]any](t, string(readFile(t, other.profile("admin"))))
+	profile["key"] = decodeOne[map[string]any](t, string(readFile(t, in("second-staff.json"))))["key"]
 	text, err := json.Marshal(profile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	saved(t, other.profile("staff"), text)
+	writeFile(t, other.profile("staff"), text)
 	hasSelfies(other, "staff", 1)
-	if o := other.as(t, "admin", "models", "status"); !strings.Contains(o.stdout, "gatehouse-default-2") {
+	if o := other.runAs(t, "admin", "models", "status"); !strings.Contains(o.stdout, "gatehouse-default-2") {
 		t.Errorf("the cluster has not taken over the tenant's pack: %+v", o)
 	}
 	other.stop(t)
@@ -149,9 +149,9 @@ func TestDirectoryOfVersion6(t *testing.T) {
 	t.Parallel()
 	s, in := unpackRelease(t, "testdata/directory.0.5.0.tar.gz")
 	s.start(t)
-	session := does[api.Sessions](t, s, "staff", "session", "list").Sessions[0]
-	was := one[map[string]any](t, string(readFile(t, in("result.json"))))
-	now := does[map[string]any](t, s, "staff", "session", "result", session.Id, "--purpose", "audit")
+	session := runJSON[api.Sessions](t, s, "staff", "session", "list").Sessions[0]
+	was := decodeOne[map[string]any](t, string(readFile(t, in("result.json"))))
+	now := runJSON[map[string]any](t, s, "staff", "session", "result", session.Id, "--purpose", "audit")
 	for member, value := range was { // later releases may add members
 		if !reflect.DeepEqual(now[member], value) {
 			t.Errorf("the result's %s is %v, it was %v", member, now[member], value)
@@ -166,12 +166,12 @@ func TestDirectoryOfVersion6(t *testing.T) {
 	}
 	type list struct{ Candidates []any }
 	search := func(picture string) struct{ Subjects, Blocklist list } {
-		return does[struct{ Subjects, Blocklist list }](t, s, "staff", "gallery", "search", picture, "--purpose", "audit")
+		return runJSON[struct{ Subjects, Blocklist list }](t, s, "staff", "gallery", "search", picture, "--purpose", "audit")
 	}
 	if len(search(obama2).Subjects.Candidates) != 1 || len(search(biden).Blocklist.Candidates) != 1 {
 		t.Error("a face is not found")
 	}
-	if !does[struct{ Consistent bool }](t, s, "staff", "audit", "consistency", in("checkpoint")).Consistent {
+	if !runJSON[struct{ Consistent bool }](t, s, "staff", "audit", "consistency", in("checkpoint")).Consistent {
 		t.Error("the log does not extend that of the release")
 	}
 	s.stop(t)

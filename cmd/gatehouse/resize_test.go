@@ -14,21 +14,21 @@ import (
 func TestResizeAndReload(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s, file := serve(t), filepath.Join(t.TempDir(), "gatehouse.yaml")
+	s, file := startNode(t), filepath.Join(t.TempDir(), "gatehouse.yaml")
 	s.stop(t)
-	saved(t, file, []byte("workers: 1\n"))
+	writeFile(t, file, []byte("workers: 1\n"))
 	s.Flags = []string{"--config", file, "--runtime", file + ".missing"} // a broken CUDA pack must not stop a node on the CPU
 	s.start(t)
 	says := func(line, want string) {
 		t.Helper()
-		if o := s.as(t, "admin", words(line)...); !strings.Contains(o.stdout+o.stderr, want) {
+		if o := s.runAs(t, "admin", words(line)...); !strings.Contains(o.stdout+o.stderr, want) {
 			t.Errorf("%s does not say %q: %+v", line, want, o)
 		}
 	}
 	reload := func(text, logs string) {
 		t.Helper()
 		before := strings.Count(s.log.String(), logs)
-		saved(t, file, []byte(text))
+		writeFile(t, file, []byte(text))
 		if err := s.Signal(syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
@@ -50,12 +50,12 @@ func TestEarlierReleaseGetsAdviceToUpgrade(t *testing.T) {
 	refusal := func(status int, kind string) reply {
 		return reply{status, map[string]any{"type": "urn:gatehouse:problem:" + kind, "status": status, "detail": "not known", "next": "see /v1/openapi.yaml"}}
 	}
-	n := newStandIn(t, map[string]reply{
+	n := newFakeNode(t, map[string]reply{
 		"POST /v1/cluster/invitations":       refusal(400, "unknown-member"),
 		"PUT /v1/cluster/members/a/capacity": refusal(404, "no-such-route"),
 	})
 	for _, line := range []string{"cluster invite --no-vote", "cluster resize a --workers 1"} {
-		if o := n.do(t, words(line)...); o.code != 3 || !strings.Contains(o.stderr, "upgrade all nodes") {
+		if o := n.run(t, words(line)...); o.code != 3 || !strings.Contains(o.stderr, "upgrade all nodes") {
 			t.Errorf("%s: %+v", line, o)
 		}
 	}

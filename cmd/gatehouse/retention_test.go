@@ -9,19 +9,20 @@ import (
 func TestRetentionCommands(t *testing.T) {
 	t.Parallel()
 	five, two := map[string]any{"pictures": 60, "templates": 60, "results": 60}, map[string]any{"pictures": 24, "templates": 18, "results": 60}
-	proposed := reply{200, map[string]any{"periods": five, "proposal": map[string]any{"periods": two, "proposed_by": "cli_1", "proposed_at": at}}}
-	held := map[string]any{"held": subjectID, "subject": subjectID, "created_by": "cli_1", "created_at": at, "reason": "4 Js 17/26 \x1b[2J"}
-	due := map[string]any{"subject": subjectID, "ended_at": at, "pictures_at": at, "templates_at": "2100-01-01T00:00:00Z", "results_at": "2100-01-01T00:00:00Z",
-		"sessions": 1, "pictures": 2, "bytes": 1 << 30, "templates": 1, "on_hold": true}
-	versions := []any{map[string]any{"version": 3, "periods": five, "since": at, "proposed_by": "cli_2", "restores": 1},
+	proposed := reply{200, map[string]any{"periods": five, "proposal": map[string]any{"periods": two, "proposed_by": "cli_1", "proposed_at": fixedTime}}}
+	held := map[string]any{"held": subjectID, "subject": subjectID, "created_by": "cli_1", "created_at": fixedTime, "reason": "4 Js 17/26 \x1b[2J"}
+	due := map[string]any{"subject": subjectID, "ended_at": fixedTime, "pictures_at": fixedTime, "templates_at": "2100-01-01T00:00:00Z",
+		"results_at": "2100-01-01T00:00:00Z",
+		"sessions":   1, "pictures": 2, "bytes": 1 << 30, "templates": 1, "on_hold": true}
+	versions := []any{map[string]any{"version": 3, "periods": five, "since": fixedTime, "proposed_by": "cli_2", "restores": 1},
 		map[string]any{"version": 2, "periods": two}}
-	n := newStandIn(t, map[string]reply{
+	n := newFakeNode(t, map[string]reply{
 		"GET /v1/retention": {200, map[string]any{"versions": versions}}, "PUT /v1/retention": proposed, "POST /v1/retention/approve": proposed,
 		"POST /v1/retention/withdraw": {200, map[string]any{"periods": five}}, "POST /v1/retention/undo": proposed,
 		"GET /v1/retention/preview": {200, map[string]any{"periods": two, "until": "2030-01-01T00:00:00Z", "subjects": []any{due}}},
 		"GET /v1/holds":             {200, map[string]any{"holds": []any{held}, "next": "nnn"}}, "GET /v1/holds/" + subjectID: {200, held},
 		"PUT /v1/holds/" + subjectID: {200, held}, "DELETE /v1/holds/" + subjectID: {200, held},
-		"PUT /v1/subjects/" + subjectID + "/relationship": {200, map[string]any{"state": "ended", "since": at}},
+		"PUT /v1/subjects/" + subjectID + "/relationship": {200, map[string]any{"state": "ended", "since": fixedTime}},
 	})
 	n.save(t, "why", "4 Js 17/26\n")
 	for _, c := range []struct {
@@ -48,8 +49,8 @@ func TestRetentionCommands(t *testing.T) {
 		{"hold lift " + subjectID, "DELETE /v1/holds/" + subjectID, "", []string{"lifted"}},
 		{"subject relationship " + subjectID + " ended", "PUT /v1/subjects/" + subjectID + "/relationship", `{"state":"ended"}`, []string{"ended since 2026"}},
 	} {
-		o := n.do(t, words(c.args)...)
-		got := n.last(t)
+		o := n.run(t, words(c.args)...)
+		got := n.lastRequest(t)
 		if o.code != 0 || o.stderr != "" || got.request != c.asks || c.body != "" && got.body != c.body || strings.Contains(o.stdout, "\x1b") {
 			t.Errorf("%s: %+v, asked %s %.200s", c.args, o, got.request, got.body)
 		}
@@ -58,7 +59,7 @@ func TestRetentionCommands(t *testing.T) {
 				t.Errorf("%s lacks %q: %s", c.args, w, o.stdout)
 			}
 		}
-		if json := n.do(t, append(words(c.args), "--json")...); json.code != 0 || len(decode[any](t, json.stdout)) != 1 {
+		if json := n.run(t, append(words(c.args), "--json")...); json.code != 0 || len(decodeAll[any](t, json.stdout)) != 1 {
 			t.Errorf("%s --json: %+v", c.args, json)
 		}
 	}
@@ -69,7 +70,7 @@ func TestRetentionCommands(t *testing.T) {
 		"subject relationship " + subjectID + " over":      "over",
 		"subject export " + subjectID + " --purpose legal": "--out",
 	} {
-		if o := n.do(t, words(args)...); o.code != 2 || !strings.Contains(o.stderr, says) {
+		if o := n.run(t, words(args)...); o.code != 2 || !strings.Contains(o.stderr, says) {
 			t.Errorf("%s: %+v", args, o)
 		}
 	}

@@ -10,23 +10,23 @@ import (
 	"gatehouse/store/testport"
 )
 
-// sealStandIn returns a fake node that is sealed or unsealed, and may refuse to change.
-func sealStandIn(t *testing.T, sealed bool, slot string, change reply) *standIn {
+// newFakeSealNode returns a fake node that is sealed or unsealed, and may refuse to change.
+func newFakeSealNode(t *testing.T, sealed bool, slot string, change reply) *fakeNode {
 	t.Helper()
-	return newStandIn(t, map[string]reply{
-		"GET /v1/seal": {200, sealOf(sealed, slot)}, "POST /v1/seal/open": change, "POST /v1/seal/close": change,
+	return newFakeNode(t, map[string]reply{
+		"GET /v1/seal": {200, passphraseSealBody(sealed, slot)}, "POST /v1/seal/open": change, "POST /v1/seal/close": change,
 		"DELETE /v1/seal/slots/" + slot: change,
 	})
 }
 
-func sealOf(sealed bool, slot string) map[string]any {
+func passphraseSealBody(sealed bool, slot string) map[string]any {
 	return map[string]any{"sealed": sealed, "slots": []map[string]any{{"id": slot, "kind": "passphrase", "created_at": "2026-11-24T09:00:00Z"}}}
 }
 
-// together is a profile that names the servers.
-func together(t *testing.T, servers ...string) string {
+// profileOfServers writes a profile that names the servers.
+func profileOfServers(t *testing.T, servers ...string) string {
 	t.Helper()
-	n := newStandIn(t, nil)
+	n := newFakeNode(t, nil)
 	b, err := json.Marshal(map[string]string{"server": strings.Join(servers, ", "), "ca": n.ca(), "key": apiKey})
 	if err != nil {
 		t.Fatal(err)
@@ -35,10 +35,10 @@ func together(t *testing.T, servers ...string) string {
 	return n.path("together.json")
 }
 
-func (n *standIn) askedFor(request string) bool {
+func (n *fakeNode) hasReceived(request string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.ContainsFunc(n.asked, func(s sent) bool { return s.request == request })
+	return slices.ContainsFunc(n.requests, func(s recordedRequest) bool { return s.request == request })
 }
 
 type sealedServers struct {
@@ -53,45 +53,46 @@ type sealedServers struct {
 // With three servers in the profile, all sealed ones are unsealed, and each is named.
 func TestUnsealAllServers(t *testing.T) {
 	t.Parallel()
-	open := sealStandIn(t, false, "slt_a", refusalOf(http.StatusConflict))
-	sealed := []*standIn{sealStandIn(t, true, "slt_b", reply{200, sealOf(false, "slt_b")}), sealStandIn(t, true, "slt_c", reply{200, sealOf(false, "slt_c")})}
-	profile := together(t, open.URL, sealed[0].URL, sealed[1].URL)
-	says := succeed(t, "unseal", "--file", "--profile", profile)
+	open := newFakeSealNode(t, false, "slt_a", problemReply(http.StatusConflict))
+	sealed := []*fakeNode{newFakeSealNode(t, true, "slt_b", reply{200, passphraseSealBody(false, "slt_b")}),
+		newFakeSealNode(t, true, "slt_c", reply{200, passphraseSealBody(false, "slt_c")})}
+	profile := profileOfServers(t, open.URL, sealed[0].URL, sealed[1].URL)
+	says := mustRun(t, "unseal", "--file", "--profile", profile)
 	for _, n := range append(sealed, open) {
 		if !strings.Contains(says, n.URL+": Open\n") {
 			t.Errorf("%s is not named: %s", n.URL, says)
 		}
-		if n.askedFor("POST /v1/seal/open") != (n != open) {
+		if n.hasReceived("POST /v1/seal/open") != (n != open) {
 			t.Errorf("%s: was it asked to open? %v", n.URL, n != open)
 		}
 	}
 	// With one server selected, it behaves like a single-server profile.
-	if out := succeed(t, "unseal", "--file", "--profile", profile, "--server", sealed[0].URL); !strings.HasPrefix(out, "Open\n") {
+	if out := mustRun(t, "unseal", "--file", "--profile", profile, "--server", sealed[0].URL); !strings.HasPrefix(out, "Open\n") {
 		t.Errorf("%s", out)
 	}
-	gatehouse(t, "unseal", "--file", "--profile", profile, "--server", open.URL, "--json").fails(t, 3, "", "detail of 409")
+	gatehouse(t, "unseal", "--file", "--profile", profile, "--server", open.URL, "--json").assertProblem(t, 3, "", "detail of 409")
 }
 
 // A server that refuses or is unreachable is reported, and the others are still sealed.
 func TestSealAllServers(t *testing.T) {
 	t.Parallel()
-	well := sealStandIn(t, false, "slt_a", reply{200, sealOf(true, "slt_a")})
-	refuses := sealStandIn(t, false, "slt_b", refusalOf(http.StatusForbidden))
-	away := sealStandIn(t, false, "slt_c", reply{})
+	well := newFakeSealNode(t, false, "slt_a", reply{200, passphraseSealBody(true, "slt_a")})
+	refuses := newFakeSealNode(t, false, "slt_b", problemReply(http.StatusForbidden))
+	away := newFakeSealNode(t, false, "slt_c", reply{})
 	away.URL = "https://" + testport.Reserve(t) // nobody listens there
 	for _, c := range []struct {
-		other *standIn
+		other *fakeNode
 		code  int
 	}{{refuses, 4}, {away, 5}} {
-		profile := together(t, c.other.URL, well.URL)
+		profile := profileOfServers(t, c.other.URL, well.URL)
 		o := gatehouse(t, "seal", "--profile", profile)
 		if o.code != c.code || !strings.HasPrefix(o.stdout, well.URL+": Sealed\n") {
 			t.Errorf("%+v", o)
 		}
-		o.says(t, c.other.URL)
+		o.assertErrorLine(t, c.other.URL)
 		o = gatehouse(t, "seal", "--json", "--profile", profile)
-		o.fails(t, c.code, "", c.other.URL)
-		all := one[sealedServers](t, o.stdout)
+		o.assertProblem(t, c.code, "", c.other.URL)
+		all := decodeOne[sealedServers](t, o.stdout)
 		if !all.Sealed || len(all.Servers) != 2 || all.Servers[0].Error == nil || all.Servers[1].Error != nil || !all.Servers[1].Sealed {
 			t.Errorf("%+v", all)
 		}
@@ -101,27 +102,28 @@ func TestSealAllServers(t *testing.T) {
 // A slot is removed from the node that has it.
 func TestRemoveASlotOfOneServer(t *testing.T) {
 	t.Parallel()
-	first, second := sealStandIn(t, false, "slt_a", reply{200, sealOf(false, "slt_a")}), sealStandIn(t, false, "slt_b", reply{200, sealOf(false, "slt_b")})
-	profile := together(t, first.URL, second.URL)
-	succeed(t, "seal", "remove", "slt_b", "--profile", profile)
-	if !second.askedFor("DELETE /v1/seal/slots/slt_b") || first.askedFor("DELETE /v1/seal/slots/slt_b") {
+	first := newFakeSealNode(t, false, "slt_a", reply{200, passphraseSealBody(false, "slt_a")})
+	second := newFakeSealNode(t, false, "slt_b", reply{200, passphraseSealBody(false, "slt_b")})
+	profile := profileOfServers(t, first.URL, second.URL)
+	mustRun(t, "seal", "remove", "slt_b", "--profile", profile)
+	if !second.hasReceived("DELETE /v1/seal/slots/slt_b") || first.hasReceived("DELETE /v1/seal/slots/slt_b") {
 		t.Error("the slot was not removed from its node alone")
 	}
-	gatehouse(t, "seal", "remove", "slt_x", "--profile", profile, "--json").fails(t, 3, "", "slt_x", first.URL, second.URL, "seal status")
+	gatehouse(t, "seal", "remove", "slt_x", "--profile", profile, "--json").assertProblem(t, 3, "", "slt_x", first.URL, second.URL, "seal status")
 }
 
 // Sealing one node of several warns that the others are unsealed.
 func TestSealOneOfSeveral(t *testing.T) {
 	t.Parallel()
-	n := sealStandIn(t, false, "slt_a", reply{200, sealOf(true, "slt_a")})
-	other := sealStandIn(t, false, "slt_b", reply{})
+	n := newFakeSealNode(t, false, "slt_a", reply{200, passphraseSealBody(true, "slt_a")})
+	other := newFakeSealNode(t, false, "slt_b", reply{})
 	b, err := json.Marshal(map[string]any{"server": n.URL, "ca": n.ca(), "key": apiKey,
 		"nodes": []map[string]string{{"server": n.URL, "certificate": n.ca()}, {"server": other.URL, "certificate": other.ca()}}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	n.save(t, "profile.json", string(b))
-	if o := n.do(t, "seal"); o.code != 0 || !strings.Contains(o.stdout, n.URL+" alone") || !strings.Contains(o.stdout, "--server "+n.URL+","+other.URL) {
+	if o := n.run(t, "seal"); o.code != 0 || !strings.Contains(o.stdout, n.URL+" alone") || !strings.Contains(o.stdout, "--server "+n.URL+","+other.URL) {
 		t.Errorf("%+v", o)
 	}
 }
@@ -129,13 +131,13 @@ func TestSealOneOfSeveral(t *testing.T) {
 // The warning does not depend on the profile knowing the other nodes, and --json does not hide it.
 func TestSealWarnsOfOpenNodes(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"POST /v1/seal/close": {200, sealOf(true, "slt_a")},
-		"GET /v1/cluster": twoNodes(4, "0.3.0"), "GET /v1/status": {200, map[string]any{"node": "nod_1"}}})
+	n := newFakeNode(t, map[string]reply{"POST /v1/seal/close": {200, passphraseSealBody(true, "slt_a")},
+		"GET /v1/cluster": twoNodeStatus(4, "0.3.0"), "GET /v1/status": {200, map[string]any{"node": "nod_1"}}})
 	for _, args := range [][]string{{"seal"}, {"seal", "--json"}} {
-		o := n.do(t, args...)
+		o := n.run(t, args...)
 		if o.code != 0 {
 			t.Errorf("%+v", o)
 		}
-		o.says(t, "only 1 of 2 nodes", "NOT sealed: server-2", "--server")
+		o.assertErrorLine(t, "only 1 of 2 nodes", "NOT sealed: server-2", "--server")
 	}
 }

@@ -33,7 +33,7 @@ func openTerminal(t *testing.T) (keyboard, screen *os.File) {
 	return keyboard, screen
 }
 
-func echoes(t *testing.T, screen *os.File) bool {
+func isEchoOn(t *testing.T, screen *os.File) bool {
 	t.Helper()
 	s, err := unix.IoctlGetTermios(int(screen.Fd()), unix.TCGETS)
 	if err != nil {
@@ -42,8 +42,8 @@ func echoes(t *testing.T, screen *os.File) bool {
 	return s.Lflag&unix.ECHO != 0
 }
 
-// onScreen is what the terminal shows, as its other end reads it.
-func onScreen(t *testing.T, keyboard *os.File) string {
+// readScreen is what the terminal shows, as its other end reads it.
+func readScreen(t *testing.T, keyboard *os.File) string {
 	t.Helper()
 	fd := int(keyboard.Fd())
 	if err := unix.SetNonblock(fd, true); err != nil {
@@ -78,8 +78,9 @@ func (p *prompts) Write(b []byte) (int, error) {
 func TestPassphraseFromATerminal(t *testing.T) {
 	t.Parallel()
 	const passphrase = "correct horse battery staple"
-	n := newStandIn(t, map[string]reply{"POST /v1/seal/slots": {201,
-		map[string]any{"slot": map[string]any{"id": "slot2", "kind": "passphrase", "created_at": at}}}, "POST /v1/seal/open": {200, sealed(false)}})
+	n := newFakeNode(t, map[string]reply{"POST /v1/seal/slots": {201,
+		map[string]any{"slot": map[string]any{"id": "slot2", "kind": "passphrase", "created_at": fixedTime}}},
+		"POST /v1/seal/open": {200, keyFileSealBody(false)}})
 	for _, c := range []struct {
 		args  string
 		typed []string
@@ -92,7 +93,7 @@ func TestPassphraseFromATerminal(t *testing.T) {
 		{"unseal --passphrase-file -", []string{passphrase + "\n"}, 0, `{"passphrase":"` + passphrase + `"}`},
 	} {
 		keyboard, screen := openTerminal(t)
-		before := n.count()
+		before := n.requestCount()
 		cmd := command(t, append(words(c.args), "--profile", n.path("profile.json"))...)
 		asked := &prompts{keyboard: keyboard, typed: c.typed}
 		cmd.Stdin, cmd.Stderr = screen, asked
@@ -100,14 +101,14 @@ func TestPassphraseFromATerminal(t *testing.T) {
 		if code := cmd.ProcessState.ExitCode(); code != c.code || len(asked.typed) != 0 {
 			t.Errorf("%s %q: exit code %d, %v, stderr %q", c.args, c.typed, code, err, asked.text.String())
 		}
-		if c.body != "" && n.last(t).body != c.body || c.body == "" && n.count() != before {
-			t.Errorf("%s %q: sent %q", c.args, c.typed, n.last(t).body)
+		if c.body != "" && n.lastRequest(t).body != c.body || c.body == "" && n.requestCount() != before {
+			t.Errorf("%s %q: sent %q", c.args, c.typed, n.lastRequest(t).body)
 		}
-		if !echoes(t, screen) {
+		if !isEchoOn(t, screen) {
 			t.Errorf("%s: the terminal is left without echo", c.args)
 		}
 		// Whatever was echoed can be read at the keyboard's end.
-		if shown := onScreen(t, keyboard); shown != "" {
+		if shown := readScreen(t, keyboard); shown != "" {
 			t.Errorf("%s: the terminal shows %q", c.args, shown)
 		}
 	}

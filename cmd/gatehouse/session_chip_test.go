@@ -16,8 +16,8 @@ import (
 func TestSessionWithChip(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s, dir, pictures := serve(t), t.TempDir(), t.TempDir()
-	s.enrol(t, "branch", "operator", "reviewer")
+	s, dir, pictures := startNode(t), t.TempDir(), t.TempDir()
+	s.createClient(t, "branch", "operator", "reviewer")
 	files, p := appliancetest.Answered(t, appliancetest.Chip(t), "0102030405060708"), appliancetest.Evidence(t)
 	write := func(dir, name string, b []byte) string {
 		if err := os.WriteFile(filepath.Join(dir, name), b, 0o600); err != nil {
@@ -39,28 +39,28 @@ func TestSessionWithChip(t *testing.T) {
 	}
 	verify := slices.Concat([]string{"session", "verify", "--document", write(pictures, "document.jpg", p.Document),
 		"--selfie", write(pictures, "selfie.jpg", p.Selfie), "--chip", dir, "--wait", "30s", "--idempotency-key", "visit",
-		"--consent-given-at", "2025-01-24T09:00:00Z"}, consent)
-	first := does[session](t, s, "branch", verify...)
-	if again := does[session](t, s, "branch", verify...); again.ID != first.ID {
+		"--consent-given-at", "2025-01-24T09:00:00Z"}, consentFlags)
+	first := runJSON[session](t, s, "branch", verify...)
+	if again := runJSON[session](t, s, "branch", verify...); again.ID != first.ID {
 		t.Errorf("the same key gives %s and %s", first.ID, again.ID)
 	}
-	if !does[session](t, s, "branch", "session", "get", first.ID, "--wait", "30s").Decision.Assurance.CloningExcluded {
+	if !runJSON[session](t, s, "branch", "session", "get", first.ID, "--wait", "30s").Decision.Assurance.CloningExcluded {
 		t.Error("cloning is not excluded")
 	}
-	does[object](t, s, "branch", "session", "evidence", first.ID, "chip", "--purpose", "review", "--out", filepath.Join(pictures, "chip.zip"))
+	runJSON[jsonObject](t, s, "branch", "session", "evidence", first.ID, "chip", "--purpose", "review", "--out", filepath.Join(pictures, "chip.zip"))
 
-	other := does[session](t, s, "branch", append([]string{"session", "create"}, consent...)...)
-	if o := s.as(t, "branch", "session", "put", other.ID, "chip", dir); o.code != 0 || !strings.Contains(o.stdout, "try 1") ||
+	other := runJSON[session](t, s, "branch", append([]string{"session", "create"}, consentFlags...)...)
+	if o := s.runAs(t, "branch", "session", "put", other.ID, "chip", dir); o.code != 0 || !strings.Contains(o.stdout, "try 1") ||
 		!strings.Contains(o.stdout, "instead of AA.bin") {
 		t.Errorf("%+v", o)
 	}
 	for slot, want := range map[string]string{"chip": "ask for document_front", "photo": "use one of document_front, document_back"} {
-		if o := s.as(t, "branch", "case", "retake", other.ID, slot); o.code == 0 || !strings.Contains(o.stderr, want) {
+		if o := s.runAs(t, "branch", "case", "retake", other.ID, slot); o.code == 0 || !strings.Contains(o.stderr, want) {
 			t.Errorf("%+v", o)
 		}
 	}
 	write(dir, "DG3.bin", slices.Concat([]byte{0x63}, files.Data[chip.DG2][1:]))
-	if o := s.as(t, "branch", "session", "put", other.ID, "chip", dir); o.code != 3 || !strings.Contains(o.stderr, "fingerprints") {
+	if o := s.runAs(t, "branch", "session", "put", other.ID, "chip", dir); o.code != 3 || !strings.Contains(o.stderr, "fingerprints") {
 		t.Errorf("%+v", o)
 	}
 }

@@ -12,18 +12,18 @@ import (
 	"gatehouse/engine/picture/format"
 )
 
-const at = "2026-11-24T09:00:00Z"
+const fixedTime = "2026-11-24T09:00:00Z"
 
-func sessionIn(state string) map[string]any {
+func sessionBody(state string) map[string]any {
 	return map[string]any{"id": sessionID, "subject": subjectID, "kind": "identity", "state": state, "priority": "interactive",
-		"created_at": at, "expires_at": at, "evidence": []any{}}
+		"created_at": fixedTime, "expires_at": fixedTime, "evidence": []any{}}
 }
 
 func decidedSession() map[string]any {
-	s := sessionIn("review")
-	s["submitted_at"], s["finished_at"] = at, at
+	s := sessionBody("review")
+	s["submitted_at"], s["finished_at"] = fixedTime, fixedTime
 	s["evidence"] = []any{map[string]any{"id": "evd_1", "slot": "selfie", "media_type": "image/jpeg", "bytes": 9, "tries": 2,
-		"added_at": at, "refused": "two faces"}}
+		"added_at": fixedTime, "refused": "two faces"}}
 	s["audit"] = map[string]any{"origin": logOrigin, "size": 42}
 	s["decision"] = map[string]any{"outcome": "review", "score": 71.4, "rules": "default@1", "models": []any{},
 		"reasons": []any{map[string]any{"rule": "r", "signal": "face.match", "outcome": "review", "text": "the faces may differ \x1b[2J"}},
@@ -37,29 +37,33 @@ func decidedSession() map[string]any {
 func TestSessionCommands(t *testing.T) {
 	t.Parallel()
 	const s = "/v1/sessions/" + sessionID
-	n := newStandIn(t, map[string]reply{
-		"POST /v1/sessions": {201, sessionIn("created")}, "GET /v1/sessions": {200, map[string]any{"sessions": []any{decidedSession()}, "next": "nnn"}},
-		"GET " + s: {200, decidedSession()}, "POST " + s + "/submit": {202, sessionIn("submitted")}, "PUT " + s +
-			"/evidence/selfie": {200, map[string]any{"id": "evd_1", "slot": "selfie", "media_type": "image/jpeg", "bytes": 9, "tries": 1, "added_at": at}},
+	n := newFakeNode(t, map[string]reply{
+		"POST /v1/sessions": {201, sessionBody("created")}, "GET /v1/sessions": {200, map[string]any{"sessions": []any{decidedSession()}, "next": "nnn"}},
+		"GET " + s: {200, decidedSession()}, "POST " + s + "/submit": {202, sessionBody("submitted")}, "PUT " + s +
+			"/evidence/selfie": {200, map[string]any{"id": "evd_1", "slot": "selfie", "media_type": "image/jpeg", "bytes": 9, "tries": 1,
+			"added_at": fixedTime}},
 		"GET " + s + "/result": {200, map[string]any{"session": sessionID,
 			"document": map[string]any{"mrz": map[string]any{"fields": map[string]any{"surname": "ERIKSSON"}}}, "face": map[string]any{"faces": 1}}},
-		"GET /v1/subjects/sub_1":    {200, map[string]any{"id": "sub_1", "subject_ref": "customer 4711", "created_at": at, "sessions": []string{sessionID}}},
-		"DELETE /v1/subjects/sub_1": {200, map[string]any{"subject": "sub_1", "erased_at": at, "evidence_removed": 2, "pending": []string{"backups"}}},
-		"GET /v1/subjects/sub_1/certificate": {200, map[string]any{"subject": "sub_1", "issued_at": at, "erased_at": at,
-			"keys_destroyed_at": at, "backup_until": at, "complete": false, "note": "gatehouse erasure 1\n",
-			"nodes":         []any{map[string]any{"node": "nod_1", "name": "north", "at": at}, map[string]any{"node": "nod_2"}},
-			"removed_nodes": []any{map[string]any{"node": "nod_3", "at": at}}}},
-		"GET /v1/keys":             {200, map[string]any{"levels": []any{map[string]any{"name": "people", "keys": 256, "old": 12, "since": at}}}},
+		"GET /v1/subjects/sub_1": {200, map[string]any{"id": "sub_1", "subject_ref": "customer 4711", "created_at": fixedTime,
+			"sessions": []string{sessionID}}},
+		"DELETE /v1/subjects/sub_1": {200, map[string]any{"subject": "sub_1", "erased_at": fixedTime, "evidence_removed": 2, "pending": []string{"backups"}}},
+		"GET /v1/subjects/sub_1/certificate": {200, map[string]any{"subject": "sub_1", "issued_at": fixedTime, "erased_at": fixedTime,
+			"keys_destroyed_at": fixedTime, "backup_until": fixedTime, "complete": false, "note": "gatehouse erasure 1\n",
+			"nodes":         []any{map[string]any{"node": "nod_1", "name": "north", "at": fixedTime}, map[string]any{"node": "nod_2"}},
+			"removed_nodes": []any{map[string]any{"node": "nod_3", "at": fixedTime}}}},
+		"GET /v1/keys":             {200, map[string]any{"levels": []any{map[string]any{"name": "people", "keys": 256, "old": 12, "since": fixedTime}}}},
 		"POST /v1/keys/rotate":     {200, map[string]any{"levels": []any{map[string]any{"name": "ring", "keys": 1, "old": 0}}}},
 		"GET /v1/clients":          {200, map[string]any{"clients": []any{enrolledReply.body.(map[string]any)["client"]}}},
 		"DELETE /v1/clients/cli_1": {200, enrolledReply.body.(map[string]any)["client"]},
-		"GET /v1/tenants":          {200, map[string]any{"tenants": []any{map[string]any{"id": "ten_1", "organisation": "First\tBank", "created_at": at}}}},
+		"GET /v1/tenants": {200, map[string]any{"tenants": []any{map[string]any{"id": "ten_1", "organisation": "First\tBank",
+			"created_at": fixedTime}}}},
 		"GET /v1/status": {200, map[string]any{"version": "0.1.0", "node": "nod_1", "role": "leader", "sealed": false, "set_up": true,
 			"audit": []any{map[string]any{"origin": logOrigin, "size": 42}}, "jobs": map[string]any{"workers": 2},
 			"disk": map[string]any{"free_bytes": 1 << 30}}},
-		"POST /v1/seal/close": {200, sealed(true)}, "GET /v1/seal": {200, sealed(false)},
-		"DELETE /v1/seal/slots/slot1": {200, sealed(false)}, "POST /v1/seal/open": {200, sealed(false)},
-		"POST /v1/seal/slots": {201, map[string]any{"slot": map[string]any{"id": "slot2", "kind": "shamir", "created_at": at, "threshold": 2, "shares": 3},
+		"POST /v1/seal/close": {200, keyFileSealBody(true)}, "GET /v1/seal": {200, keyFileSealBody(false)},
+		"DELETE /v1/seal/slots/slot1": {200, keyFileSealBody(false)}, "POST /v1/seal/open": {200, keyFileSealBody(false)},
+		"POST /v1/seal/slots": {201, map[string]any{"slot": map[string]any{"id": "slot2", "kind": "shamir", "created_at": fixedTime,
+			"threshold": 2, "shares": 3},
 			"shares": []string{"ghs1-one", "ghs1-two"}}},
 	})
 	n.save(t, "reference", "customer 4711\r\n")
@@ -68,7 +72,7 @@ func TestSessionCommands(t *testing.T) {
 		args, asks, body string
 		says             []string
 	}{
-		{"session create --consent-text 2026-03 --consent-channel branch --consent-given-at " + at +
+		{"session create --consent-text 2026-03 --consent-channel branch --consent-given-at " + fixedTime +
 			" --priority batch --subject-ref-file " + n.path("reference"), "POST /v1/sessions",
 			`{"consent":{"channel":"branch","given_at":"2026-11-24T09:00:00Z","text_version":"2026-03"},"kind":"identity","priority":"batch",` +
 				`"subject_ref":"customer 4711"}`, []string{sessionID, "created"}},
@@ -100,8 +104,8 @@ func TestSessionCommands(t *testing.T) {
 		{"unseal --file", "POST /v1/seal/open", `{"file":true}`, []string{"Open"}},
 		{"unseal --share-file " + n.path("passphrase"), "POST /v1/seal/open", `{"share":"correct horse battery staple"}`, []string{"Open"}},
 	} {
-		o := n.do(t, words(c.args)...)
-		got := n.last(t)
+		o := n.run(t, words(c.args)...)
+		got := n.lastRequest(t)
 		if o.code != 0 || o.stderr != "" || got.request != c.asks || c.body != "" && got.body != c.body || strings.Contains(o.stdout, "\x1b") {
 			t.Errorf("%s: %+v, asked %s %.200s", c.args, o, got.request, got.body)
 		}
@@ -114,24 +118,25 @@ func TestSessionCommands(t *testing.T) {
 		if keyed := got.header.Get("Idempotency-Key") != ""; keyed != (strings.HasPrefix(got.request, "POST ") && !again) {
 			t.Errorf("%s: idempotency key %q", c.args, got.header.Get("Idempotency-Key"))
 		}
-		if json := n.do(t, append(words(c.args), "--json")...); json.code != 0 || len(decode[any](t, json.stdout)) != 1 {
+		if json := n.run(t, append(words(c.args), "--json")...); json.code != 0 || len(decodeAll[any](t, json.stdout)) != 1 {
 			t.Errorf("%s --json: %+v", c.args, json)
 		}
 	}
 }
 
-func sealed(yes bool) map[string]any {
-	return map[string]any{"sealed": yes, "slots": []any{map[string]any{"id": "slot1", "kind": "file", "created_at": at, "path": "/etc/gatehouse/seal.key"}},
+func keyFileSealBody(yes bool) map[string]any {
+	return map[string]any{"sealed": yes, "slots": []any{map[string]any{"id": "slot1", "kind": "file", "created_at": fixedTime,
+		"path": "/etc/gatehouse/seal.key"}},
 		"shares_given": 1, "shares_needed": 2, "warning": "the key file lies beside the data"}
 }
 
 // Secrets and references can be read from stdin if it is not a terminal.
 func TestFromStdin(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"POST /v1/seal/open": {200, sealed(false)}, "POST /v1/sessions": {201, sessionIn("created")}})
+	n := newFakeNode(t, map[string]reply{"POST /v1/seal/open": {200, keyFileSealBody(false)}, "POST /v1/sessions": {201, sessionBody("created")}})
 	for args, want := range map[string]string{
 		"unseal --passphrase-file -": `{"passphrase":"a b"}`,
-		"session create --consent-text 1 --consent-channel web --consent-given-at " + at +
+		"session create --consent-text 1 --consent-channel web --consent-given-at " + fixedTime +
 			" --subject-ref-file -": `{"consent":{"channel":"web","given_at":"2026-11-24T09:00:00Z","text_version":"1"},"kind":"identity","subject_ref":"a b"}`,
 	} {
 		for stdin, passes := range map[string]bool{"a b\n": true, "a b": true, "": false, "\n": false, strings.Repeat("x", 2000): false} {
@@ -139,9 +144,9 @@ func TestFromStdin(t *testing.T) {
 			cmd.Stdin = strings.NewReader(stdin)
 			o := run(t, cmd)
 			if !passes {
-				o.fails(t, 3, "-")
-			} else if o.code != 0 || n.last(t).body != want {
-				t.Errorf("%s: %+v, %s", args, o, n.last(t).body)
+				o.assertProblem(t, 3, "-")
+			} else if o.code != 0 || n.lastRequest(t).body != want {
+				t.Errorf("%s: %+v, %s", args, o, n.lastRequest(t).body)
 			}
 		}
 	}
@@ -149,10 +154,10 @@ func TestFromStdin(t *testing.T) {
 
 func TestSessionVerifySendsThePictures(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, map[string]reply{"POST /v1/verifications": {200, decidedSession()}})
-	o := n.do(t, "session", "verify", "--document", passport, "--document-back", obama2, "--selfie", obama,
+	n := newFakeNode(t, map[string]reply{"POST /v1/verifications": {200, decidedSession()}})
+	o := n.run(t, "session", "verify", "--document", passport, "--document-back", obama2, "--selfie", obama,
 		"--consent-text", "1", "--consent-channel", "web", "--wait", "5s", "--idempotency-key", "mine", "--json")
-	got := n.last(t)
+	got := n.lastRequest(t)
 	if o.code != 0 || got.request != "POST /v1/verifications?wait=5s" || got.header.Get("Idempotency-Key") != "mine" {
 		t.Fatalf("%+v, %s %v", o, got.request, got.header)
 	}
@@ -177,16 +182,16 @@ func TestSessionVerifySendsThePictures(t *testing.T) {
 
 func TestSessionVerifyNamesTheFileThatTheNodeRefused(t *testing.T) {
 	t.Parallel()
-	returned := sessionIn("collecting")
-	returned["submitted_at"], returned["failure"] = at, "picture_cut_off:selfie"
-	n := newStandIn(t, map[string]reply{"POST /v1/verifications": {200, returned}})
+	returned := sessionBody("collecting")
+	returned["submitted_at"], returned["failure"] = fixedTime, "picture_cut_off:selfie"
+	n := newFakeNode(t, map[string]reply{"POST /v1/verifications": {200, returned}})
 	args := []string{"session", "verify", "--document", passport, "--selfie", obama, "--consent-text", "1", "--consent-channel", "web"}
-	o := n.do(t, args...)
+	o := n.run(t, args...)
 	if o.code != 3 || !strings.Contains(o.stdout, "collecting") || strings.Contains(o.stdout, "Not decided yet") ||
 		!strings.Contains(o.stderr, obama+": the picture is incomplete; copy it again") {
 		t.Errorf("%+v", o)
 	}
-	if o = n.do(t, append(args, "--json")...); o.code != 3 || len(decode[struct{ Failure string }](t, o.stdout)) != 1 {
+	if o = n.run(t, append(args, "--json")...); o.code != 3 || len(decodeAll[struct{ Failure string }](t, o.stdout)) != 1 {
 		t.Errorf("%+v", o)
 	}
 }
@@ -195,25 +200,25 @@ func TestSessionVerifyNamesTheFileThatTheNodeRefused(t *testing.T) {
 func TestRetakesArePrinted(t *testing.T) {
 	t.Parallel()
 	face := map[string]any{"slot": "selfie", "code": "selfie.no_face", "text": "We cannot see your face.", "tries_left": 2}
-	returned := sessionIn("collecting")
+	returned := sessionBody("collecting")
 	returned["retakes"] = []any{face, map[string]any{"slot": "document_front", "code": "picture_cut_off", "text": "Send it again.", "tries_left": 1}}
-	n := newStandIn(t, map[string]reply{"POST /v1/verifications": {200, returned}, "PUT /v1/sessions/" + sessionID + "/evidence/selfie": {200,
-		map[string]any{"id": "evd_1", "slot": "selfie", "media_type": "image/jpeg", "bytes": 9, "tries": 1, "added_at": at,
+	n := newFakeNode(t, map[string]reply{"POST /v1/verifications": {200, returned}, "PUT /v1/sessions/" + sessionID + "/evidence/selfie": {200,
+		map[string]any{"id": "evd_1", "slot": "selfie", "media_type": "image/jpeg", "bytes": 9, "tries": 1, "added_at": fixedTime,
 			"refused": "selfie.no_face", "retake": face}}})
-	o := n.do(t, "session", "verify", "--document", passport, "--selfie", obama, "--consent-text", "1", "--consent-channel", "web")
+	o := n.run(t, "session", "verify", "--document", passport, "--selfie", obama, "--consent-text", "1", "--consent-channel", "web")
 	if o.code != 3 || !strings.Contains(o.stdout, "selfie: We cannot see your face. (selfie.no_face, 2 more accepted)") ||
 		!strings.Contains(o.stderr, obama+": We cannot see your face. (selfie.no_face)") ||
-		!strings.Contains(o.stderr, passport+": the picture is incomplete") || n.last(t).header.Get("Gatehouse-Version") != "2" {
+		!strings.Contains(o.stderr, passport+": the picture is incomplete") || n.lastRequest(t).header.Get("Gatehouse-Version") != "2" {
 		t.Errorf("%+v", o)
 	}
-	if o = n.do(t, "session", "put", sessionID, "selfie", obama); o.code != 3 || !strings.Contains(o.stdout, "Take again: selfie: We cannot see your face.") {
+	if o = n.run(t, "session", "put", sessionID, "selfie", obama); o.code != 3 || !strings.Contains(o.stdout, "Take again: selfie: We cannot see your face.") {
 		t.Errorf("%+v", o)
 	}
 }
 
 func TestPicturesAreRefusedBeforeTheyAreSent(t *testing.T) {
 	t.Parallel()
-	n := newStandIn(t, nil)
+	n := newFakeNode(t, nil)
 	n.save(t, "text.jpg", "no picture")
 	n.save(t, "empty.jpg", "")
 	if err := os.Truncate(n.path("ca.pem"), 100<<20+1); err != nil {
@@ -221,11 +226,12 @@ func TestPicturesAreRefusedBeforeTheyAreSent(t *testing.T) {
 	}
 	for file, says := range map[string]string{n.path("text.jpg"): format.Names(), n.path("empty.jpg"): format.Names(),
 		n.path("ca.pem"): "100 MiB", n.path("missing.jpg"): "check the path", n.dir: "directory"} {
-		n.do(t, "session", "put", sessionID, "selfie", file, "--json").fails(t, 3, file, says)
-		n.do(t, "session", "verify", "--document", obama, "--selfie", file, "--consent-text", "1", "--consent-channel", "web", "--json").fails(t, 3, file, says)
+		n.run(t, "session", "put", sessionID, "selfie", file, "--json").assertProblem(t, 3, file, says)
+		n.run(t, "session", "verify", "--document", obama, "--selfie", file, "--consent-text", "1", "--consent-channel", "web", "--json").
+			assertProblem(t, 3, file, says)
 	}
-	if n.count() != 0 {
-		t.Errorf("%d requests were sent", n.count())
+	if n.requestCount() != 0 {
+		t.Errorf("%d requests were sent", n.requestCount())
 	}
 }
 
@@ -235,20 +241,20 @@ func TestSessionEvidenceIsPrivate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := newStandIn(t, map[string]reply{"GET /v1/sessions/" + sessionID + "/evidence/selfie": {200, string(picture)}})
+	n := newFakeNode(t, map[string]reply{"GET /v1/sessions/" + sessionID + "/evidence/selfie": {200, string(picture)}})
 	to := filepath.Join(t.TempDir(), "selfie.jpg")
 	args := []string{"session", "evidence", sessionID, "selfie", "--purpose", "review", "--out", to, "--json"}
-	if o := n.do(t, args...); o.code != 0 || n.last(t).header.Get("Purpose") != "review" {
-		t.Fatalf("%+v, %v", o, n.last(t).header)
+	if o := n.run(t, args...); o.code != 0 || n.lastRequest(t).header.Get("Purpose") != "review" {
+		t.Fatalf("%+v, %v", o, n.lastRequest(t).header)
 	}
 	got, err := os.ReadFile(to)
 	st, statErr := os.Stat(to)
 	if err != nil || statErr != nil || string(got) != string(picture) || st.Mode() != 0o600 {
 		t.Errorf("%d bytes, %v, %v", len(got), st.Mode(), err)
 	}
-	n.do(t, args...).fails(t, 3, to, "--force")
-	n.replies = map[string]reply{"GET /v1/sessions/" + sessionID + "/evidence/selfie": refusalOf(http.StatusForbidden)}
-	n.do(t, append(args, "--force")...).fails(t, 4, "", "detail of 403")
+	n.run(t, args...).assertProblem(t, 3, to, "--force")
+	n.replies = map[string]reply{"GET /v1/sessions/" + sessionID + "/evidence/selfie": problemReply(http.StatusForbidden)}
+	n.run(t, append(args, "--force")...).assertProblem(t, 4, "", "detail of 403")
 	if left, err := os.ReadDir(filepath.Dir(to)); err != nil || len(left) != 1 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
@@ -258,14 +264,14 @@ func TestSessionEvents(t *testing.T) {
 	t.Parallel()
 	stream := "event: session\ndata: {\"id\":\"" + sessionID + "\",\"state\":\"processing\"}\n\nevent: session\ndata: {\"id\":\"" +
 		sessionID + "\",\"state\":\"approved\"}\n\n"
-	n := newStandIn(t, map[string]reply{"GET /v1/sessions/" + sessionID + "/events": {200, stream}})
-	o := n.do(t, "session", "events", sessionID, "--json")
-	if all := decode[struct{ State string }](t, o.stdout); o.code != 0 || o.stderr != "" || len(all) != 2 ||
+	n := newFakeNode(t, map[string]reply{"GET /v1/sessions/" + sessionID + "/events": {200, stream}})
+	o := n.run(t, "session", "events", sessionID, "--json")
+	if all := decodeAll[struct{ State string }](t, o.stdout); o.code != 0 || o.stderr != "" || len(all) != 2 ||
 		all[1].State != "approved" || strings.Count(o.stdout, "\n") != 2 {
 		t.Errorf("%+v", o)
 	}
 	n.replies = map[string]reply{"GET /v1/sessions/" + sessionID + "/events": {200, strings.Replace(stream, "approved", "processing", 1)}}
-	if o := n.do(t, "session", "events", sessionID); o.code != 0 || !strings.Contains(o.stderr, "before the session was decided") ||
+	if o := n.run(t, "session", "events", sessionID); o.code != 0 || !strings.Contains(o.stderr, "before the session was decided") ||
 		strings.Count(o.stdout, "processing") != 2 {
 		t.Errorf("%+v", o)
 	}
@@ -274,17 +280,19 @@ func TestSessionEvents(t *testing.T) {
 // If the first server cannot store pictures, the whole verification runs once on the next.
 func TestAFullServerIsPassedOver(t *testing.T) {
 	t.Parallel()
-	full := newStandIn(t, map[string]reply{"POST /v1/verifications": refusalOf(507), "PUT /v1/sessions/" + sessionID + "/evidence/selfie": refusalOf(507)})
-	roomy := newStandIn(t, map[string]reply{"POST /v1/verifications": {200, decidedSession()},
+	full := newFakeNode(t, map[string]reply{"POST /v1/verifications": problemReply(507),
+		"PUT /v1/sessions/" + sessionID + "/evidence/selfie": problemReply(507)})
+	roomy := newFakeNode(t, map[string]reply{"POST /v1/verifications": {200, decidedSession()},
 		"PUT /v1/sessions/" + sessionID + "/evidence/selfie": {200,
-			map[string]any{"id": "evd_1", "slot": "selfie", "media_type": "image/jpeg", "bytes": 9, "tries": 1, "added_at": at}}})
-	profile := together(t, full.URL, roomy.URL)
+			map[string]any{"id": "evd_1", "slot": "selfie", "media_type": "image/jpeg", "bytes": 9, "tries": 1, "added_at": fixedTime}}})
+	profile := profileOfServers(t, full.URL, roomy.URL)
 	for _, line := range []string{"session verify --consent-text 1 --consent-channel web --document " + obama + " --selfie " + obama,
 		"session put " + sessionID + " selfie " + obama} {
-		full.asked, roomy.asked = nil, nil
-		succeed(t, append(words(line), "--profile", profile)...)
-		if full.count() != 1 || roomy.count() != 1 || full.last(t).header.Get("Idempotency-Key") != roomy.last(t).header.Get("Idempotency-Key") {
-			t.Errorf("%s: asked %d and %d times", line, full.count(), roomy.count())
+		full.requests, roomy.requests = nil, nil
+		mustRun(t, append(words(line), "--profile", profile)...)
+		if full.requestCount() != 1 || roomy.requestCount() != 1 ||
+			full.lastRequest(t).header.Get("Idempotency-Key") != roomy.lastRequest(t).header.Get("Idempotency-Key") {
+			t.Errorf("%s: asked %d and %d times", line, full.requestCount(), roomy.requestCount())
 		}
 	}
 }

@@ -21,21 +21,18 @@ import (
 )
 
 const (
-	// aloneVariable passes TestMain's directory to a child of this test that has its own network namespace.
-	aloneVariable = "GATEHOUSE_TEST_ALONE"
-	// attended is how long to watch. The telemetry client in some runtime versions first sends after ten
-	// seconds, and then repeatedly.
-	attended = time.Minute
-	// noWire prefixes the line that explains why the test network cannot be created.
-	noWire = "no wire: "
+	// isolatedVariable passes TestMain's directory to a child of this test that has its own network namespace.
+	isolatedVariable = "GATEHOUSE_TEST_ALONE"
+	// noNetworkPrefix prefixes the line that explains why the test network cannot be created.
+	noNetworkPrefix = "no wire: "
 )
 
-// A node, a verification and the command line run for a minute in a network with a default route and a name
+// A node, a verification and the command line run in a network with a default route and a name
 // server. They send no packet, make no DNS query, and write no file except the data and the requested output.
 func TestNothingLeavesTheMachine(t *testing.T) {
 	testtier.Full(t)
-	if os.Getenv(aloneVariable) != "" {
-		attend(t)
+	if os.Getenv(isolatedVariable) != "" {
+		watchForTraffic(t)
 		return
 	}
 	t.Parallel()
@@ -44,13 +41,13 @@ func TestNothingLeavesTheMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := exec.CommandContext(t.Context(), self, "-test.run=^"+t.Name()+"$", "-test.v")
-	c.Env = append(os.Environ(), aloneVariable+"="+filepath.Dir(binary), onnxtest.Variable+"=") // The runtime must really run.
-	c.SysProcAttr = alone()
+	c.Env = append(os.Environ(), isolatedVariable+"="+filepath.Dir(binary), onnxtest.Variable+"=") // The runtime must really run.
+	c.SysProcAttr = newNamespaces()
 	out, err := c.CombinedOutput()
 	if c.Process == nil {
 		t.Skip("SKIPPED: this machine gives a test no network of its own:", err)
 	}
-	if _, reason, ok := strings.Cut(string(out), noWire); ok {
+	if _, reason, ok := strings.Cut(string(out), noNetworkPrefix); ok {
 		t.Skip("SKIPPED: nothing can be recorded here:", reason)
 	}
 	if err != nil || !strings.Contains(string(out), "--- PASS: "+t.Name()) {
@@ -58,20 +55,20 @@ func TestNothingLeavesTheMachine(t *testing.T) {
 	}
 }
 
-func attend(t *testing.T) {
-	w := layWire(t)
+func watchForTraffic(t *testing.T) {
+	w := startPacketCapture(t)
 	// First check that a packet and a DNS query are detected.
-	if sent := w.sent(t); len(sent) > 0 {
+	if sent := w.packets(t); len(sent) > 0 {
 		t.Fatalf("before anything runs: %q", sent)
 	}
-	w.seesQuestions(t)
+	w.requireDNSIsCaptured(t)
 
 	dir := t.TempDir()
 	var watched []string
 	for _, name := range []string{"HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "TMPDIR"} {
 		path := filepath.Join(dir, name)
 		// Creating an entry, even a temporary one, changes a directory's modification time.
-		if err := errors.Join(os.Mkdir(path, 0o700), os.Chtimes(path, opened, opened)); err != nil {
+		if err := errors.Join(os.Mkdir(path, 0o700), os.Chtimes(path, logStart, logStart)); err != nil {
 			t.Fatal(err)
 		}
 		t.Setenv(name, path)
@@ -81,22 +78,23 @@ func attend(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	end := time.After(attended)
-	s := serve(t)
-	s.enrol(t, "branch", "operator")
+	s := startNode(t)
+	s.createClient(t, "branch", "operator")
 	s.verify(t, "branch")
+	// The telemetry client in some runtime versions first sends after ten seconds, and then repeatedly.
+	end := time.After(time.Duration(testtier.Sweep(20, 60)) * time.Second)
 	for _, args := range [][]string{
 		{"verify", "--document", passport, "--selfie", obama2}, {"document", "read", passport},
 		{"face", "compare", obama, obama2}, {"face", "inspect", biden}, {"face", "embed", biden},
 		{"models", "verify"}, {"specimen", "--portrait", obama, "--out", filepath.Join(dir, "specimen.png")}, {"version"},
 	} {
-		succeed(t, args...)
+		mustRun(t, args...)
 	}
 	<-end
 	s.verify(t, "branch")
 	s.stop(t)
 
-	for _, packet := range w.sent(t) {
+	for _, packet := range w.packets(t) {
 		t.Errorf("sent: %s", packet)
 	}
 	for _, path := range watched {
@@ -104,7 +102,7 @@ func attend(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if left, err := os.ReadDir(path); !i.ModTime().Equal(opened) || err != nil {
+		if left, err := os.ReadDir(path); !i.ModTime().Equal(logStart) || err != nil {
 			t.Errorf("something was written to %s; it is left with %v, %v", filepath.Base(path), left, err)
 		}
 	}
@@ -112,23 +110,23 @@ func attend(t *testing.T) {
 
 // Addresses for documentation (RFC 5737).
 const (
-	wireAddress = "192.0.2.1"
-	nameServer  = "192.0.2.53"
-	gateway     = "192.0.2.254"
-	somewhere   = "198.51.100.7" // behind the gateway
+	localAddress  = "192.0.2.1"
+	nameServer    = "192.0.2.53"
+	gateway       = "192.0.2.254"
+	remoteAddress = "198.51.100.7" // behind the gateway
 )
 
-// wire is the far end of this process's network: a socket that keeps each packet until it is read.
-type wire struct{ socket int }
+// packetCapture is the far end of this process's network: a socket that keeps each packet until it is read.
+type packetCapture struct{ socket int }
 
-// layWire creates the wire in this process's own network and mount namespaces. ARP and IPv6 are off, or the
+// startPacketCapture creates the wire in this process's own network and mount namespaces. ARP and IPv6 are off, or the
 // kernel would send packets by itself.
-func layWire(t *testing.T) wire {
+func startPacketCapture(t *testing.T) packetCapture {
 	t.Helper()
 	possible := func(err error) {
 		t.Helper()
 		if err != nil {
-			t.Fatal(noWire + err.Error())
+			t.Fatal(noNetworkPrefix + err.Error())
 		}
 	}
 	err := os.WriteFile("/proc/sys/net/ipv6/conf/default/disable_ipv6", []byte("1"), 0)
@@ -139,7 +137,7 @@ func layWire(t *testing.T) wire {
 	ip := exec.Command("ip", "-batch", "-")
 	ip.Stdin = strings.NewReader(`link set lo up
 link add wire type veth peer name end
-addr add ` + wireAddress + `/24 dev wire
+addr add ` + localAddress + `/24 dev wire
 link set wire arp off up
 link set end arp off up
 route add default via ` + gateway + "\n")
@@ -161,11 +159,11 @@ route add default via ` + gateway + "\n")
 	possible(err)
 	t.Cleanup(func() { unix.Close(socket) })
 	possible(unix.Bind(socket, &unix.SockaddrLinklayer{Protocol: all, Ifindex: end.Index}))
-	return wire{socket}
+	return packetCapture{socket}
 }
 
 // next returns the next packet without its Ethernet header.
-func (w wire) next(t *testing.T) []byte {
+func (w packetCapture) next(t *testing.T) []byte {
 	t.Helper()
 	b := make([]byte, 1<<16)
 	for {
@@ -180,11 +178,11 @@ func (w wire) next(t *testing.T) []byte {
 	}
 }
 
-// sent returns the packets since the previous call, using a marker packet to find their end.
-func (w wire) sent(t *testing.T) (packets []string) {
+// packets returns the packets since the previous call, using a marker packet to find their end.
+func (w packetCapture) packets(t *testing.T) (packets []string) {
 	t.Helper()
 	last := []byte("the last one")
-	c, err := net.Dial("udp", somewhere+":9") // discard
+	c, err := net.Dial("udp", remoteAddress+":9") // discard
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -201,8 +199,8 @@ func (w wire) sent(t *testing.T) (packets []string) {
 	}
 }
 
-// seesQuestions checks that a DNS query by the C library is detected.
-func (w wire) seesQuestions(t *testing.T) {
+// requireDNSIsCaptured checks that a DNS query by the C library is detected.
+func (w packetCapture) requireDNSIsCaptured(t *testing.T) {
 	t.Helper()
 	asks := exec.Command("getent", "ahostsv4", "gatehouse.example")
 	if err := asks.Start(); err != nil {
@@ -212,5 +210,5 @@ func (w wire) seesQuestions(t *testing.T) {
 	}
 	_ = asks.Process.Kill() // nobody answers
 	_ = asks.Wait()
-	w.sent(t)
+	w.packets(t)
 }

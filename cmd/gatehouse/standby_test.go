@@ -17,13 +17,13 @@ import (
 func TestStandbyCommands(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
+	s := startNode(t)
 	data, keys, dir := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "standby")
-	s.enrol(t, "first", "platform_admin")
-	s.enrol(t, "second", "platform_admin")
+	s.createClient(t, "first", "platform_admin")
+	s.createClient(t, "second", "platform_admin")
 	secret := s.secretFile(t, "secret", gatehouse(t, "backup", "secret").stdout)
-	s.as(t, "admin", "backup", "enable", "--to", data, "--keys-to", keys, "--secret-file", secret).code0(t)
-	s.as(t, "admin", "backup", "now").code0(t)
+	s.runAs(t, "admin", "backup", "enable", "--to", data, "--keys-to", keys, "--secret-file", secret).requireSuccess(t)
+	s.runAs(t, "admin", "backup", "now").requireSuccess(t)
 	expect := func(code int, word string, args ...string) {
 		t.Helper()
 		if o := gatehouse(t, args...); o.code != code || !strings.Contains(o.stdout+o.stderr, word) {
@@ -41,8 +41,8 @@ func TestStandbyCommands(t *testing.T) {
 		return append(parts, copies...)
 	}
 	good := pieces()
-	s.enrol(t, "late", "operator")
-	s.as(t, "admin", "backup", "now").code0(t)
+	s.createClient(t, "late", "operator")
+	s.runAs(t, "admin", "backup", "now").requireSuccess(t)
 	s.stop(t)
 	for _, path := range pieces() {
 		if !slices.Contains(good, path) {

@@ -23,33 +23,33 @@ import (
 // It also has a legal hold, a user and a proposal of retention periods.
 const stuckDirectory = "testdata/directory.0.3.0.tar.gz"
 
-// unstick follows the runbook at a node that has started again: it finalises the upgrade and
+// repairCommandFault follows the runbook at a node that has started again: it finalises the upgrade and
 // repeats the refused approval. Both customers must then be enrolled.
-func (s *served) unstick(t *testing.T) {
+func (s *testNode) repairCommandFault(t *testing.T) {
 	t.Helper()
 	alarmed := func() bool {
-		return strings.Contains(s.as(t, "admin", "status", "--json").stdout, "command_fault")
+		return strings.Contains(s.runAs(t, "admin", "status", "--json").stdout, "command_fault")
 	}
 	testwait.For(t, "the fault raises an alarm", alarmed)
-	if o := s.as(t, "auditor", "audit", "search", "--action", "command.refused", "--json"); !strings.Contains(o.stdout, `"fault"`) {
+	if o := s.runAs(t, "auditor", "audit", "search", "--action", "command.refused", "--json"); !strings.Contains(o.stdout, `"fault"`) {
 		t.Errorf("the audit log has no event of the fault: %+v", o)
 	}
-	testwait.For(t, "the upgrade can be finalised", func() bool { return s.as(t, "admin", "cluster", "finalise").code == 0 })
+	testwait.For(t, "the upgrade can be finalised", func() bool { return s.runAs(t, "admin", "cluster", "finalise").code == 0 })
 	testwait.For(t, "the face is repaired", func() bool {
-		return strings.Contains(s.as(t, "auditor", "audit", "search", "--action", "gallery.rebuild", "--json").stdout, "enrolment_repaired")
+		return strings.Contains(s.runAs(t, "auditor", "audit", "search", "--action", "gallery.rebuild", "--json").stdout, "enrolment_repaired")
 	})
 	testwait.For(t, "the alarm ends", func() bool { return !alarmed() })
-	open := does[api.Cases](t, s, "staff", "case", "list", "--desk", "compliance").Cases
+	open := runJSON[api.Cases](t, s, "staff", "case", "list", "--desk", "compliance").Cases
 	if len(open) != 1 {
 		t.Fatalf("open cases: %+v", open)
 	}
-	s.as(t, "staff", "case", "claim", open[0].Id).code0(t)
-	s.as(t, "staff", "case", "decide", open[0].Id, "--outcome", "approved", "--reason", "not_listed").code0(t)
-	found := does[struct{ Subjects struct{ Candidates []any } }](t, s, "staff", "gallery", "search", obama2, "--purpose", "audit")
+	s.runAs(t, "staff", "case", "claim", open[0].Id).requireSuccess(t)
+	s.runAs(t, "staff", "case", "decide", open[0].Id, "--outcome", "approved", "--reason", "not_listed").requireSuccess(t)
+	found := runJSON[struct{ Subjects struct{ Candidates []any } }](t, s, "staff", "gallery", "search", obama2, "--purpose", "audit")
 	if len(found.Subjects.Candidates) != 2 {
 		t.Errorf("the customers' face finds %+v", found)
 	}
-	s.as(t, "staff", "gallery", "verify").code0(t)
+	s.runAs(t, "staff", "gallery", "verify").requireSuccess(t)
 }
 
 func TestStuckDirectory(t *testing.T) {
@@ -57,26 +57,26 @@ func TestStuckDirectory(t *testing.T) {
 	t.Parallel()
 	s, in := unpackRelease(t, stuckDirectory)
 	s.start(t)
-	if does[api.Retention](t, s, "admin", "retention", "show").Proposal == nil {
+	if runJSON[api.Retention](t, s, "admin", "retention", "show").Proposal == nil {
 		t.Error("the proposal is gone before the upgrade is finalised")
 	}
-	s.unstick(t)
-	for _, one := range does[api.Sessions](t, s, "staff", "session", "list").Sessions {
-		s.as(t, "staff", "session", "result", one.Id, "--purpose", "audit").code0(t)
-		s.as(t, "staff", "session", "evidence", one.Id, "selfie", "--purpose", "audit", "--out", in("selfie.jpg"), "--force").code0(t)
-		s.as(t, "staff", "report", "session", one.Id, "--purpose", "audit", "--out", in("kyc.html"), "--force").code0(t)
+	s.repairCommandFault(t)
+	for _, one := range runJSON[api.Sessions](t, s, "staff", "session", "list").Sessions {
+		s.runAs(t, "staff", "session", "result", one.Id, "--purpose", "audit").requireSuccess(t)
+		s.runAs(t, "staff", "session", "evidence", one.Id, "selfie", "--purpose", "audit", "--out", in("selfie.jpg"), "--force").requireSuccess(t)
+		s.runAs(t, "staff", "report", "session", one.Id, "--purpose", "audit", "--out", in("kyc.html"), "--force").requireSuccess(t)
 	}
-	s.as(t, "auditor", "report", "iso27001", "--out", in("evidence.json")).code0(t)
+	s.runAs(t, "auditor", "report", "iso27001", "--out", in("evidence.json")).requireSuccess(t)
 	for file, want := range map[string]string{"kyc.html": "False positive", "evidence.json": "pkg:pypi/onnxruntime"} {
 		if b, err := os.ReadFile(in(file)); !strings.Contains(string(b), want) {
 			t.Errorf("%s lacks %q: %v", file, want, err)
 		}
 	}
-	holds, users := does[api.Holds](t, s, "staff", "hold", "list").Holds, does[api.Users](t, s, "admin", "user", "list").Users
+	holds, users := runJSON[api.Holds](t, s, "staff", "hold", "list").Holds, runJSON[api.Users](t, s, "admin", "user", "list").Users
 	if len(holds) != 1 || len(users) != 1 {
 		t.Errorf("holds %+v, users %+v", holds, users)
 	}
-	if !does[struct{ Consistent bool }](t, s, "auditor", "audit", "consistency", in("checkpoint")).Consistent {
+	if !runJSON[struct{ Consistent bool }](t, s, "auditor", "audit", "consistency", in("checkpoint")).Consistent {
 		t.Error("the log does not extend that of the release")
 	}
 	s.stop(t)
@@ -86,32 +86,32 @@ func TestStuckDirectory(t *testing.T) {
 func TestStuckCluster(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	c := formThree(t, release(t, earlier.Version4))
+	c := startCluster(t, buildEarlierRelease(t, earlier.Version4))
 	first := c.nodes[0]
-	first.enrol(t, "staff", "operator", "reviewer", "compliance")
-	first.enrol(t, "auditor", "auditor")
-	do := func(args ...string) { t.Helper(); first.as(t, "staff", args...).code0(t) }
+	first.createClient(t, "staff", "operator", "reviewer", "compliance")
+	first.createClient(t, "auditor", "auditor")
+	do := func(args ...string) { t.Helper(); first.runAs(t, "staff", args...).requireSuccess(t) }
 	rows := "id,type,name\n"
 	for i, seed := range []string{"7", "15"} {
 		document := filepath.Join(first.dir, seed+".jpg")
-		holder := one[struct{ Fields map[string]any }](t,
-			succeed(t, "specimen", "--portrait", samples+"obama.jpg", "--seed", seed, "--out", document, "--json")).Fields
+		holder := decodeOne[struct{ Fields map[string]any }](t,
+			mustRun(t, "specimen", "--portrait", samples+"obama.jpg", "--seed", seed, "--out", document, "--json")).Fields
 		rows += fmt.Sprintf("p-%d,person,%s %s\n", i, holder["given_names"], holder["surname"])
 		selfie := []string{obama2, samples + "obama3.jpg"}[i]
-		s := first.decided(t, "staff", one[shownSession](t,
-			first.as(t, "staff", append([]string{"session", "verify", "--document", document, "--selfie", selfie, "--json"}, consent...)...).stdout))
+		s := first.waitForDecision(t, "staff", decodeOne[sessionJSON](t,
+			first.runAs(t, "staff", append([]string{"session", "verify", "--document", document, "--selfie", selfie, "--json"}, consentFlags...)...).stdout))
 		if id := "cas_" + strings.TrimPrefix(s.ID, "ses_"); s.State == "review" { // the second has the face of the first
 			do("case", "claim", id)
 			do("case", "decide", id, "--outcome", "approved", "--reason", "other_on_file")
 		}
 	}
 	list := filepath.Join(first.dir, "own.csv")
-	saved(t, list, []byte(rows))
+	writeFile(t, list, []byte(rows))
 	do("lists", "import", list)
 	do("lists", "activate", "own")
 	var cases []api.Case
 	testwait.For(t, "both customers have a case", func() bool {
-		cases = does[api.Cases](t, first, "staff", "case", "list", "--desk", "compliance").Cases
+		cases = runJSON[api.Cases](t, first, "staff", "case", "list", "--desk", "compliance").Cases
 		return len(cases) == 2
 	})
 	staff, err := first.Client(first.key(t, "staff"))
@@ -126,7 +126,7 @@ func TestStuckCluster(t *testing.T) {
 				judged++
 			}
 		}
-		if o := first.as(t, "staff", "case", "decide", of.Id, "--outcome", "approved", "--reason", "not_listed"); judged != 1 || (o.code == 0) != (i == 0) {
+		if o := first.runAs(t, "staff", "case", "decide", of.Id, "--outcome", "approved", "--reason", "not_listed"); judged != 1 || (o.code == 0) != (i == 0) {
 			t.Fatalf("%d hits judged; approval %d: %+v", judged, i, o)
 		}
 	}
@@ -153,10 +153,10 @@ func TestStuckCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c.steady()
-	first.unstick(t)
-	c.active(commands.Version)
-	c.serves("after the repair", c.nodes...)
+	c.waitForEqualStates()
+	first.repairCommandFault(t)
+	c.assertActiveVersion(commands.Version)
+	c.assertServing("after the repair", c.nodes...)
 	for _, s := range c.nodes {
 		s.stop(t)
 	}

@@ -12,8 +12,8 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// bundle creates a support bundle, and returns its contents with the file names.
-func (s *served) bundle(t *testing.T, args ...string) string {
+// supportBundle creates a support bundle, and returns its contents with the file names.
+func (s *testNode) supportBundle(t *testing.T, args ...string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "bundle.zip")
 	o := gatehouse(t, append([]string{"support-bundle", "--out", file, "--profile", s.profile("admin")}, args...)...) // also without a node
@@ -47,7 +47,7 @@ func (s *served) bundle(t *testing.T, args ...string) string {
 func TestSupportBundle(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
+	s := startNode(t)
 	has := func(bundle string, parts ...string) {
 		t.Helper()
 		for _, p := range parts {
@@ -57,12 +57,12 @@ func TestSupportBundle(t *testing.T) {
 		}
 	}
 	testwait.For(t, "the log to name the leader", func() bool { return strings.Contains(s.log.String(), "is the leader") })
-	has(s.bundle(t), "/metrics.txt", "gatehouse_raft_applied_index", "/goroutines.txt", "main.main", "/log.txt", "is the leader",
+	has(s.supportBundle(t), "/metrics.txt", "gatehouse_raft_applied_index", "/goroutines.txt", "main.main", "/log.txt", "is the leader",
 		`"listen"`, "/status.json", "/cluster.json", "host.txt")
-	does[shownSeal](t, s, "admin", "seal")
-	has(s.bundle(t), "/log.txt", "/goroutines.txt", `"sealed": true`, "missing:")
+	runJSON[sealJSON](t, s, "admin", "seal")
+	has(s.supportBundle(t), "/log.txt", "/goroutines.txt", `"sealed": true`, "missing:")
 	s.stop(t)
-	has(s.bundle(t, "--data", s.Data, "--log", s.secretFile(t, "log", "panic: the last words\n")),
+	has(s.supportBundle(t, "--data", s.Data, "--log", s.secretFile(t, "log", "panic: the last words\n")),
 		"raft.json", "applied_index", "state.db", "the last words", "missing:")
 
 	listed := filepath.Join(t.TempDir(), "none.zip")

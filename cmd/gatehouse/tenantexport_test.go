@@ -17,44 +17,44 @@ import (
 func TestExportATenant(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
-	want := func(o outcome, code int, text string) string {
+	s := startNode(t)
+	want := func(o commandResult, code int, text string) string {
 		t.Helper()
 		if o.code != code || !strings.Contains(o.stdout+o.stderr, text) {
 			t.Fatalf("want exit code %d and %q: %+v", code, text, o)
 		}
 		return o.stdout
 	}
-	s.enrol(t, "anna", "platform_admin")
-	s.enrol(t, "ben", "platform_admin")
-	s.enrol(t, "branch", "operator")
-	s.enrol(t, "office", "compliance")
-	tenant := does[api.Tenants](t, s, "anna", "tenant", "list").Tenants[0].Id
+	s.createClient(t, "anna", "platform_admin")
+	s.createClient(t, "ben", "platform_admin")
+	s.createClient(t, "branch", "operator")
+	s.createClient(t, "office", "compliance")
+	tenant := runJSON[api.Tenants](t, s, "anna", "tenant", "list").Tenants[0].Id
 	first := s.verify(t, "branch", "--subject-ref-file", s.secretFile(t, "reference", reference))
 	second := s.verify(t, "branch", "--subject-ref-file", s.secretFile(t, "reference", "2."+reference))
-	taken := does[struct{ ID string }](t, s, "office", "case", "next")
-	note := s.secretFile(t, "note", remark)
-	want(s.as(t, "office", "case", "decide", taken.ID, "--outcome", "approved", "--reason", "other_on_file", "--note-file", note), 0, "")
-	want(s.as(t, "office", "hold", "set", second.Subject, "--reason-file", s.secretFile(t, "hold", "court order 17")), 0, "")
-	want(s.as(t, "office", "blocklist", "add", biden, "--reason-file", s.secretFile(t, "why", "known fraudster")), 0, "")
-	want(s.as(t, "office", "lists", "import", s.secretFile(t, "watch.csv", "id,type,name\nw-1,organisation,Utopia Trading\n")), 0, "")
-	want(s.as(t, "admin", "user", "invite", "--role", "reviewer"), 0, "")
+	taken := runJSON[struct{ ID string }](t, s, "office", "case", "next")
+	note := s.secretFile(t, "note", reviewerNote)
+	want(s.runAs(t, "office", "case", "decide", taken.ID, "--outcome", "approved", "--reason", "other_on_file", "--note-file", note), 0, "")
+	want(s.runAs(t, "office", "hold", "set", second.Subject, "--reason-file", s.secretFile(t, "hold", "court order 17")), 0, "")
+	want(s.runAs(t, "office", "blocklist", "add", biden, "--reason-file", s.secretFile(t, "why", "known fraudster")), 0, "")
+	want(s.runAs(t, "office", "lists", "import", s.secretFile(t, "watch.csv", "id,type,name\nw-1,organisation,Utopia Trading\n")), 0, "")
+	want(s.runAs(t, "admin", "user", "invite", "--role", "reviewer"), 0, "")
 
 	key, file, dir := filepath.Join(s.dir, "receiver.key"), filepath.Join(s.dir, "bank.tar.age"), filepath.Join(s.dir, "bank")
 	want(gatehouse(t, "tenant", "keygen", "--out", key), 0, "age1")
-	want(s.as(t, "anna", "tenant", "export", tenant, "--out", file), 3, "no export is approved")
-	want(s.as(t, "anna", "tenant", "export", tenant, "--to", key), 3, "is a secret key")
-	want(s.as(t, "office", "tenant", "export", tenant, "--to", key+".pub"), 4, "")
-	request := regexp.MustCompile(`req_\w+`).FindString(want(s.as(t, "anna", "tenant", "export", tenant, "--to", key+".pub"), 0, "model pack"))
-	if o := s.as(t, "anna", "tenant", "export", tenant, "--out", file); o.code == 0 || !strings.Contains(o.stderr, "not approved yet") {
+	want(s.runAs(t, "anna", "tenant", "export", tenant, "--out", file), 3, "no export is approved")
+	want(s.runAs(t, "anna", "tenant", "export", tenant, "--to", key), 3, "is a secret key")
+	want(s.runAs(t, "office", "tenant", "export", tenant, "--to", key+".pub"), 4, "")
+	request := regexp.MustCompile(`req_\w+`).FindString(want(s.runAs(t, "anna", "tenant", "export", tenant, "--to", key+".pub"), 0, "model pack"))
+	if o := s.runAs(t, "anna", "tenant", "export", tenant, "--out", file); o.code == 0 || !strings.Contains(o.stderr, "not approved yet") {
 		t.Fatalf("%+v", o)
 	}
-	want(s.as(t, "ben", "tenant", "approve", tenant, request), 0, "approved by")
-	stored := does[struct{ SHA256 string }](t, s, "anna", "tenant", "export", tenant, "--out", file)
-	want(s.as(t, "anna", "tenant", "export", tenant), 0, stored.SHA256)
-	want(s.as(t, "anna", "tenant", "export", tenant, "--out", file, "--force"), 3, "no export is approved")
+	want(s.runAs(t, "ben", "tenant", "approve", tenant, request), 0, "approved by")
+	stored := runJSON[struct{ SHA256 string }](t, s, "anna", "tenant", "export", tenant, "--out", file)
+	want(s.runAs(t, "anna", "tenant", "export", tenant), 0, stored.SHA256)
+	want(s.runAs(t, "anna", "tenant", "export", tenant, "--out", file, "--force"), 3, "no export is approved")
 
-	signer := regexp.MustCompile(`clu_\S+`).FindString(want(s.as(t, "office", "audit", "key"), 0, tenant))
+	signer := regexp.MustCompile(`clu_\S+`).FindString(want(s.runAs(t, "office", "audit", "key"), 0, tenant))
 	want(gatehouse(t, "tenant", "inspect", file, "--identity", key, "--signed-by", signer), 0, "complete and intact")
 	want(gatehouse(t, "tenant", "inspect", file, "--identity", key, "--signed-by", "other"), 2, "not a key")
 	whole, err := os.ReadFile(file)
@@ -68,27 +68,27 @@ func TestExportATenant(t *testing.T) {
 		"subjects/" + first.Subject + "/" + first.ID + "/result.json":   `"document"`,
 		"subjects/" + first.Subject + "/" + first.ID + "/template.json": `"vector"`,
 		"subjects/" + first.Subject + "/" + first.ID + "/selfie.jpeg":   "\xff\xd8\xff",
-		"subjects/" + second.Subject + "/" + second.ID + "/case.json":   remark,
+		"subjects/" + second.Subject + "/" + second.ID + "/case.json":   reviewerNote,
 		"subjects/" + second.Subject + "/holds.jsonl":                   "court order 17",
 		"subjects/*/blocklist-entry.json":                               "known fraudster",
 		"subjects/*/selfie.jpeg":                                        "\xff\xd8\xff", // of the blocklist entry
 		"lists/watch/*/1-watch.csv":                                     "Utopia Trading",
 		"settings/users.jsonl":                                          "reviewer",
 		"audit/*/events.jsonl":                                          "tenant.request.approve",
-		"audit/*/personal-values.jsonl":                                 remark,
+		"audit/*/personal-values.jsonl":                                 reviewerNote,
 	})
 
-	want(s.as(t, "office", "subject", "erase", first.Subject, "--reason", "subject_request", "--yes"), 0, "")
-	want(s.as(t, "office", "subject", "certificate", first.Subject), 0, request)
-	list := want(s.as(t, "anna", "tenant", "erasures", tenant), 0, "# subjects 1\n"+first.Subject+"\n")
-	apply := func(list string) outcome {
-		return s.as(t, "office", "tenant", "apply-erasures", s.secretFile(t, "erased.txt", list), "--reason", "subject_request", "--yes")
+	want(s.runAs(t, "office", "subject", "erase", first.Subject, "--reason", "subject_request", "--yes"), 0, "")
+	want(s.runAs(t, "office", "subject", "certificate", first.Subject), 0, request)
+	list := want(s.runAs(t, "anna", "tenant", "erasures", tenant), 0, "# subjects 1\n"+first.Subject+"\n")
+	apply := func(list string) commandResult {
+		return s.runAs(t, "office", "tenant", "apply-erasures", s.secretFile(t, "erased.txt", list), "--reason", "subject_request", "--yes")
 	}
 	const unknown = "06c2t0e6o1qk5f3b2a1s9d8f7g"
 	want(apply(strings.Replace(list, tenant, "ten_"+unknown, 1)), 3, "use a credential of that tenant")
 	list += second.Subject + "\nsub_" + unknown + "\n"
 	want(apply(list), 3, "0 erased, 1 already erased, 1 on hold, 1 unknown")
-	want(s.as(t, "office", "hold", "lift", second.Subject), 0, "")
+	want(s.runAs(t, "office", "hold", "lift", second.Subject), 0, "")
 	want(apply(list), 0, "1 erased, 1 already erased, 0 on hold, 1 unknown")
 	s.stop(t)
 }

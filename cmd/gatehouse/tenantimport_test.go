@@ -20,10 +20,10 @@ import (
 func TestImportATenant(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s, tenant := serve(t), appliancetest.UnfinishedImport
+	s, tenant := startNode(t), appliancetest.UnfinishedImport
 	run := func(ok bool, want string, args ...string) {
 		t.Helper()
-		if o := s.as(t, "admin", args...); (o.code == 0) != ok || !strings.Contains(o.stdout+o.stderr, want) {
+		if o := s.runAs(t, "admin", args...); (o.code == 0) != ok || !strings.Contains(o.stdout+o.stderr, want) {
 			t.Fatalf("%v: %+v", args, o)
 		}
 	}

@@ -14,10 +14,10 @@ import (
 func TestDeleteATenant(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
+	s := startNode(t)
 	run := func(who string, code int, want string, args ...string) string {
 		t.Helper()
-		o := s.as(t, who, args...)
+		o := s.runAs(t, who, args...)
 		if o.code != code || !strings.Contains(o.stdout+o.stderr, want) {
 			t.Fatalf("%v: %+v", args, o)
 		}

@@ -14,15 +14,15 @@ import (
 func TestEveryOutcomeOfATestTenant(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t)
-	if o := s.as(t, "admin", "tenant", "create", "--organisation", "Developers", "--test", "--out", s.profile("tests")); o.code != 0 {
+	s := startNode(t)
+	if o := s.runAs(t, "admin", "tenant", "create", "--organisation", "Developers", "--test", "--out", s.profile("tests")); o.code != 0 {
 		t.Fatalf("%+v", o)
 	}
-	if o := s.as(t, "tests", "client", "create", "--name", "app", "--role", "operator", "--out", s.profile("app")); o.code != 0 {
+	if o := s.runAs(t, "tests", "client", "create", "--name", "app", "--role", "operator", "--out", s.profile("app")); o.code != 0 {
 		t.Fatalf("%+v", o)
 	}
 	dir := filepath.Join(s.dir, "specimens")
-	made := one[struct {
+	made := decodeOne[struct {
 		Outcomes []struct{ Name, For, File string }
 	}](t, gatehouse(t, "specimen", "test", "--out", dir, "--json").stdout)
 	if len(made.Outcomes) < 30 {
@@ -45,8 +45,9 @@ func TestEveryOutcomeOfATestTenant(t *testing.T) {
 		if o.Name == "slow" {
 			continue
 		}
-		got := s.as(t, "app", slices.Concat([]string{"session", "verify", "--document", document, "--selfie", selfie, "--wait", "30s", "--json"}, consent)...)
-		session := one[struct {
+		got := s.runAs(t, "app", slices.Concat([]string{"session", "verify", "--document", document, "--selfie", selfie, "--wait", "30s",
+			"--json"}, consentFlags)...)
+		session := decodeOne[struct {
 			State   string
 			Test    bool
 			Retakes []struct{ Slot, Code string }

@@ -22,34 +22,34 @@ import (
 )
 
 const (
-	// The timeout for a cluster whose nodes start and stop on two busy cores.
-	patience = 5 * time.Minute
-	longest  = 30 * time.Second // the longest wait that a node allows
+	// clusterTimeout is the timeout for a cluster whose nodes start and stop on two busy cores.
+	clusterTimeout = 5 * time.Minute
+	maxWait        = 30 * time.Second // the longest wait that a node allows
 )
 
-// three is a cluster of three nodes of the real binary or another release, and the writes that they
+// testCluster is a cluster of three nodes of the real binary or another release, and the writes that they
 // acknowledged.
-type three struct {
+type testCluster struct {
 	*testing.T
-	nodes            []*served                  // server-1, -2, -3; Node is nil while stopped
-	branch, admin    map[*served]*client.Client // clients of one node each
-	any              *client.Client             // the branch's client, with failover
+	nodes            []*testNode                  // server-1, -2, -3; Node is nil while stopped
+	branch, admin    map[*testNode]*client.Client // clients of one node each
+	anyNode          *client.Client               // the branch's client, with failover
 	document, selfie []byte
 
 	mu    sync.Mutex
-	acked map[string]acked // by session
+	acked map[string]ackedSession // by session
 }
 
-// acked is a session as it was acknowledged.
-type acked struct {
+// ackedSession is a session as it was acknowledged.
+type ackedSession struct {
 	state    api.SessionState
 	evidence int
 }
 
-// formThree starts three voters of a program, with the profiles admin and branch.
-func formThree(t *testing.T, program string) *three {
+// startCluster starts three voters of a program, with the profiles admin and branch.
+func startCluster(t *testing.T, program string) *testCluster {
 	t.Helper()
-	c := &three{T: t, document: specimenJPEG(t), selfie: readFile(t, obama2), acked: map[string]acked{}}
+	c := &testCluster{T: t, document: specimenJPEG(t), selfie: readFile(t, obama2), acked: map[string]ackedSession{}}
 	dir := t.TempDir()
 	t.Cleanup(func() {
 		for _, s := range c.nodes {
@@ -63,7 +63,7 @@ func formThree(t *testing.T, program string) *three {
 		}
 	})
 	for i := range 3 {
-		s := &served{dir: dir}
+		s := &testNode{dir: dir}
 		s.Program = process.Program{Binary: program, Data: filepath.Join(dir, fmt.Sprintf("server-%d", i+1)), Log: &s.log,
 			Flags: []string{"--listen", testport.Reserve(t)}}
 		c.nodes = append(c.nodes, s)
@@ -71,8 +71,8 @@ func formThree(t *testing.T, program string) *three {
 		if i == 0 {
 			s.Flags = append(s.Flags, "--peer", peer, "--node-name", name)
 			s.start(t)
-			succeed(t, "setup", "--server", s.Address, "--ca", s.CA, "--code", s.SetupCode, "--organisation", "Bank", "--profile", s.profile("admin"))
-			s.enrol(t, "branch", "operator", "auditor", "reviewer")
+			mustRun(t, "setup", "--server", s.Address, "--ca", s.CA, "--code", s.SetupCode, "--organisation", "Bank", "--profile", s.profile("admin"))
+			s.createClient(t, "branch", "operator", "auditor", "reviewer")
 			continue
 		}
 		if o := run(t, exec.Command(program, "cluster", "join", c.nodes[0].invite(t), "--data", s.Data, "--peer", peer, "--name", name)); o.code != 0 {
@@ -80,15 +80,15 @@ func formThree(t *testing.T, program string) *three {
 		}
 		s.start(t)
 	}
-	c.calls()
+	c.createClients()
 	for _, s := range c.nodes {
-		c.nodes[0].until(t, filepath.Base(s.Data), "a voter", func(m *shownMember) bool { return m != nil && m.Up && m.Role != "joining" })
+		c.nodes[0].waitForMember(t, filepath.Base(s.Data), "a voter", func(m *memberJSON) bool { return m != nil && m.Up && m.Role != "joining" })
 	}
 	return c
 }
 
-// calls creates the API clients from the profiles' keys, and makes the profiles trust all nodes.
-func (c *three) calls() {
+// createClients creates the API clients from the profiles' keys, and makes the profiles trust all nodes.
+func (c *testCluster) createClients() {
 	c.Helper()
 	var ca []byte
 	var servers []string
@@ -102,7 +102,7 @@ func (c *three) calls() {
 		}
 		return n
 	}
-	c.any, c.branch, c.admin = call("branch", strings.Join(servers, ",")), map[*served]*client.Client{}, map[*served]*client.Client{}
+	c.anyNode, c.branch, c.admin = call("branch", strings.Join(servers, ",")), map[*testNode]*client.Client{}, map[*testNode]*client.Client{}
 	for _, s := range c.nodes {
 		c.branch[s], c.admin[s] = call("branch", s.Address), call("admin", s.Address)
 	}
@@ -117,7 +117,7 @@ func (c *three) calls() {
 	}
 }
 
-func (c *three) running() (all []*served) {
+func (c *testCluster) running() (all []*testNode) {
 	for _, s := range c.nodes {
 		if s.Node != nil {
 			all = append(all, s)
@@ -126,10 +126,10 @@ func (c *three) running() (all []*served) {
 	return all
 }
 
-// insist retries a request with an idempotency key until it gets a response, as a branch system does. A
+// retry retries a request with an idempotency key until it gets a response, as a branch system does. A
 // refusal is returned at once.
-func insist[T any](ctx context.Context, ask func() (T, error)) (T, error) {
-	for end := time.Now().Add(patience); ; {
+func retry[T any](ctx context.Context, ask func() (T, error)) (T, error) {
+	for end := time.Now().Add(clusterTimeout); ; {
 		a, err := ask()
 		var p *client.Problem
 		if err == nil || ctx.Err() != nil || time.Now().After(end) || errors.As(err, &p) && p.Status < 500 && p.Status != http.StatusTooManyRequests {
@@ -139,33 +139,33 @@ func insist[T any](ctx context.Context, ask func() (T, error)) (T, error) {
 	}
 }
 
-func request(reference string) api.SessionRequest {
+func sessionRequest(reference string) api.SessionRequest {
 	return api.SessionRequest{Kind: api.SessionKindIdentity, SubjectRef: &reference,
 		Consent: api.Consent{Channel: api.ConsentChannelBranch, TextVersion: "1", GivenAt: time.Now().UTC()}}
 }
 
-// create creates a session.
-func (c *three) create(ctx context.Context, n *client.Client, reference string) (*api.Session, error) {
-	in := request(reference)
-	a, err := insist(ctx, func() (*api.Session, error) { return n.CreateSession(ctx, reference, in) })
+// createSession creates a session.
+func (c *testCluster) createSession(ctx context.Context, n *client.Client, reference string) (*api.Session, error) {
+	in := sessionRequest(reference)
+	a, err := retry(ctx, func() (*api.Session, error) { return n.CreateSession(ctx, reference, in) })
 	if err == nil {
-		c.note(a)
+		c.recordAcked(a)
 	}
 	return a, err
 }
 
 // verify verifies a person.
-func (c *three) verify(ctx context.Context, n *client.Client, reference string) error {
-	v := client.Verification{Session: request(reference)}
+func (c *testCluster) verify(ctx context.Context, n *client.Client, reference string) error {
+	v := client.Verification{Session: sessionRequest(reference)}
 	for to, b := range map[**client.Picture][]byte{&v.DocumentFront: c.document, &v.Selfie: c.selfie} {
 		var err error
 		if *to, err = client.NewPicture(bytes.NewReader(b), int64(len(b))); err != nil {
 			return err
 		}
 	}
-	a, err := insist(ctx, func() (*api.Session, error) { return n.Verify(ctx, reference, longest, v) })
+	a, err := retry(ctx, func() (*api.Session, error) { return n.Verify(ctx, reference, maxWait, v) })
 	for tries := 3; err == nil && a.Decision == nil && tries > 0; tries-- {
-		a, err = insist(ctx, func() (*api.Session, error) { return n.Session(ctx, a.Id, longest) })
+		a, err = retry(ctx, func() (*api.Session, error) { return n.Session(ctx, a.Id, maxWait) })
 	}
 	if err != nil {
 		return err
@@ -173,30 +173,30 @@ func (c *three) verify(ctx context.Context, n *client.Client, reference string) 
 	if a.Decision == nil || len(a.Evidence) != 2 {
 		return fmt.Errorf("session %s is %s, with %d pictures and the decision %v", a.Id, a.State, len(a.Evidence), a.Decision)
 	}
-	c.note(a)
+	c.recordAcked(a)
 	return nil
 }
 
-func (c *three) note(a *api.Session) {
+func (c *testCluster) recordAcked(a *api.Session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.acked[a.Id] = acked{a.State, len(a.Evidence)}
+	c.acked[a.Id] = ackedSession{a.State, len(a.Evidence)}
 }
 
-func (c *three) count() int {
+func (c *testCluster) ackedCount() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.acked)
 }
 
-// traffic writes to any reachable node until stop is called.
-func (c *three) traffic() (stop func()) {
+// startTraffic writes to any reachable node until stop is called.
+func (c *testCluster) startTraffic() (stop func()) {
 	c.Helper()
 	ctx, cancel := context.WithCancel(c.Context())
 	var done sync.WaitGroup
 	done.Go(func() {
 		for i := 0; ctx.Err() == nil; i++ {
-			if _, err := c.create(ctx, c.any, fmt.Sprintf("traffic %d", i)); err != nil && ctx.Err() == nil {
+			if _, err := c.createSession(ctx, c.anyNode, fmt.Sprintf("traffic %d", i)); err != nil && ctx.Err() == nil {
 				c.Error(err)
 			}
 			time.Sleep(200 * time.Millisecond)
@@ -207,9 +207,9 @@ func (c *three) traffic() (stop func()) {
 	return stop
 }
 
-// serves checks that every running node accepts a write that all others show at once, and verifies a person
+// assertServing checks that every running node accepts a write that all others show at once, and verifies a person
 // on each of the given nodes.
-func (c *three) serves(when string, verifying ...*served) {
+func (c *testCluster) assertServing(when string, verifying ...*testNode) {
 	c.Helper()
 	var all sync.WaitGroup
 	for _, s := range verifying {
@@ -223,13 +223,13 @@ func (c *three) serves(when string, verifying ...*served) {
 	for _, s := range c.running() {
 		all.Go(func() {
 			name := filepath.Base(s.Data)
-			made, err := c.create(c.Context(), c.branch[s], when+" at "+name)
+			made, err := c.createSession(c.Context(), c.branch[s], when+" at "+name)
 			if err != nil {
 				c.Errorf("%s: %s: %v", when, name, err)
 				return
 			}
 			for _, other := range c.running() {
-				if _, err := insist(c.Context(), func() (*api.Session, error) { return c.branch[other].Session(c.Context(), made.Id, 0) }); err != nil {
+				if _, err := retry(c.Context(), func() (*api.Session, error) { return c.branch[other].Session(c.Context(), made.Id, 0) }); err != nil {
 					c.Errorf("%s: %s does not show what %s has answered: %v", when, filepath.Base(other.Data), name, err)
 				}
 			}
@@ -238,21 +238,21 @@ func (c *three) serves(when string, verifying ...*served) {
 	all.Wait()
 }
 
-// moves waits until the traffic has made progress.
-func (c *three) moves(by int) {
+// waitForWrites waits until this many more writes are acknowledged.
+func (c *testCluster) waitForWrites(by int) {
 	c.Helper()
-	for from, end := c.count(), time.Now().Add(patience); c.count() < from+by; time.Sleep(20 * time.Millisecond) {
+	for from, end := c.ackedCount(), time.Now().Add(clusterTimeout); c.ackedCount() < from+by; time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
-			c.Fatalf("of %d writes %d were answered in %v", by, c.count()-from, patience)
+			c.Fatalf("of %d writes %d were answered in %v", by, c.ackedCount()-from, clusterTimeout)
 		}
 	}
 }
 
-// led transfers leadership to a node if needed, and waits until all running nodes agree.
-func (c *three) led(by *served) {
+// transferLeadership transfers leadership to a node if needed, and waits until all running nodes agree.
+func (c *testCluster) transferLeadership(by *testNode) {
 	c.Helper()
 	name := filepath.Base(by.Data)
-	for end := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(clusterTimeout); ; time.Sleep(50 * time.Millisecond) {
 		agreed := true
 		for _, s := range c.running() {
 			m := s.member(c.T, name)
@@ -264,17 +264,17 @@ func (c *three) led(by *served) {
 		if time.Now().After(end) {
 			c.Fatalf("%s does not lead", name)
 		}
-		by.as(c.T, "admin", "cluster", "transfer", name) // refused while it lags, or leads already
+		by.runAs(c.T, "admin", "cluster", "transfer", name) // refused while it lags, or leads already
 	}
 }
 
-// steady waits until the nodes that run have the same state.
-func (c *three) steady() {
+// waitForEqualStates waits until the nodes that run have the same state.
+func (c *testCluster) waitForEqualStates() {
 	c.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(clusterTimeout); ; time.Sleep(100 * time.Millisecond) {
 		seen := map[string]bool{}
 		for _, s := range c.running() {
-			of, err := insist(c.Context(), func() (*api.Cluster, error) { return c.admin[s].Cluster(c.Context()) })
+			of, err := retry(c.Context(), func() (*api.Cluster, error) { return c.admin[s].Cluster(c.Context()) })
 			if err != nil {
 				c.Fatal(err)
 			}
@@ -294,7 +294,7 @@ func (c *three) steady() {
 }
 
 // id returns the node's id.
-func (s *served) id(t *testing.T) string {
+func (s *testNode) id(t *testing.T) string {
 	t.Helper()
 	var f struct{ Node string }
 	if err := json.Unmarshal(readFile(t, filepath.Join(s.Data, "node.json")), &f); err != nil {
@@ -303,27 +303,27 @@ func (s *served) id(t *testing.T) string {
 	return f.Node
 }
 
-// keeps checks that every node shows all that was acknowledged, with its pictures.
-func (c *three) keeps() {
+// assertNoLostWrites checks that every node shows all that was acknowledged, with its pictures.
+func (c *testCluster) assertNoLostWrites() {
 	c.Helper()
 	var all sync.WaitGroup
 	for _, s := range c.running() {
-		all.Go(func() { c.keepsAt(s) })
+		all.Go(func() { c.assertNoLostWritesOn(s) })
 	}
 	all.Wait()
 }
 
-func (c *three) keepsAt(s *served) {
+func (c *testCluster) assertNoLostWritesOn(s *testNode) {
 	n, name := c.branch[s], filepath.Base(s.Data)
 	for id, was := range c.acked {
-		a, err := insist(c.Context(), func() (*api.Session, error) { return n.Session(c.Context(), id, 0) })
+		a, err := retry(c.Context(), func() (*api.Session, error) { return n.Session(c.Context(), id, 0) })
 		if err != nil || a.State != was.state || len(a.Evidence) != was.evidence {
 			c.Errorf("%s: session %s is %+v, it was %+v; %v", name, id, a, was, err)
 			continue
 		}
 		for _, e := range a.Evidence {
 			var b bytes.Buffer
-			_, err := insist(c.Context(), func() (string, error) {
+			_, err := retry(c.Context(), func() (string, error) {
 				b.Reset()
 				return n.Evidence(c.Context(), id, api.Slot(e.Slot), api.PurposeReview, &b)
 			})

@@ -10,7 +10,7 @@ import (
 func TestTierCommands(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s, dir := serve(t), t.TempDir()
+	s, dir := startNode(t), t.TempDir()
 	for _, step := range []struct {
 		args string
 		code int
@@ -25,7 +25,7 @@ func TestTierCommands(t *testing.T) {
 		{"forget " + dir, 3, "not a former target"},
 		{"disable", 0, "all pictures are on the nodes"},
 	} {
-		if o := s.as(t, "admin", words("tier "+step.args)...); o.code != step.code || !strings.Contains(o.stdout+o.stderr, step.want) {
+		if o := s.runAs(t, "admin", words("tier "+step.args)...); o.code != step.code || !strings.Contains(o.stdout+o.stderr, step.want) {
 			t.Errorf("tier %s: %+v", step.args, o)
 		}
 	}

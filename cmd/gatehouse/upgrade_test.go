@@ -21,10 +21,10 @@ import (
 	"gatehouse/store/testtier"
 )
 
-// release builds an earlier release from the repository's history.
-func release(t *testing.T, commit string) string {
+// buildEarlierRelease builds an earlier release from the repository's history.
+func buildEarlierRelease(t *testing.T, commit string) string {
 	t.Helper()
-	dir := onDisk(t)
+	dir := tempDirOnDisk(t)
 	earlier.ExtractSource(t, commit, dir)
 	program, err := earlier.Build(t.Context(), dir, assets)
 	if err != nil {
@@ -53,26 +53,26 @@ func raftFiles(t *testing.T, data string) (names []string) {
 func TestUpgradeFromVersion1(t *testing.T) {
 	testtier.Chaos(t)
 	t.Parallel()
-	old := release(t, earlier.Version1)
-	s := &served{dir: t.TempDir()}
+	old := buildEarlierRelease(t, earlier.Version1)
+	s := &testNode{dir: t.TempDir()}
 	s.Program = process.Program{Binary: old, Data: filepath.Join(s.dir, "data"), Log: &s.log}
-	s.endWith(t)
+	s.killOnCleanup(t)
 	s.start(t)
-	succeed(t, "setup", "--server", s.Address, "--ca", s.CA, "--code", s.SetupCode, "--organisation", "Bank", "--profile", s.profile("admin"))
-	s.enrol(t, "branch", "operator", "auditor")
-	made := []shownSession{s.verify(t, "branch")}
+	mustRun(t, "setup", "--server", s.Address, "--ca", s.CA, "--code", s.SetupCode, "--organisation", "Bank", "--profile", s.profile("admin"))
+	s.createClient(t, "branch", "operator", "auditor")
+	made := []sessionJSON{s.verify(t, "branch")}
 	head := filepath.Join(s.dir, "checkpoint")
-	if o := s.as(t, "branch", "audit", "checkpoint", "--out", head); o.code != 0 {
+	if o := s.runAs(t, "branch", "audit", "checkpoint", "--out", head); o.code != 0 {
 		t.Fatalf("%+v", o)
 	}
 	holds := func() {
 		t.Helper()
 		for _, m := range made {
-			if now := does[shownSession](t, s, "branch", "session", "get", m.ID); now.State != m.State || !slices.Equal(now.Evidence, m.Evidence) {
+			if now := runJSON[sessionJSON](t, s, "branch", "session", "get", m.ID); now.State != m.State || !slices.Equal(now.Evidence, m.Evidence) {
 				t.Errorf("%+v, it was %+v", now, m)
 			}
 		}
-		if !does[struct{ Consistent bool }](t, s, "branch", "audit", "consistency", head).Consistent {
+		if !runJSON[struct{ Consistent bool }](t, s, "branch", "audit", "consistency", head).Consistent {
 			t.Error("the log does not extend that of the release before")
 		}
 	}
@@ -92,22 +92,22 @@ func TestUpgradeFromVersion1(t *testing.T) {
 				Active int `json:"active_version"`
 				Newest int `json:"newest_version"`
 			}
-			if err := json.Unmarshal([]byte(s.as(t, "admin", "cluster", "status", "--json").stdout), &c); err != nil ||
+			if err := json.Unmarshal([]byte(s.runAs(t, "admin", "cluster", "status", "--json").stdout), &c); err != nil ||
 				c.Active != active || c.Newest != commands.Version {
 				t.Errorf("%+v, %v", c, err)
 			}
 		}
 		holds()
-		made = append(made, does[shownSession](t, s, "branch", append([]string{"session", "create"}, consent...)...))
+		made = append(made, runJSON[sessionJSON](t, s, "branch", append([]string{"session", "create"}, consentFlags...)...))
 	}
 	start(binary, 1, "log.db")
 	made = append(made, s.verify(t, "branch"))
-	s.as(t, "admin", "cluster", "status").advises(t, "cluster finalise")
+	s.runAs(t, "admin", "cluster", "status").assertAdvice(t, "cluster finalise")
 	start(old, 1, "log.db") // rollback still works
 	start(binary, 1, "log.db")
-	s.as(t, "admin", "cluster", "finalise").code0(t)
+	s.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
 	start(binary, commands.Version, "log", "vote.db")
-	if o := s.as(t, "admin", "cluster", "status"); o.code != 0 {
+	if o := s.runAs(t, "admin", "cluster", "status"); o.code != 0 {
 		t.Errorf("%+v", o)
 	}
 	made = append(made, s.verify(t, "branch"))
@@ -120,8 +120,8 @@ func TestUpgradeFromVersion1(t *testing.T) {
 	}
 }
 
-// advises checks that a status includes the given advice.
-func (o outcome) advises(t *testing.T, words string) {
+// assertAdvice checks that a status includes the given advice.
+func (o commandResult) assertAdvice(t *testing.T, words string) {
 	t.Helper()
 	if o.code != 1 || !strings.Contains(o.stdout, words) {
 		t.Errorf("%+v lacks %q", o, words)
@@ -132,7 +132,7 @@ func (o outcome) advises(t *testing.T, words string) {
 func TestStateOfANewerRelease(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := serve(t, "--peer", testport.Reserve(t))
+	s := startNode(t, "--peer", testport.Reserve(t))
 	s.stop(t)
 	const newer = commands.Version + 1
 	db, err := bolt.Open(filepath.Join(s.Data, "state.db"), 0o600, nil)
@@ -155,6 +155,6 @@ func TestStateOfANewerRelease(t *testing.T) {
 	if err = errors.Join(err, db.Close()); err != nil {
 		t.Fatal(err)
 	}
-	gatehouse(t, "run", "--data", s.Data, "--listen", "127.0.0.1:0", "--log-level", "error", "--json").fails(t, 13,
+	gatehouse(t, "run", "--data", s.Data, "--listen", "127.0.0.1:0", "--log-level", "error", "--json").assertProblem(t, 13,
 		"", fmt.Sprintf("version %d", newer), "install release 7.8.9")
 }

@@ -31,7 +31,7 @@ func TestHelp(t *testing.T) {
 		{"help specimen", []string{"--portrait FILE", "--seed N"}},
 		{"models list --help", []string{"licence"}},
 	} {
-		out := succeed(t, strings.Fields(c.args)...)
+		out := mustRun(t, strings.Fields(c.args)...)
 		for _, w := range c.says {
 			if !strings.Contains(out, w) {
 				t.Errorf("gatehouse %s: lacks %q: %q", c.args, w, out)
@@ -40,14 +40,14 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-var noteFlags = flag.Bool("released", false, "write down this release's commands and flags: from now on scripts use them")
+var recordFlags = flag.Bool("released", false, "write down this release's commands and flags: from now on scripts use them")
 
-// flags returns the flags of all commands, from their manual pages.
-func flags(t *testing.T) (all []string) {
-	for _, c := range regexp.MustCompile(`(?m)^  ([a-z][a-z -]*)  `).FindAllStringSubmatch(succeed(t, "help", "--all"), -1) {
+// listFlags returns the flags of all commands, from their manual pages.
+func listFlags(t *testing.T) (all []string) {
+	for _, c := range regexp.MustCompile(`(?m)^  ([a-z][a-z -]*)  `).FindAllStringSubmatch(mustRun(t, "help", "--all"), -1) {
 		command := strings.TrimSpace(c[1])
 		all = append(all, command)
-		for _, f := range regexp.MustCompile(`(?m)^  (--\S+)( [A-Z])?`).FindAllStringSubmatch(succeed(t, append([]string{"help"}, words(command)...)...), -1) {
+		for _, f := range regexp.MustCompile(`(?m)^  (--\S+)( [A-Z])?`).FindAllStringSubmatch(mustRun(t, append([]string{"help"}, words(command)...)...), -1) {
 			line := command + " " + f[1]
 			if f[2] != "" {
 				line += " VALUE"
@@ -62,10 +62,10 @@ func flags(t *testing.T) (all []string) {
 // before.
 func TestFlagsOfTheReleases(t *testing.T) {
 	t.Parallel()
-	now := flags(t)
-	if *noteFlags {
-		version := one[struct{ Version string }](t, succeed(t, "version", "--json")).Version
-		saved(t, "testdata/flags."+version, []byte(strings.Join(now, "\n")+"\n"))
+	now := listFlags(t)
+	if *recordFlags {
+		version := decodeOne[struct{ Version string }](t, mustRun(t, "version", "--json")).Version
+		writeFile(t, "testdata/flags."+version, []byte(strings.Join(now, "\n")+"\n"))
 	}
 	files, err := filepath.Glob("testdata/flags.*")
 	if err != nil || len(files) == 0 {
@@ -113,26 +113,26 @@ func TestWrongUsage(t *testing.T) {
 			if o.code != 2 || o.stdout != "" {
 				t.Errorf("exit code %d, stdout %q", o.code, o.stdout)
 			}
-			o.says(t, c.says, "gatehouse help")
+			o.assertErrorLine(t, c.says, "gatehouse help")
 		})
 	}
-	gatehouse(t, "verify", "--json").fails(t, 2, "", "--selfie FILE")
-	gatehouse(t, "face", "inspect", "--json", "--frobnicate").fails(t, 2, "", "-frobnicate")
+	gatehouse(t, "verify", "--json").assertProblem(t, 2, "", "--selfie FILE")
+	gatehouse(t, "face", "inspect", "--json", "--frobnicate").assertProblem(t, 2, "", "-frobnicate")
 }
 
 func TestFlagsAfterArguments(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	before := succeed(t, "face", "compare", "--json", obama, obama2)
+	before := mustRun(t, "face", "compare", "--json", obama, obama2)
 	for _, args := range [][]string{
 		{"face", "compare", obama, "--json", obama2}, {"face", "compare", obama, obama2, "--json"},
 		{"face", "compare", "--json", "--", obama, obama2}, {"face", "compare", "--json", "--workers=1", obama, obama2, "--device", "cpu"},
 	} {
-		if after := succeed(t, args...); after != before {
+		if after := mustRun(t, args...); after != before {
 			t.Errorf("%q: %q, want %q", args, after, before)
 		}
 	}
-	gatehouse(t, "face", "inspect", "--json", "--", "--json").fails(t, 3, "--json", "check the path")
+	gatehouse(t, "face", "inspect", "--json", "--", "--json").assertProblem(t, 3, "--json", "check the path")
 }
 
 // A failure with valid inputs exits with 1 and prints the cause and the remedy.
@@ -152,7 +152,7 @@ func TestFailures(t *testing.T) {
 		{[]string{"specimen", "--portrait", obama, "--out", "/proc/x.png"}, []string{"/proc/x.png", "an existing directory"}},
 	} {
 		t.Run(strings.Join(c.args, " "), func(t *testing.T) {
-			gatehouse(t, append(c.args, "--json")...).fails(t, 1, "", c.says...)
+			gatehouse(t, append(c.args, "--json")...).assertProblem(t, 1, "", c.says...)
 		})
 	}
 }
@@ -166,8 +166,8 @@ func TestNothingIsLeftBehind(t *testing.T) {
 	if err := os.Mkdir(taken, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	gatehouse(t, "specimen", "--portrait", obama, "--out", taken, "--json").fails(t, 1, "", taken)
-	gatehouse(t, "specimen", "--portrait", obama, "--out", filepath.Join(dir, "missing", "x.png"), "--json").fails(t, 1, "", "missing/x.png")
+	gatehouse(t, "specimen", "--portrait", obama, "--out", taken, "--json").assertProblem(t, 1, "", taken)
+	gatehouse(t, "specimen", "--portrait", obama, "--out", filepath.Join(dir, "missing", "x.png"), "--json").assertProblem(t, 1, "", "missing/x.png")
 	left, err := os.ReadDir(dir)
 	if err != nil || len(left) != 1 {
 		t.Errorf("left behind: %v, %v", left, err)

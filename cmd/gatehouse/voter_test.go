@@ -28,14 +28,14 @@ import (
 // voter runs only Raft and the state of a stopped node, in this process. It proposes commands that no API
 // caller could trigger.
 type voter struct {
-	*three
+	*testCluster
 	*cluster.Node
 	id, tenant string
-	made       int
-	leave      func()
+	lastID     int
+	stop       func()
 }
 
-func (c *three) vote(s *served) *voter {
+func (c *testCluster) startVoter(s *testNode) *voter {
 	c.Helper()
 	must := func(err error) {
 		c.Helper()
@@ -73,9 +73,9 @@ func (c *three) vote(s *served) *voter {
 	must(n.WaitReady(c.Context()))
 	var tenants []*commands.Tenant
 	must(own.View(func(v *state.View) (err error) { tenants, err = v.Tenants(); return err }))
-	applied, _ := own.Applied()                                                            // so that ids differ from an earlier voter's
-	v := &voter{three: c, Node: n, id: of.Node, tenant: tenants[0].Id, made: int(applied)} // the oldest tenant, which the profiles use
-	v.leave = sync.OnceFunc(func() {
+	applied, _ := own.Applied()                                                                    // so that ids differ from an earlier voter's
+	v := &voter{testCluster: c, Node: n, id: of.Node, tenant: tenants[0].Id, lastID: int(applied)} // the oldest tenant, which the profiles use
+	v.stop = sync.OnceFunc(func() {
 		stop()
 		for _, end := range []func() error{n.Close, port.Close, own.Close} {
 			if err := end(); err != nil {
@@ -84,7 +84,7 @@ func (c *three) vote(s *served) *voter {
 		}
 		runs.Wait()
 	})
-	c.Cleanup(v.leave)
+	c.Cleanup(v.stop)
 	return v
 }
 
@@ -95,8 +95,8 @@ func (v *voter) command(tenant string, t commands.Type, payload proto.Message, a
 	if err != nil {
 		v.Fatal(err)
 	}
-	v.made++
-	p.Id, p.Tenant, p.ProposedAtNs, p.Proposer, p.Actor = fmt.Sprint("cmd_", v.made), tenant, time.Now().UnixNano(), v.id,
+	v.lastID++
+	p.Id, p.Tenant, p.ProposedAtNs, p.Proposer, p.Actor = fmt.Sprint("cmd_", v.lastID), tenant, time.Now().UnixNano(), v.id,
 		&commands.Actor{Type: "node", Id: v.id}
 	once := sha256.Sum256([]byte(p.Id))
 	p.Idempotency = &commands.Idempotency{Principal: v.id, Key: once[:], Request: once[:]}
@@ -110,23 +110,23 @@ func (v *voter) command(tenant string, t commands.Type, payload proto.Message, a
 func (v *voter) propose(tenant string, t commands.Type, payload proto.Message, actions ...audit.Action) *commands.Answer {
 	v.Helper()
 	p := v.command(tenant, t, payload, actions...)
-	a, err := insist(v.Context(), func() (*commands.Answer, error) { return v.Propose(v.Context(), p) })
+	a, err := retry(v.Context(), func() (*commands.Answer, error) { return v.Propose(v.Context(), p) })
 	if err != nil {
 		v.Errorf("%v: %v", t, err)
 	}
 	return a
 }
 
-// done proposes a command and checks its outcome.
-func (v *voter) done(refusal state.Refusal, tenant string, t commands.Type, payload proto.Message) {
+// assertOutcome proposes a command and checks its outcome.
+func (v *voter) assertOutcome(refusal state.Refusal, tenant string, t commands.Type, payload proto.Message) {
 	v.Helper()
 	if a := v.propose(tenant, t, payload, audit.NodeStart); a.GetRefusal() != string(refusal) {
 		v.Errorf("%v: %v, want %q", t, a, refusal)
 	}
 }
 
-// newsWaits checks that no node proposes a command that would stop the release.
-func (v *voter) newsWaits(released uint32) {
+// assertNewCommandsRefused checks that no node proposes a command that would stop the release.
+func (v *voter) assertNewCommandsRefused(released uint32) {
 	v.Helper()
 	waits := func(t commands.Type, actions ...audit.Action) {
 		v.Helper()
@@ -134,7 +134,7 @@ func (v *voter) newsWaits(released uint32) {
 			v.Errorf("%v %v: %v, %v", t, actions, a, err)
 		}
 	}
-	types, actions := came(released+1, commands.Version)
+	types, actions := introducedIn(released+1, commands.Version)
 	for _, t := range types {
 		waits(t)
 	}
@@ -143,10 +143,10 @@ func (v *voter) newsWaits(released uint32) {
 	}
 }
 
-// everyAction records every audit action of a range of versions.
-func (v *voter) everyAction(from, to uint32) {
+// recordEveryAction records every audit action of a range of versions.
+func (v *voter) recordEveryAction(from, to uint32) {
 	v.Helper()
-	_, actions := came(from, to)
+	_, actions := introducedIn(from, to)
 	for some := range slices.Chunk(actions, commands.MaxEvents) {
 		if a := v.propose(v.tenant, commands.Type_RECORD, nil, some...); a.GetRefusal() != "" {
 			v.Errorf("%v: %v", some, a)
@@ -154,30 +154,30 @@ func (v *voter) everyAction(from, to uint32) {
 	}
 }
 
-// everyCommand proposes each command that the service may not have proposed by itself.
-func (v *voter) everyCommand(released uint32) {
+// proposeEveryCommand proposes each command that the service may not have proposed by itself.
+func (v *voter) proposeEveryCommand(released uint32) {
 	v.Helper()
 	const nobody = "nobody" // owns the jobs, so that no node runs them
 	first := v.nodes[0]
 	job := func() string {
-		s, err := v.create(v.Context(), v.branch[first], fmt.Sprint("job ", v.made))
+		s, err := v.createSession(v.Context(), v.branch[first], fmt.Sprint("job ", v.lastID))
 		if err != nil {
 			v.Fatal(err)
 		}
 		delete(v.acked, s.Id) // it changes below
 		for slot, file := range map[string]string{"document_front": passport, "selfie": obama2} {
-			first.as(v.T, "branch", "session", "put", s.Id, slot, file).code0(v.T)
+			first.runAs(v.T, "branch", "session", "put", s.Id, slot, file).requireSuccess(v.T)
 		}
-		v.done("", v.tenant, commands.Type_SUBMIT, &commands.Submit{Session: s.Id, Node: nobody})
+		v.assertOutcome("", v.tenant, commands.Type_SUBMIT, &commands.Submit{Session: s.Id, Node: nobody})
 		return s.Id
 	}
-	v.done("", v.tenant, commands.Type_FAIL, &commands.Fail{Session: job(), Attempt: 1, Reason: "models_failed"})
-	v.done("", v.tenant, commands.Type_RETURN, &commands.Return{Session: job(), Attempt: 1, Slot: "selfie", Reason: "unreadable"})
+	v.assertOutcome("", v.tenant, commands.Type_FAIL, &commands.Fail{Session: job(), Attempt: 1, Reason: "models_failed"})
+	v.assertOutcome("", v.tenant, commands.Type_RETURN, &commands.Return{Session: job(), Attempt: 1, Slot: "selfie", Reason: "unreadable"})
 	moved := job()
-	v.done("", v.tenant, commands.Type_RETRY, &commands.Retry{Session: moved, Attempt: 1, Reason: "worker_lost", Node: nobody})
-	v.done("", v.tenant, commands.Type_REASSIGN, &commands.Reassign{Session: moved, Attempt: 2, Node: first.id(v.T)})
-	for end := time.Now().Add(patience); ; {
-		s, err := insist(v.Context(), func() (*api.Session, error) { return v.branch[first].Session(v.Context(), moved, longest) })
+	v.assertOutcome("", v.tenant, commands.Type_RETRY, &commands.Retry{Session: moved, Attempt: 1, Reason: "worker_lost", Node: nobody})
+	v.assertOutcome("", v.tenant, commands.Type_REASSIGN, &commands.Reassign{Session: moved, Attempt: 2, Node: first.id(v.T)})
+	for end := time.Now().Add(clusterTimeout); ; {
+		s, err := retry(v.Context(), func() (*api.Session, error) { return v.branch[first].Session(v.Context(), moved, maxWait) })
 		if err != nil || time.Now().After(end) {
 			v.Fatalf("%+v, %v", s, err)
 		}
@@ -185,85 +185,85 @@ func (v *voter) everyCommand(released uint32) {
 			break
 		}
 	}
-	v.done("", "", commands.Type_TICK, &commands.Tick{})
-	v.done("", "", commands.Type_COSIGN, &commands.Cosign{Cosignature: &commands.Cosignature{Size: 1, Witness: "witness", Line: "line"}})
-	v.done("", "", commands.Type_FINALISE, &commands.Finalise{Version: released})
-	v.done("", "", commands.Type_START_EPOCH, &commands.StartEpoch{Epoch: 2, Reason: "restored"})
+	v.assertOutcome("", "", commands.Type_TICK, &commands.Tick{})
+	v.assertOutcome("", "", commands.Type_COSIGN, &commands.Cosign{Cosignature: &commands.Cosignature{Size: 1, Witness: "witness", Line: "line"}})
+	v.assertOutcome("", "", commands.Type_FINALISE, &commands.Finalise{Version: released})
+	v.assertOutcome("", "", commands.Type_START_EPOCH, &commands.StartEpoch{Epoch: 2, Reason: "restored"})
 	// Both releases refuse the commands that need a new cluster or a log of 65,536 events.
-	v.done(state.Exists, "", commands.Type_FOUND, &commands.Found{Cluster: "clu_b"})
-	v.done(state.SetUpAlready, "", commands.Type_SETUP, &commands.Setup{})
-	v.done(state.SetUpAlready, "", commands.Type_RENEW_CODE, &commands.RenewCode{})
-	v.done(state.Exists, "", commands.Type_SET_AUTHORITY, &commands.SetAuthority{})
-	v.done(state.Malformed, "", commands.Type_SEAL_SEGMENT, &commands.SealSegment{Log: v.tenant, Until: 1})
+	v.assertOutcome(state.Exists, "", commands.Type_FOUND, &commands.Found{Cluster: "clu_b"})
+	v.assertOutcome(state.SetUpAlready, "", commands.Type_SETUP, &commands.Setup{})
+	v.assertOutcome(state.SetUpAlready, "", commands.Type_RENEW_CODE, &commands.RenewCode{})
+	v.assertOutcome(state.Exists, "", commands.Type_SET_AUTHORITY, &commands.SetAuthority{})
+	v.assertOutcome(state.Malformed, "", commands.Type_SEAL_SEGMENT, &commands.SealSegment{Log: v.tenant, Until: 1})
 }
 
-// restOfVersion4 proposes the commands of version 4 that useVersion4 may have missed.
-func (v *voter) restOfVersion4() {
+// proposeRestOfVersion4 proposes the commands of version 4 that useVersion4 may have missed.
+func (v *voter) proposeRestOfVersion4() {
 	v.Helper()
 	name := sha256.Sum256([]byte("anna"))
-	v.done("", v.tenant, commands.Type_SLOW_SIGNIN, &commands.SlowSignin{Name: name[:], UntilNs: time.Now().Add(time.Minute).UnixNano()})
-	v.done("", "", commands.Type_NOTE_LOGINS, &commands.NoteLogins{})
-	v.done("", "", commands.Type_SETTLE_NOTICES, &commands.SettleNotices{})
-	v.done("", "", commands.Type_NOTE_WIPED, &commands.NoteWiped{Node: v.id})
+	v.assertOutcome("", v.tenant, commands.Type_SLOW_SIGNIN, &commands.SlowSignin{Name: name[:], UntilNs: time.Now().Add(time.Minute).UnixNano()})
+	v.assertOutcome("", "", commands.Type_NOTE_LOGINS, &commands.NoteLogins{})
+	v.assertOutcome("", "", commands.Type_SETTLE_NOTICES, &commands.SettleNotices{})
+	v.assertOutcome("", "", commands.Type_NOTE_WIPED, &commands.NoteWiped{Node: v.id})
 	// Nothing is pending for these, so all nodes refuse them.
-	v.done(state.NoChange, v.tenant, commands.Type_SETTLE_POLICY, &commands.SettlePolicy{Kind: "rules", Change: 1})
-	v.done(state.NoSubject, v.tenant, commands.Type_JUDGE_HIT, &commands.JudgeHit{})
-	v.done(state.NoList, v.tenant, commands.Type_REPEAT_SCREENING, &commands.RepeatScreening{List: "un"})
-	v.done(state.Malformed, "", commands.Type_RENEW_SHARDS, &commands.RenewShards{})
-	v.done(state.OtherRenewal, "", commands.Type_REWRAP_SUBJECTS, &commands.RewrapSubjects{})
-	v.done(state.OtherRenewal, "", commands.Type_END_RENEWAL, &commands.EndRenewal{})
-	v.done(state.Malformed, "", commands.Type_RESEAL, &commands.Reseal{})
+	v.assertOutcome(state.NoChange, v.tenant, commands.Type_SETTLE_POLICY, &commands.SettlePolicy{Kind: "rules", Change: 1})
+	v.assertOutcome(state.NoSubject, v.tenant, commands.Type_JUDGE_HIT, &commands.JudgeHit{})
+	v.assertOutcome(state.NoList, v.tenant, commands.Type_REPEAT_SCREENING, &commands.RepeatScreening{List: "un"})
+	v.assertOutcome(state.Malformed, "", commands.Type_RENEW_SHARDS, &commands.RenewShards{})
+	v.assertOutcome(state.OtherRenewal, "", commands.Type_REWRAP_SUBJECTS, &commands.RewrapSubjects{})
+	v.assertOutcome(state.OtherRenewal, "", commands.Type_END_RENEWAL, &commands.EndRenewal{})
+	v.assertOutcome(state.Malformed, "", commands.Type_RESEAL, &commands.Reseal{})
 }
 
-// restOfVersion5 proposes the commands of version 5 that useVersion5 leaves out.
-func (v *voter) restOfVersion5() {
+// proposeRestOfVersion5 proposes the commands of version 5 that useVersion5 leaves out.
+func (v *voter) proposeRestOfVersion5() {
 	v.Helper()
-	v.done(state.NoCase, v.tenant, commands.Type_ENTER_IDENTITY, &commands.EnterIdentity{Session: "ses_none"})
-	v.done(state.NoCase, v.tenant, commands.Type_ASSIGN_CASE, &commands.AssignCase{Session: "ses_none"})
-	v.done(state.NoCase, v.tenant, commands.Type_NOTE_CASE, &commands.NoteCase{Session: "ses_none"})
-	v.done(state.NoCase, v.tenant, commands.Type_JUDGE_HITS, &commands.JudgeHits{Session: "ses_none"})
-	v.done(state.Malformed, v.tenant, commands.Type_CHANGE_CONNECTOR_SECRET, &commands.ChangeConnectorSecret{})
-	v.done(state.NoSession, v.tenant, commands.Type_CANCEL_SESSION, &commands.CancelSession{Session: "ses_none"})
-	v.done(state.NoSubject, v.tenant, commands.Type_UNLOCK_SUBJECT, &commands.UnlockSubject{Subject: "sub_none"})
-	v.done(state.NoClient, v.tenant, commands.Type_SET_BRANCH, &commands.SetBranch{})
-	v.done(state.Malformed, v.tenant, commands.Type_SET_TOKEN_ISSUER, &commands.SetTokenIssuer{Issuer: &commands.TokenIssuer{}})
-	v.done(state.Malformed, v.tenant, commands.Type_ENROL_TOKEN_CLIENT, &commands.EnrolTokenClient{})
-	v.done(state.NoClient, v.tenant, commands.Type_ROTATE_CLIENT_KEY, &commands.RotateClientKey{Client: "cli_none"})
-	v.done(state.NoSession, v.tenant, commands.Type_ISSUE_LINK, &commands.IssueLink{Session: "ses_none"})
-	v.done(state.NoSession, v.tenant, commands.Type_REDEEM_LINK, &commands.RedeemLink{Session: "ses_none"})
-	v.done(state.NoSession, v.tenant, commands.Type_CHANGE_TICKET, &commands.ChangeTicket{Session: "ses_none"})
-	v.done(state.NoSession, v.tenant, commands.Type_EXTEND_TICKET, &commands.ExtendTicket{Session: "ses_none"})
-	v.done(state.Malformed, "", commands.Type_NOTE_STANDBY, &commands.NoteStandby{})
-	v.done(state.Malformed, "", commands.Type_REMOVE_STANDBY, &commands.RemoveStandby{})
-	v.done(state.Malformed, "", commands.Type_FENCE, &commands.Fence{})
-	v.done(state.Malformed, "", commands.Type_RESERVE_LOGIN, &commands.ReserveLogin{})
-	v.done(state.Malformed, "", commands.Type_SETTLE_LOGIN, &commands.SettleLogin{})
-	v.done("", "", commands.Type_RESET_LOGINS, &commands.ResetLogins{})
-	v.done(state.Malformed, "", commands.Type_SET_TIER, &commands.SetTier{})
-	v.done(state.Malformed, "", commands.Type_MOVE_PICTURES, &commands.TierBatch{})
-	v.done(state.Malformed, "", commands.Type_SETTLE_TIER, &commands.TierBatch{})
-	v.done(state.Malformed, "", commands.Type_REPORT_TIER, &commands.TierReport{Lost: -1})
-	v.done(state.TenantKeyChanged, v.tenant, commands.Type_SET_TENANT_KEY, &commands.SetTenantKey{Key: []byte("key")})
-	v.done(state.TenantKeyChanged, v.tenant, commands.Type_NOTE_PROTECTED, &commands.NoteProtected{})
-	v.done(state.Malformed, v.tenant, commands.Type_SET_TARIFF, &commands.SetTariff{})
-	v.done(state.NoTenant, "", commands.Type_SUSPEND_TENANT, &commands.SuspendTenant{Tenant: "ten_none"})
-	v.done(state.Malformed, "", commands.Type_REQUEST_TENANT_ACTION, &commands.RequestTenantAction{})
-	v.done(state.NoTenant, "", commands.Type_SETTLE_TENANT_REQUEST, &commands.SettleTenantRequest{Tenant: "ten_none"})
-	v.done(state.NoTenant, "", commands.Type_RECORD_EXPORT, &commands.RecordExport{Tenant: "ten_none"})
-	v.done(state.NoSession, v.tenant, commands.Type_ADVANCE_CHALLENGE, &commands.AdvanceChallenge{Session: "ses_none"})
-	v.done(state.Malformed, "", commands.Type_BEGIN_IMPORT, &commands.BeginImport{})
-	v.done(state.NoImport, "", commands.Type_IMPORT_ROWS, &commands.ImportRows{})
-	v.done(state.NoImport, "", commands.Type_FINISH_IMPORT, &commands.FinishImport{})
-	v.done(state.NoImport, "", commands.Type_ABANDON_IMPORT, &commands.AbandonImport{})
-	v.done(state.NoSession, v.tenant, commands.Type_ATTEND, &commands.Attend{Session: "ses_none"})
-	v.done(state.Malformed, v.tenant, commands.Type_PROPOSE_TRUST, &commands.ProposeTrust{})
-	v.done(state.NoChange, v.tenant, commands.Type_SETTLE_TRUST, &commands.SettleTrust{})
-	v.done(state.Malformed, v.tenant, commands.Type_RECORD_TRIAL, &commands.RecordTrial{})
-	v.done(state.Malformed, v.tenant, commands.Type_CONTROL_RESCREENING, &commands.ControlRescreening{})
-	v.done(state.Malformed, v.tenant, commands.Type_ADVANCE_RESCREENING, &commands.AdvanceRescreening{})
-	v.done(state.Malformed, "", commands.Type_IMPORT_PACK, &commands.ImportPack{})
-	v.done(state.ModelsChanged, v.tenant, commands.Type_RECOMPUTE_TEMPLATES, &commands.RecomputeTemplates{})
-	v.done(state.Malformed, v.tenant, commands.Type_MONITOR_CUSTOMERS, &commands.MonitorCustomers{})
-	v.done(state.NoSession, v.tenant, commands.Type_END_MONITORING, &commands.EndMonitoring{})
+	v.assertOutcome(state.NoCase, v.tenant, commands.Type_ENTER_IDENTITY, &commands.EnterIdentity{Session: "ses_none"})
+	v.assertOutcome(state.NoCase, v.tenant, commands.Type_ASSIGN_CASE, &commands.AssignCase{Session: "ses_none"})
+	v.assertOutcome(state.NoCase, v.tenant, commands.Type_NOTE_CASE, &commands.NoteCase{Session: "ses_none"})
+	v.assertOutcome(state.NoCase, v.tenant, commands.Type_JUDGE_HITS, &commands.JudgeHits{Session: "ses_none"})
+	v.assertOutcome(state.Malformed, v.tenant, commands.Type_CHANGE_CONNECTOR_SECRET, &commands.ChangeConnectorSecret{})
+	v.assertOutcome(state.NoSession, v.tenant, commands.Type_CANCEL_SESSION, &commands.CancelSession{Session: "ses_none"})
+	v.assertOutcome(state.NoSubject, v.tenant, commands.Type_UNLOCK_SUBJECT, &commands.UnlockSubject{Subject: "sub_none"})
+	v.assertOutcome(state.NoClient, v.tenant, commands.Type_SET_BRANCH, &commands.SetBranch{})
+	v.assertOutcome(state.Malformed, v.tenant, commands.Type_SET_TOKEN_ISSUER, &commands.SetTokenIssuer{Issuer: &commands.TokenIssuer{}})
+	v.assertOutcome(state.Malformed, v.tenant, commands.Type_ENROL_TOKEN_CLIENT, &commands.EnrolTokenClient{})
+	v.assertOutcome(state.NoClient, v.tenant, commands.Type_ROTATE_CLIENT_KEY, &commands.RotateClientKey{Client: "cli_none"})
+	v.assertOutcome(state.NoSession, v.tenant, commands.Type_ISSUE_LINK, &commands.IssueLink{Session: "ses_none"})
+	v.assertOutcome(state.NoSession, v.tenant, commands.Type_REDEEM_LINK, &commands.RedeemLink{Session: "ses_none"})
+	v.assertOutcome(state.NoSession, v.tenant, commands.Type_CHANGE_TICKET, &commands.ChangeTicket{Session: "ses_none"})
+	v.assertOutcome(state.NoSession, v.tenant, commands.Type_EXTEND_TICKET, &commands.ExtendTicket{Session: "ses_none"})
+	v.assertOutcome(state.Malformed, "", commands.Type_NOTE_STANDBY, &commands.NoteStandby{})
+	v.assertOutcome(state.Malformed, "", commands.Type_REMOVE_STANDBY, &commands.RemoveStandby{})
+	v.assertOutcome(state.Malformed, "", commands.Type_FENCE, &commands.Fence{})
+	v.assertOutcome(state.Malformed, "", commands.Type_RESERVE_LOGIN, &commands.ReserveLogin{})
+	v.assertOutcome(state.Malformed, "", commands.Type_SETTLE_LOGIN, &commands.SettleLogin{})
+	v.assertOutcome("", "", commands.Type_RESET_LOGINS, &commands.ResetLogins{})
+	v.assertOutcome(state.Malformed, "", commands.Type_SET_TIER, &commands.SetTier{})
+	v.assertOutcome(state.Malformed, "", commands.Type_MOVE_PICTURES, &commands.TierBatch{})
+	v.assertOutcome(state.Malformed, "", commands.Type_SETTLE_TIER, &commands.TierBatch{})
+	v.assertOutcome(state.Malformed, "", commands.Type_REPORT_TIER, &commands.TierReport{Lost: -1})
+	v.assertOutcome(state.TenantKeyChanged, v.tenant, commands.Type_SET_TENANT_KEY, &commands.SetTenantKey{Key: []byte("key")})
+	v.assertOutcome(state.TenantKeyChanged, v.tenant, commands.Type_NOTE_PROTECTED, &commands.NoteProtected{})
+	v.assertOutcome(state.Malformed, v.tenant, commands.Type_SET_TARIFF, &commands.SetTariff{})
+	v.assertOutcome(state.NoTenant, "", commands.Type_SUSPEND_TENANT, &commands.SuspendTenant{Tenant: "ten_none"})
+	v.assertOutcome(state.Malformed, "", commands.Type_REQUEST_TENANT_ACTION, &commands.RequestTenantAction{})
+	v.assertOutcome(state.NoTenant, "", commands.Type_SETTLE_TENANT_REQUEST, &commands.SettleTenantRequest{Tenant: "ten_none"})
+	v.assertOutcome(state.NoTenant, "", commands.Type_RECORD_EXPORT, &commands.RecordExport{Tenant: "ten_none"})
+	v.assertOutcome(state.NoSession, v.tenant, commands.Type_ADVANCE_CHALLENGE, &commands.AdvanceChallenge{Session: "ses_none"})
+	v.assertOutcome(state.Malformed, "", commands.Type_BEGIN_IMPORT, &commands.BeginImport{})
+	v.assertOutcome(state.NoImport, "", commands.Type_IMPORT_ROWS, &commands.ImportRows{})
+	v.assertOutcome(state.NoImport, "", commands.Type_FINISH_IMPORT, &commands.FinishImport{})
+	v.assertOutcome(state.NoImport, "", commands.Type_ABANDON_IMPORT, &commands.AbandonImport{})
+	v.assertOutcome(state.NoSession, v.tenant, commands.Type_ATTEND, &commands.Attend{Session: "ses_none"})
+	v.assertOutcome(state.Malformed, v.tenant, commands.Type_PROPOSE_TRUST, &commands.ProposeTrust{})
+	v.assertOutcome(state.NoChange, v.tenant, commands.Type_SETTLE_TRUST, &commands.SettleTrust{})
+	v.assertOutcome(state.Malformed, v.tenant, commands.Type_RECORD_TRIAL, &commands.RecordTrial{})
+	v.assertOutcome(state.Malformed, v.tenant, commands.Type_CONTROL_RESCREENING, &commands.ControlRescreening{})
+	v.assertOutcome(state.Malformed, v.tenant, commands.Type_ADVANCE_RESCREENING, &commands.AdvanceRescreening{})
+	v.assertOutcome(state.Malformed, "", commands.Type_IMPORT_PACK, &commands.ImportPack{})
+	v.assertOutcome(state.ModelsChanged, v.tenant, commands.Type_RECOMPUTE_TEMPLATES, &commands.RecomputeTemplates{})
+	v.assertOutcome(state.Malformed, v.tenant, commands.Type_MONITOR_CUSTOMERS, &commands.MonitorCustomers{})
+	v.assertOutcome(state.NoSession, v.tenant, commands.Type_END_MONITORING, &commands.EndMonitoring{})
 	v.propose("", commands.Type_CHANGE_MODELS, &commands.ChangeModels{Step: state.StepShadow}, audit.NodeStart) // its refusal depends on the first release
 }
