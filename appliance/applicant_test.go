@@ -145,6 +145,7 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 // A test tenant goes through each outcome of the document's checks.
 func TestDocumentChecksInATestTenant(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	r := newSimulation(t)
 	for name, rule := range map[string]string{

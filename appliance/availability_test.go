@@ -6,11 +6,13 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // The time in which a node is stopped or sealed counts against the availability, and stays counted after a restart.
 func TestAvailabilityCountsStoppedAndSealedTime(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	measure := func() (a state.Availability) {

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/offline"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -109,6 +110,8 @@ func (b *releasedBackup) requireBackupContinues(t *testing.T, n *appliancetest.N
 }
 
 func TestBackupOfTheRelease(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	t.Run("verifies and restores", func(t *testing.T) {
 		b := unpackReleasedBackup(t)

@@ -48,6 +48,7 @@ var (
 // The seed fixes the steps, but not how they interleave with the node's own work.
 func TestVerifiedBackupRestores(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	for seed := *backupSeed; seed < *backupSeed+*backupSeeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -110,6 +110,8 @@ func inventory(t *testing.T, s offline.Source) map[string]string {
 }
 
 func TestRolledBackNodeLeavesTheBackupAlone(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)
 	op := n.Home.Key(t, access.Operator)
@@ -147,6 +149,7 @@ func TestRolledBackNodeLeavesTheBackupAlone(t *testing.T) {
 }
 
 func TestTrialRestore(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	var heard atomic.Int32
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { heard.Add(1) }))
@@ -200,6 +203,8 @@ func TestTrialRestore(t *testing.T) {
 
 // A backup that cannot be written to is drilled and restored, and the cluster starts without one.
 func TestUnwritableBackup(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)
 	session := n.Home.Key(t, access.Operator).Filled(t)
@@ -231,6 +236,8 @@ func TestUnwritableBackup(t *testing.T) {
 }
 
 func TestManageBackups(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)
 	admin := n.Home.Admin
@@ -307,6 +314,7 @@ func TestManageBackups(t *testing.T) {
 }
 
 func TestAcceptLossNamesTheLoss(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)
 	n.backUpNow(t)
@@ -337,6 +345,7 @@ func TestAcceptLossNamesTheLoss(t *testing.T) {
 // Enabling needs the proof of every node that is up, and names the others.
 func TestEveryNodeProvesThatItCanWrite(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	c := appliancetest.StartCluster(t, appliancetest.Config(frequentBackups))
 	first, other := c.Nodes[0], c.Nodes[1]
@@ -361,6 +370,7 @@ func TestEveryNodeProvesThatItCanWrite(t *testing.T) {
 }
 
 func TestBackupFilesInheritPermissions(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(frequentBackups))
 	to := newSource(t)
@@ -386,6 +396,7 @@ func TestBackupFilesInheritPermissions(t *testing.T) {
 
 func TestBackupInVersionedBuckets(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	server := s3test.Start(t)
 	server.CreateBucket(t, "bank", s3test.BucketOptions{LockDays: 1})
@@ -413,6 +424,7 @@ func TestBackupInVersionedBuckets(t *testing.T) {
 
 // The two folders can be snapshots of different times. A single node's state does not name its key-ring.
 func TestKeysOlderThanTheData(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)
 	op := n.Home.Key(t, access.Operator)

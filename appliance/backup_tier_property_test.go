@@ -86,6 +86,7 @@ func (w *backupScenario) loseTiered() {
 
 func TestTierCredentialsSurviveKeyRotation(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	store, w := s3test.Start(t), newBackupScenario(t, 1)
 	store.CreateBucket(t, "tier", s3test.BucketOptions{})

@@ -28,6 +28,7 @@ func (outOfMemoryGPU) Close() error { return nil }
 // A GPU failure fails no verification, and is reported.
 func TestVerifiedWithoutTheCard(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Devices = []onnx.Device{outOfMemoryGPU{}} }))
 	p := appliancetest.Evidence(t)

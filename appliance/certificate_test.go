@@ -12,9 +12,11 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
+	"gatehouse/store/testtier"
 )
 
 func TestCertificateAfterARestoreAndAMove(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t, appliancetest.Port())
 	op, office, platform := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance), n.Home.Key(t, access.Compliance, access.PlatformAdmin)
@@ -52,6 +54,8 @@ func TestCertificateAfterARestoreAndAMove(t *testing.T) {
 
 // The disks and the backup that a trial restore leaves behind are production's, and must not be offered for wiping.
 func TestCertificateOfACopy(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t, appliancetest.Port())
 	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)

@@ -104,6 +104,7 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 // The frame that the verification compares with the selfie must show the person who has performed the challenge.
 func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, in := startWithInternals(t)
 	n.Clock.Stop(t)
@@ -141,6 +142,8 @@ func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
 }
 
 func TestPresence(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, in := startWithInternals(t)
 	n.Clock.Stop(t)

@@ -26,6 +26,7 @@ func waitForClockAlarm(t *testing.T, n *appliancetest.Node, alarm string) {
 // clock is behind and that two nodes disagree.
 func TestClockThatIsSetBack(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	c := appliancetest.FoundCluster(t)
 	n := c.Nodes[0]
@@ -60,6 +61,7 @@ func TestClockThatIsSetBack(t *testing.T) {
 // stay in the load balancer all the same.
 func TestOnlyTheWrongClockIsNotReady(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	c := appliancetest.StartCluster(t)
 	wrong, others := c.Leader(t), c.Followers(t)

@@ -277,6 +277,7 @@ func routeNamed(operation string) []access.Route {
 
 func TestNothingWithoutAgreement(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	quorum := &fakeConsensus{}
 	h := startPopulatedNode(t, appliancetest.Opened(func(n *appliance.Node) {
@@ -388,6 +389,7 @@ func TestNoSetupWithoutAgreement(t *testing.T) {
 // A sealed node, and one whose disk has no byte left for the log.
 func TestNothingWithoutItsLeaf(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	h := startPopulatedNode(t)
 	t.Run("sealed", func(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 // An inference node verifies, can be lost without stopping anything, and keeps its role in a recovery.
 func TestInferenceNode(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	c := appliancetest.FoundCluster(t)
 	a, gpu := c.Nodes[0], c.JoinWith(t, "gpu", `{"no_vote":true}`)

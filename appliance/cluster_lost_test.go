@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
 	"gatehouse/store/audit/trust"
+	"gatehouse/store/testtier"
 )
 
 func readSurvivor(t *testing.T, n *appliancetest.Node) offline.Survivor {
@@ -165,6 +166,7 @@ func (c *testCluster) testRecovery(t *testing.T) {
 
 // testRestore restores from the backup alone, which was written both before and after the recovery.
 func (c *testCluster) testRestore(t *testing.T) {
+	testtier.Sequential(t)
 	n := c.Nodes[0]
 	data := filepath.Join(t.TempDir(), "data")
 	r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: c.backup, Data: data, Watch: time.Second}, time.Now())

@@ -9,12 +9,14 @@ import (
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // testMissingPictures checks that a picture that is damaged or does not fit on one node is read from another, so no
 // verification fails.
 func (c *testCluster) testMissingPictures(t *testing.T) {
+	testtier.Sequential(t)
 	at := c.nodeOtherThan(c.Leader(t))
 	through := c.nodeOtherThan(at)
 	home := through.Tenant(t)

@@ -17,6 +17,7 @@ import (
 // decision is kept.
 func TestDataGoesFromEveryNode(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	c := &testCluster{Cluster: appliancetest.StartCluster(t)}
 	home := c.Nodes[0].Tenant(t)

@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/screening/synthetic"
+	"gatehouse/store/testtier"
 )
 
 // screeningJSON is a screening response without its per-request salt.
@@ -26,6 +27,7 @@ type screeningJSON struct {
 // testScreening checks that every node returns identical scores, and that new settings apply to the next request
 // on any node.
 func (c *testCluster) testScreening(t *testing.T) {
+	testtier.Sequential(t)
 	home := c.Nodes[0].Tenant(t)
 	officers := c.clientPerNode(home.Key(t, access.Compliance))
 	admins := c.clientPerNode(home.Key(t, access.TenantAdmin))

@@ -13,10 +13,12 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/store/testtier"
 )
 
 // testSignIn checks that users can sign in at any node, and that a lockout applies to all nodes at once.
 func (c *testCluster) testSignIn(t *testing.T) {
+	testtier.Sequential(t)
 	services := make([]*staff.Service, len(c.Nodes))
 	for i, n := range c.Nodes {
 		services[i] = n.Appliance().Staff()

@@ -378,6 +378,7 @@ func (c *testCluster) testIdempotencyKey(t *testing.T) {
 
 // testConcurrentDuplicate checks that when two nodes verify a new face concurrently, the later finds the earlier.
 func (c *testCluster) testConcurrentDuplicate(t *testing.T) {
+	testtier.Sequential(t)
 	for round := range testtier.Sweep(3, 5) {
 		home := c.Nodes[round%3].Tenant(t) // an empty gallery
 		op := home.Key(t, access.Operator, access.Reviewer)

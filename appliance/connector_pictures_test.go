@@ -42,6 +42,7 @@ func startExampleConnector(t *testing.T, secret string) string {
 
 func TestConnectorReceivesPictures(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	r := newSimulation(t)
 	var mu sync.Mutex

@@ -12,10 +12,12 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // A connector counts once two people agree, decides through the rules, and cannot be removed into a pass.
 func TestAConnector(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	r := newSimulation(t)
 	second, branch := r.tenant.NewKey(t, access.TenantAdmin), r.tenant.NewKey(t, access.Operator)

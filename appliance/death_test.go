@@ -20,6 +20,7 @@ import (
 // first attempt.
 func TestThreeDeaths(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	op := n.Home.Key(t, access.Operator)
@@ -66,6 +67,7 @@ func TestThreeDeaths(t *testing.T) {
 // A session submitted before a shutdown is decided exactly once after the restart.
 func TestSubmittedSurvivesAStop(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
@@ -112,6 +114,8 @@ func reassignJobs(t *testing.T, in *appliance.Node, from, to string) {
 // A job that was only queued on lost nodes is not blamed, however many they were. A job that was running at a
 // crash is, wherever it has moved since.
 func TestLostNodes(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	var in *appliance.Node
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }))
@@ -142,6 +146,7 @@ func TestLostNodes(t *testing.T) {
 
 // A job that crashes whole hosts, and so leaves no marker, is not reassigned for ever.
 func TestPoisonThatLeavesNoWord(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n, in := startWithInternals(t)
 	id := submitToAbsentNode(t, n, in, "nod_0")

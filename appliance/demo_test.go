@@ -11,9 +11,11 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/offline"
+	"gatehouse/store/testtier"
 )
 
 func TestDemoIsOnlyForDemos(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	refused := func(c appliance.Config, want string) {
 		t.Helper()

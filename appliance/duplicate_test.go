@@ -104,6 +104,7 @@ func TestTwoAtOnce(t *testing.T) {
 // A face enrolled outside the tenant lock, after the last search, is found too: the state requires another
 // search.
 func TestSearchAgain(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n, in := startWithInternals(t)
 	in.Jobs().Pause()
@@ -155,6 +156,7 @@ func verifyNewCustomer(t *testing.T, op *appliancetest.Client) (string, []string
 
 // A sealed node has no gallery. Once unsealed, it finds earlier enrolments.
 func TestDuplicateAfterTheSeal(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, in := startWithInternals(t)
 	op := n.Home.Key(t, access.Operator, access.Reviewer)
@@ -189,6 +191,7 @@ func TestDuplicateAfterTheSeal(t *testing.T) {
 // A restarted node finds earlier enrolments, both from the templates and from a snapshot.
 func TestDuplicateAfterAStart(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	var in *appliance.Node // the running instance
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }))

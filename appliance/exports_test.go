@@ -19,6 +19,7 @@ import (
 // audited, since it had begun.
 func TestExportsInTheMiddle(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	n, in := startWithInternals(t)
 	auditor := n.Home.Key(t, access.Auditor)
 	c := callerOf(n.Home, auditor)

@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/exitcode"
 	"gatehouse/store/audit"
+	"gatehouse/store/testtier"
 )
 
 func tryOpen(t *testing.T, n *appliancetest.Node) error {
@@ -39,6 +40,7 @@ func copyPath(t *testing.T, from, to string) {
 
 // A node whose state is older than what it has signed must not serve.
 func TestOldCopyIsRefused(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	op, auditor := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Auditor)
@@ -81,6 +83,8 @@ func TestOldCopyIsRefused(t *testing.T) {
 
 // A stopped node's directory passes the check, also after an erasure.
 func TestCheck(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
@@ -117,6 +121,8 @@ func fileExists(t *testing.T, path string) bool {
 // A directory with data but no seal is refused, and the key file is untouched. An interrupted first start
 // begins again, and its leftovers are moved aside.
 func TestLostSeal(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	op := n.Home.Key(t, access.Operator)

@@ -54,6 +54,7 @@ func replaceKeyFile(t *testing.T, n *appliancetest.Node) {
 
 func TestHSMUnsealsANode(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	n := startWithBackup(t, appliancetest.Config(func(c *appliance.Config) {
@@ -153,6 +154,7 @@ func TestHSMUnsealsANode(t *testing.T) {
 
 func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	c := appliancetest.FoundCluster(t, appliancetest.Config(func(c *appliance.Config) { c.HSM = token.Config }))
@@ -212,6 +214,7 @@ func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
 
 func TestStandbyWithAnHSM(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	n, people := startWithApprovers(t, appliancetest.Config(frequentRenewals))

@@ -63,6 +63,7 @@ func callerOf(home *appliancetest.Tenant, c *appliancetest.Client) access.Caller
 // A submitted session is decided even if the caller has disconnected.
 func TestSubmittedIsDecided(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, in := startWithInternals(t)
 	op := n.Home.Key(t, access.Operator)
@@ -233,6 +234,8 @@ func TestPicturesGoAtOnce(t *testing.T) {
 
 // All due sessions expire together, even if they need more than one command.
 func TestManyExpireAtOnce(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, in := startWithInternals(t)
 	op := n.Home.Key(t, access.Operator)
@@ -251,6 +254,8 @@ func TestManyExpireAtOnce(t *testing.T) {
 
 // No request is stored as a guessable hash.
 func TestRequestsCannotBeGuessed(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	op := n.Home.Key(t, access.Operator)
@@ -309,6 +314,7 @@ func TestRequestsCannotBeGuessed(t *testing.T) {
 
 // A timeout between nodes is not reported as the caller's fault.
 func TestSlowInside(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) {
 		n.WrapCluster(func(c proposal.Cluster) proposal.Cluster {

@@ -53,6 +53,7 @@ func TestLostKeyFileIsReplacedAtItsPath(t *testing.T) {
 
 func TestOnlySharesStayWhileAKeyFileFails(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	c := appliancetest.FoundCluster(t)
 	first := c.Nodes[0]

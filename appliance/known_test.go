@@ -26,6 +26,8 @@ func verifyCustomer(t *testing.T, home *appliancetest.Tenant, reference string, 
 
 // If an earlier release stored two spellings of a reference as two subjects, a reviewer decides between them.
 func TestTwoPersonsWithOneReference(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, in := startWithInternals(t)
 	home := n.Tenant(t)
@@ -65,6 +67,7 @@ func TestTwoPersonsWithOneReference(t *testing.T) {
 // reference. A third document goes to review.
 func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, _ := startWithInternals(t)
 	p := appliancetest.Evidence(t)

@@ -15,6 +15,7 @@ import (
 
 func TestLicenceByOwnLayout(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	today := time.Date(2026, 11, 24, 9, 0, 0, 0, time.UTC) // on another day, other dates would be printed and read
 	n := appliancetest.Start(t, func(n *appliancetest.Node) { n.Clock.Advance(time.Until(today)) })

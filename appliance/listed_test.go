@@ -8,10 +8,13 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 )
 
 // A list that is activated between screening and the decision applies.
 func TestListedBeforeTheDecision(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, in := startWithInternals(t)
 	in.Jobs().Pause()

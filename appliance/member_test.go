@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/backup"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -51,6 +52,7 @@ func TestNodeThatIsNotSetUpSendsClientsOn(t *testing.T) {
 
 // Nothing is written to a new target, and no new secret opens a backup, before a second administrator has agreed.
 func TestBackupNeedsFourEyes(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	first, second := n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin)

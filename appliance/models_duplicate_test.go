@@ -41,6 +41,7 @@ func (s *loadedPacks) Current() (set *packs.Set, err error) {
 // promotion overtakes is measured again. A node that lacks the old pack reports that it could not compare the customer.
 func TestDuplicateAcrossPromotion(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, in := startWithInternals(t)
 	in.Jobs().Pause()

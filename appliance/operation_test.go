@@ -41,6 +41,7 @@ func readinessChecks(t *testing.T, c *appliancetest.Client, status int) map[stri
 
 // On a full disk, new evidence is refused and everything else still works.
 func TestFullDisk(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Reserve = 1 << 60 }))
 	op := n.Home.Key(t, access.Operator)
@@ -76,6 +77,7 @@ func TestReady(t *testing.T) {
 }
 
 func TestMetrics(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	op := n.Home.Key(t, access.Operator)
@@ -138,6 +140,7 @@ func TestMetrics(t *testing.T) {
 // An ordinary tenant's metrics do not change with other tenants' activity.
 func TestMetricsOfATenant(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	p := appliancetest.Evidence(t)

@@ -99,6 +99,7 @@ func TestFullQueue(t *testing.T) {
 }
 
 func TestRate(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
@@ -163,6 +164,7 @@ func TestConcurrency(t *testing.T) {
 // Single capabilities are bounded too.
 func TestSingleCapabilities(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)

@@ -68,6 +68,7 @@ func blobFile(data, name string) string {
 
 func TestPackReachesNodeThatWasDown(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	c := appliancetest.StartCluster(t)
 	first, away := c.Nodes[0], c.Nodes[2]
@@ -97,6 +98,7 @@ func TestPackReachesNodeThatWasDown(t *testing.T) {
 
 func TestRestoreWithImportedPack(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)
 	operator := n.Home.Key(t, access.Operator)

@@ -53,6 +53,7 @@ func (c recordingConn) SetReadDeadline(at time.Time) error {
 // does not cancel a slow response.
 func TestPatience(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	const limit = time.Second
 	var in *appliance.Node
 	listener := &deadlineRecorder{}

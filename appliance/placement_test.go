@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/onnx"
+	"gatehouse/store/testtier"
 )
 
 // idleGPU runs any model without an error, and computes nothing.
@@ -22,6 +23,8 @@ func (idleGPU) Run(shape []int64, _ []float32) ([]onnx.Output, error) {
 }
 
 func TestPlacementIsLoggedAndInTheStatus(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Devices = []onnx.Device{idleGPU{}} }))
 	status := string(n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).Body)

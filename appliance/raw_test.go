@@ -187,6 +187,7 @@ func (c *shortDeadlineConn) restartLimit() error {
 // A slow sender gets a response and holds no resources.
 func TestSlowBody(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	const limit = time.Second
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) {
 		n.WrapListener(func(l net.Listener) net.Listener { return shortDeadlineListener{l, limit} })
@@ -246,6 +247,7 @@ func testStalledRequests(t *testing.T, n *appliancetest.Node, all map[string]str
 // A client that is still sending misses a refusal if the stream is reset. So the node first drains enough for
 // a verification's two pictures, and more for an authenticated caller.
 func TestRefusalWaitsForTheBody(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)

@@ -21,6 +21,7 @@ import (
 	"gatehouse/store/backup"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -107,6 +108,7 @@ func rename(t *testing.T, from, to string) {
 
 // A restore from the backup alone brings back everything except erased subjects.
 func TestRestore(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t, appliancetest.Port())
 	p := appliancetest.Evidence(t)
@@ -261,6 +263,7 @@ func (s *backedUpNode) assertPointInTimeRestore(t *testing.T, then time.Time, li
 
 // An impossible restore is refused and leaves nothing behind.
 func TestRestoreRefuses(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)
 	n.Home.Key(t, access.Operator).Filled(t)

@@ -12,11 +12,13 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // Five years after a customer's last activity, no response, gallery or file has their data. Subjects on hold
 // are kept.
 func TestDataGoesAtTheEndOfItsTime(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	home := n.Tenant(t)

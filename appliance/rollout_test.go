@@ -132,6 +132,7 @@ func (n *trialNode) dryRun(t *testing.T) models.TenantDryRun {
 // The newest pack agrees with the earlier one about a customer, the same face under another name, and an impostor.
 func TestShadowAndCanaryOfTheNewestPack(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, pictures := startTrial(t, nil), appliancetest.Evidence(t)
 	if d := n.dryRun(t); len(d.Warnings) != 1 || !strings.Contains(d.Warnings[0], "no evidence") {
@@ -169,6 +170,7 @@ func (n *trialNode) waitForRollback(t *testing.T, says string) {
 
 func TestCanaryThatMatchesEverybody(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, pictures := startTrial(t, func(m *pack.MatchCalibration) { m.Match, m.Review = -1, -1 }), appliancetest.Evidence(t)
 	n.verify(t, pictures.Stranger)
@@ -182,6 +184,7 @@ func TestCanaryThatMatchesEverybody(t *testing.T) {
 
 func TestActivePackStandsInForAFailingCanary(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, pictures := startTrial(t, func(m *pack.MatchCalibration) { m.SafetyFactor = math.NaN() }), appliancetest.Evidence(t)
 	n.enterStage(t, state.StepCanary)

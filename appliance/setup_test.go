@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -51,6 +52,7 @@ func TestSetup(t *testing.T) {
 
 // Shares are entered one by one to unseal. A wrong one is reported and logged.
 func TestShares(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	admin := n.Home.Admin
@@ -103,6 +105,8 @@ func TestShares(t *testing.T) {
 
 // A node that starts without its key file is sealed, and says so.
 func TestStartsSealed(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	admin := n.Home.Admin

@@ -14,6 +14,7 @@ import (
 
 func TestSpecimensNeedTheWaiver(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.AcceptSpecimens = false }))
 	passport := appliancetest.Evidence(t).Document

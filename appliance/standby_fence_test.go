@@ -21,6 +21,7 @@ import (
 // stops an old node that can verify it only after its HSM has unsealed it.
 func TestFenceInTheKeysFolderAlone(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	n, people := startWithApprovers(t, appliancetest.Config(func(c *appliance.Config) { c.HSM = token.Config }))
@@ -54,6 +55,7 @@ func TestFenceInTheKeysFolderAlone(t *testing.T) {
 
 // A node that crashes has acknowledged entries that are in its log, but not in its state's file.
 func TestLostWorkOfACrashedNode(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)
 	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)

@@ -242,6 +242,7 @@ func losePicture(t *testing.T, n *backedUpNode, s *testStandby) string {
 // The old site is cut off but keeps working, the standby takes over, and the old site stops when it is
 // reconnected. Then the same procedure leads back.
 func TestStandbyTakesOverAndHandsBack(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	a := &backedUpNode{source: newSource(t)}
 	a.Node = appliancetest.Start(t, appliancetest.Port(), appliancetest.Config(frequentBackups),
@@ -365,6 +366,7 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 
 // An erasure reaches the standby's keys and pictures, and the certificate waits for that.
 func TestStandbyErases(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for name, options := range map[string][]appliancetest.Option{"single node": nil, "cluster": {appliancetest.Port()}} {
 		t.Run(name, func(t *testing.T) {
@@ -425,6 +427,7 @@ func TestStandbyErases(t *testing.T) {
 
 func TestStandbySurvivesItsBackup(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, people := startWithApprovers(t)
 	op := n.Home.Key(t, access.Operator)
@@ -504,6 +507,8 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 // A promotion that fails at its last step is completed by the next start. An old node that was down meanwhile
 // finds the fence before it serves.
 func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n, people := startWithApprovers(t, appliancetest.Port())
 	session := n.Home.Key(t, access.Operator).Filled(t)

@@ -136,6 +136,7 @@ func loseImportResponses(lost *atomic.Int32) appliancetest.Option {
 // A tenant moves to a younger cluster of two nodes, loses nothing, works there, and moves on to a third.
 func TestTenantMoves(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	source := appliancetest.Start(t)
 	m := fillTenant(t, source, 300) // the target will have fewer entries
@@ -284,6 +285,7 @@ func (m *movingTenant) continueWork(t *testing.T, c *appliancetest.Client) {
 }
 
 func TestTenantThatARestoreHasEmptiedStaysSuspended(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n, tenant := startWithBackup(t, appliancetest.Port()), appliancetest.UnfinishedImport
 	n.Home.Admin.Do(t, "POST", "/v1/backup/run", nil).Want(t, 200)
@@ -306,6 +308,7 @@ func TestTenantThatARestoreHasEmptiedStaysSuspended(t *testing.T) {
 }
 
 func TestBlocklistPictureGoesWhereItsEntryGoes(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	source, picture := startWithBackup(t), appliancetest.Evidence(t).Stranger
 	home := source.Tenant(t)

@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/offline/unpack"
 	"gatehouse/store/tenantfile"
+	"gatehouse/store/testtier"
 )
 
 // leafChecker sends audited requests to a node whose consensus can be made to fail.
@@ -51,6 +52,7 @@ func (l *leafChecker) requireAudited(t *testing.T, c *appliancetest.Client, oper
 
 // A tenant is suspended, exported and deleted. This is TestNothingWithoutAgreement for the routes that need a second tenant.
 func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	l := &leafChecker{}
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) {

@@ -40,6 +40,7 @@ func approveTenantRequest(t *testing.T, people [2]*appliancetest.Client, tenant 
 // The pictures of a locked tenant move to the tier. Once it is unlocked, it moves to a cluster without an HSM.
 func TestProtectedTenantMoves(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	n, people := startWithApprovers(t, withTenantKeys(token))
@@ -81,6 +82,7 @@ func TestProtectedTenantMoves(t *testing.T) {
 // A standby takes over while a tenant is locked. The tenant comes back with its key, and can be deleted without it.
 func TestProtectedTenantFailsOverAndIsDeleted(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	old, people := startWithApprovers(t, withTenantKeys(token))

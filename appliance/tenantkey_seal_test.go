@@ -19,6 +19,7 @@ import (
 
 func TestRestoreRefusesATenantKeyForTheSeal(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	n := startWithBackup(t, withTenantKeys(token))
@@ -39,6 +40,7 @@ func TestRestoreRefusesATenantKeyForTheSeal(t *testing.T) {
 
 func TestJoinedNodeReportsItsHSMProblems(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	first := appliancetest.FoundCluster(t, withTenantKeys(token)).Nodes[0]

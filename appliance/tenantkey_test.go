@@ -51,6 +51,7 @@ func waitForMetric(t *testing.T, admin *appliancetest.Client, line string) {
 
 func TestTenantKey(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	var heard atomic.Int32
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { heard.Add(1) }))

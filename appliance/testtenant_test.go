@@ -15,6 +15,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -69,6 +70,8 @@ func (r *simulation) waitForState(t *testing.T, id, state string) *appliancetest
 
 // A developer can simulate every customer outcome without a real customer.
 func TestATestTenant(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	r := newSimulation(t)
 	t.Run("retakes", r.testRetakes)
@@ -337,6 +340,7 @@ func (r *simulation) testAuditLogAndMetrics(t *testing.T) {
 
 // A load test verifies as any other tenant does, and after a day there is nothing left.
 func TestALoadTestTenant(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	home := n.TestTenant(t, "load")
@@ -374,6 +378,7 @@ func TestALoadTestTenant(t *testing.T) {
 
 // A tenant that discards selfies keeps the document and the template.
 func TestDiscardedSelfie(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	r := newSimulation(t)
 	r.app.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\ndiscard: {selfie: true}\n"})).Want(t, 200)

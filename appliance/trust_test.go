@@ -113,6 +113,7 @@ func TestTrustBelongsToTheCluster(t *testing.T) {
 
 func TestHSMIsRequired(t *testing.T) {
 	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	first := appliancetest.FoundCluster(t, withTenantKeys(token), appliancetest.Config(frequentBackups)).Nodes[0]
@@ -160,6 +161,7 @@ func TestHSMIsRequired(t *testing.T) {
 }
 
 func TestEmergencyAccess(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := startWithBackup(t)
 	bank, shares := n.Tenant(t), *addClusterShares(t, n.Home.Admin).Shares
@@ -217,6 +219,7 @@ func TestEmergencyAccess(t *testing.T) {
 }
 
 func TestGoLive(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(frequentBackups))
 	root, office := n.Home.Admin, n.Home.Key(t, access.Compliance)

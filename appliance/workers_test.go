@@ -10,10 +10,12 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // A node that is sealed or lacks the committed key-ring cannot decrypt pictures, so it reports zero workers.
 func TestNoWorkersWithoutTheKeys(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	var in *appliance.Node
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }), appliancetest.Port())

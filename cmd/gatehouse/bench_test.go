@@ -187,6 +187,7 @@ func TestBenchGalleryFewRowsOfAnyLength(t *testing.T) {
 }
 
 func TestBenchGalleryRefuses(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	good := fvecs(t, "good.fvecs", []float32{1, 0}, []float32{0, 1})
 	whole, err := os.ReadFile(good)

@@ -109,6 +109,7 @@ func TestConfigWithADamagedFont(t *testing.T) {
 }
 
 func TestConfigTypos(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for _, c := range []struct{ text, at, says string }{
 		{"applicant-days: 030", "2:17", "octal number, 24"},
@@ -194,6 +195,7 @@ func TestConfigCheckUsesTheNodesPermissions(t *testing.T) {
 }
 
 func TestMistakesInWorkersAndDevices(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	common := "data: " + t.TempDir() + "/data\nlisten: 127.0.0.1:0\n"
 	says := func(code int, want, settings string, args ...string) {

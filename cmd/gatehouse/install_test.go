@@ -96,6 +96,7 @@ func TestDoctor(t *testing.T) {
 
 // The flags of the restore are no settings of the node, and must reach the installer as they are.
 func TestInstallRestoreNamesAMissingFolder(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	if _, err := os.Stat("/etc/gatehouse"); err == nil {
 		t.Skip("this server has an installation of its own")

@@ -120,9 +120,13 @@ func build(to, release string, tags ...string) error {
 	if release != "" {
 		link += " -X main.version=" + release
 	}
-	c := exec.Command("go", "build", "-trimpath", "-tags", strings.Join(append(tags, "embed", "inferencecache"), ","), "-ldflags="+link, "-o", to, ".")
+	kept := filepath.Join("../../build/test-programs", filepath.Base(to)) // go build does not link a program that is up to date
+	c := exec.Command("go", "build", "-trimpath", "-tags", strings.Join(append(tags, "embed", "inferencecache"), ","), "-ldflags="+link, "-o", kept, ".")
 	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
+	}
+	if out, err := exec.Command("cp", kept, to).CombinedOutput(); err != nil {
+		return fmt.Errorf("copying the program: %w\n%s", err, out)
 	}
 	return nil
 }

@@ -58,6 +58,7 @@ func TestOneFileNeedsTheCLibraryAlone(t *testing.T) {
 }
 
 func TestLeastCLibraryIsTold(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	v := decodeOne[struct {
 		Min   string `json:"libc_min"`
@@ -77,6 +78,7 @@ func TestLeastCLibraryIsTold(t *testing.T) {
 // RHEL 8 has what every embedded library needs: glibc 2.28 and the C++ library of GCC 8. The program itself
 // needs the build machine's glibc, unless 'make release' built it, which rejects newer requirements.
 func TestLibrariesRunOnOldServers(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	told := decodeOne[struct {
 		Files map[string]string `json:"libc_files"`

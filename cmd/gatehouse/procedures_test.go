@@ -15,7 +15,6 @@ import (
 
 // TestQuickStart also follows the page on chips, which continues the quick start.
 func TestQuickStart(t *testing.T) {
-	testtier.Full(t)
 	t.Parallel()
 	term := newTerminal(t)
 	term.addPhotographs()
@@ -25,6 +24,7 @@ func TestQuickStart(t *testing.T) {
 
 // TestIntegrationGuide also follows the page of common calls, which continues the guide.
 func TestIntegrationGuide(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	var events atomic.Int32
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { events.Add(1) }))

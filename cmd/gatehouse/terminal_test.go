@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/engine/onnx/onnxtest"
 	"gatehouse/store/testport"
 	"gatehouse/store/testwait"
 )
@@ -106,6 +107,7 @@ func (term *terminal) fillIn(text string) string {
 func (term *terminal) shell(ctx context.Context, script string) *exec.Cmd {
 	c := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", term.fillIn(script))
 	c.Dir, c.Env = term.dir, []string{"HOME=" + term.dir, "PATH=" + filepath.Dir(binary) + ":" + os.Getenv("PATH")}
+	c.Env = append(c.Env, onnxtest.Variable+"="+os.Getenv(onnxtest.Variable))
 	c.WaitDelay = time.Second
 	return c
 }
