@@ -5,10 +5,12 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // testPolicies checks that a policy set through one node applies to the next verification on every node.
 func (c *testCluster) testPolicies(t *testing.T) {
+	testtier.Sequential(t)
 	home := c.Nodes[0].TestTenant(t, "specimens")
 	admins, ops := c.clientPerNode(home.Admin), c.clientPerNode(home.Key(t, access.Operator))
 	document, selfie := appliancetest.Outcome(t, "approved"), appliancetest.Outcome(t, "review")

@@ -10,13 +10,11 @@ import (
 	"testing"
 
 	"gatehouse/appliance/api"
-	"gatehouse/store/testtier"
 )
 
 // The commands of the auditor's guide work as written, and each hash that they print is in the events of the
 // decision and in the report.
 func TestAuditorsGuide(t *testing.T) {
-	testtier.Full(t)
 	t.Parallel()
 	s, dir := startNode(t), t.TempDir()
 	s.createClient(t, "branch", "operator")

@@ -163,7 +163,6 @@ func (s *testNode) invite(t *testing.T) string {
 }
 
 func TestClusterOfANodeWithoutPort(t *testing.T) {
-	testtier.Full(t)
 	t.Parallel()
 	s := startNode(t)
 	o := s.runAs(t, "admin", "cluster", "status", "--json")

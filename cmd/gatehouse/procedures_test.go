@@ -15,6 +15,7 @@ import (
 
 // TestQuickStart also follows the page on chips, which continues the quick start.
 func TestQuickStart(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	term := newTerminal(t)
 	term.addPhotographs()
