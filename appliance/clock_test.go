@@ -8,11 +8,12 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
-// awaitClockAlarm waits until the system log says that an alarm about the clock was raised.
-func awaitClockAlarm(t *testing.T, n *appliancetest.Node, alarm string) {
+// waitForClockAlarm waits until the system log says that an alarm about the clock was raised.
+func waitForClockAlarm(t *testing.T, n *appliancetest.Node, alarm string) {
 	t.Helper()
 	testwait.For(t, "the alarm "+alarm+" in the audit log", func() bool {
 		var found struct{ Events []appliancetest.Leaf }
@@ -24,6 +25,8 @@ func awaitClockAlarm(t *testing.T, n *appliancetest.Node, alarm string) {
 // A leader whose clock is set back keeps working. The audit log's time never goes back, and the log records both that the
 // clock is behind and that two nodes disagree.
 func TestClockThatIsSetBack(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	c := appliancetest.FoundCluster(t)
 	n := c.Nodes[0]
@@ -32,8 +35,8 @@ func TestClockThatIsSetBack(t *testing.T) {
 	op.Create(t)
 	n.Clock.Advance(-time.Hour)
 	op.Create(t)
-	awaitClockAlarm(t, n, "clock_behind")
-	awaitClockAlarm(t, n, "clock_skewed")
+	waitForClockAlarm(t, n, "clock_behind")
+	waitForClockAlarm(t, n, "clock_skewed")
 
 	var page struct {
 		Events []struct {
@@ -57,6 +60,8 @@ func TestClockThatIsSetBack(t *testing.T) {
 // A leader whose clock jumps ahead drags the cluster's time along, so the others' clocks seem to be behind. They must
 // stay in the load balancer all the same.
 func TestOnlyTheWrongClockIsNotReady(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	c := appliancetest.StartCluster(t)
 	wrong, others := c.Leader(t), c.Followers(t)
@@ -66,7 +71,7 @@ func TestOnlyTheWrongClockIsNotReady(t *testing.T) {
 		return a.Status == 503 && strings.Contains(string(a.Body), "ahead of most voters")
 	})
 	wrong.Home.Key(t, access.Operator).Create(t)
-	awaitClockAlarm(t, others[0], "clock_behind")
+	waitForClockAlarm(t, others[0], "clock_behind")
 	for _, n := range others {
 		n.Serving(t)
 	}

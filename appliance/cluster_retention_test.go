@@ -9,19 +9,22 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // When retention expires, pictures are deleted from all three disks, and the face from all galleries. The
 // decision is kept.
 func TestDataGoesFromEveryNode(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
-	c := &threeNodes{Cluster: appliancetest.StartCluster(t)}
+	c := &testCluster{Cluster: appliancetest.StartCluster(t)}
 	home := c.Nodes[0].Tenant(t)
 	one, other := home.Key(t, access.Operator, access.Compliance), home.Key(t, access.TenantAdmin, access.Auditor, access.Monitor)
 	id := one.FilledOf(t, "customer 7")
 	one.Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Want(t, 202)
-	c.settled(t, one, home, []string{id})
+	c.assertDecidedOnce(t, one, home, []string{id})
 	all := func(pictures int, templates string) {
 		t.Helper()
 		var has string
@@ -29,7 +32,7 @@ func TestDataGoesFromEveryNode(t *testing.T) {
 			has = ""
 			for _, n := range c.Nodes {
 				g := n.At(other).Do(t, "GET", "/v1/gallery", nil)
-				if count := len(names(t, n)); count != pictures || g.Status != 200 || g.Text(t, "subjects.templates") != templates {
+				if count := len(blobNames(t, n)); count != pictures || g.Status != 200 || g.Text(t, "subjects.templates") != templates {
 					has += fmt.Sprintf("%d pictures, %s; ", count, g.Body)
 				}
 			}

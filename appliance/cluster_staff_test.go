@@ -13,16 +13,18 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/store/testtier"
 )
 
-// staff checks that users can sign in at any node, and that a lockout applies to all nodes at once.
-func (c *threeNodes) staff(t *testing.T) {
+// testSignIn checks that users can sign in at any node, and that a lockout applies to all nodes at once.
+func (c *testCluster) testSignIn(t *testing.T) {
+	testtier.Sequential(t)
 	services := make([]*staff.Service, len(c.Nodes))
 	for i, n := range c.Nodes {
 		services[i] = n.Appliance().Staff()
 	}
 	home := c.Nodes[0].Home
-	admins := c.at(home.NewKey(t, access.TenantAdmin))
+	admins := c.clientPerNode(home.NewKey(t, access.TenantAdmin))
 	// at returns a node's service once it has applied all committed entries, as the API layer ensures.
 	at := func(i int) *staff.Service {
 		t.Helper()

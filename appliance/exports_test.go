@@ -11,13 +11,16 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // Two slow downloads hold all export slots, and a third is refused until one ends. An interrupted export is
 // audited, since it had begun.
 func TestExportsInTheMiddle(t *testing.T) {
-	n, in := inside(t)
+	testtier.Full(t)
+	testtier.Sequential(t)
+	n, in := startWithInternals(t)
 	auditor := n.Home.Key(t, access.Auditor)
 	c := callerOf(n.Home, auditor)
 	// 16 MB, more than the connections' buffers take.

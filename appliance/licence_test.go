@@ -10,9 +10,12 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 func TestLicenceByOwnLayout(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	today := time.Date(2026, 11, 24, 9, 0, 0, 0, time.UTC) // on another day, other dates would be printed and read
 	n := appliancetest.Start(t, func(n *appliancetest.Node) { n.Clock.Advance(time.Until(today)) })
@@ -35,7 +38,7 @@ func TestLicenceByOwnLayout(t *testing.T) {
 	}
 	settings(layouts+"documents: [{type: driving_licence}]\n").Want(t, 200)
 
-	a := verdict(t, c, appliancetest.Request("1"), licence.Bytes(), "document.machine_readable.failed")
+	a := verifyExpectingRules(t, c, appliancetest.Request("1"), licence.Bytes(), "document.machine_readable.failed")
 	result := c.Do(t, "GET", "/v1/sessions/"+a.Text(t, "id")+"/result", nil, "Purpose: review").Want(t, 200)
 	for path, want := range map[string]string{"layout": "roads-office", "type": "driving_licence", "fields.birth.value": s.Fields.Birth.ISO,
 		"fields.birth.sources": "[print]", "fields.birth.agree": "true"} {

@@ -13,10 +13,11 @@ import (
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
-func ready(t *testing.T, c *appliancetest.Client, status int) map[string]bool {
+func readinessChecks(t *testing.T, c *appliancetest.Client, status int) map[string]bool {
 	t.Helper()
 	var r struct {
 		Ready  bool
@@ -40,6 +41,7 @@ func ready(t *testing.T, c *appliancetest.Client, status int) map[string]bool {
 
 // On a full disk, new evidence is refused and everything else still works.
 func TestFullDisk(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Reserve = 1 << 60 }))
 	op := n.Home.Key(t, access.Operator)
@@ -47,7 +49,7 @@ func TestFullDisk(t *testing.T) {
 	op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request(""))).Want(t, 507).Refused(t, "disk-full")
 	op.Put(t, "ses_0", "selfie", p.Selfie).Want(t, 507).Refused(t, "disk-full")
 	op.Do(t, "POST", "/v1/verifications", appliancetest.VerificationForm(t, p.Document, p.Selfie)).Want(t, 507).Refused(t, "disk-full")
-	checks := ready(t, n.Home.Admin, 503)
+	checks := readinessChecks(t, n.Home.Admin, 503)
 	if checks["disk"] || !checks["read"] || !checks["seal"] || !checks["models"] {
 		t.Errorf("%v", checks)
 	}
@@ -58,7 +60,7 @@ func TestFullDisk(t *testing.T) {
 func TestReady(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	for name, ok := range ready(t, n.Home.Key(t, access.Monitor), 200) {
+	for name, ok := range readinessChecks(t, n.Home.Key(t, access.Monitor), 200) {
 		if !ok {
 			t.Errorf("%s is not", name)
 		}
@@ -75,6 +77,7 @@ func TestReady(t *testing.T) {
 }
 
 func TestMetrics(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	op := n.Home.Key(t, access.Operator)
@@ -118,7 +121,7 @@ func TestMetrics(t *testing.T) {
 	stages := map[string]float64{}
 	for name, f := range families {
 		for _, m := range f.Metric {
-			labels(t, name, m, allowed, routes)
+			assertLabels(t, name, m, allowed, routes)
 			if name == "gatehouse_stage_seconds" {
 				stages[m.Label[0].GetValue()] = float64(m.Histogram.GetSampleCount())
 			}
@@ -136,6 +139,8 @@ func TestMetrics(t *testing.T) {
 
 // An ordinary tenant's metrics do not change with other tenants' activity.
 func TestMetricsOfATenant(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	p := appliancetest.Evidence(t)
@@ -173,7 +178,7 @@ func TestMetricsOfATenant(t *testing.T) {
 	}
 }
 
-func labels(t *testing.T, name string, m *dto.Metric, allowed, routes map[string]bool) {
+func assertLabels(t *testing.T, name string, m *dto.Metric, allowed, routes map[string]bool) {
 	t.Helper()
 	for _, l := range m.Label {
 		if strings.HasPrefix(name, "gatehouse_") && !allowed[l.GetName()] {

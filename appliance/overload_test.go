@@ -17,7 +17,7 @@ import (
 	"gatehouse/store/testwait"
 )
 
-func retryAfter(t *testing.T, a *appliancetest.Response) {
+func assertRetryAfter(t *testing.T, a *appliancetest.Response) {
 	t.Helper()
 	if s, err := strconv.Atoi(a.Header.Get("Retry-After")); err != nil || s < 1 || s > 60 {
 		t.Errorf("Retry-After: %q", a.Header.Get("Retry-After"))
@@ -26,6 +26,7 @@ func retryAfter(t *testing.T, a *appliancetest.Response) {
 
 // Work beyond the queue's capacity is refused, and accepted work completes.
 func TestFullQueue(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Queue = 2 }))
 	op := n.Home.Key(t, access.Operator)
@@ -56,7 +57,7 @@ func TestFullQueue(t *testing.T) {
 	for range 3 {
 		if a := op.Do(t, "POST", "/v1/verifications", form); a.Status == 429 {
 			a.Refused(t, "overloaded")
-			retryAfter(t, a)
+			assertRetryAfter(t, a)
 			refusedForms++
 		}
 	}
@@ -74,7 +75,7 @@ func TestFullQueue(t *testing.T) {
 		case http.StatusTooManyRequests:
 			refused++
 			a.Refused(t, "overloaded")
-			retryAfter(t, a)
+			assertRetryAfter(t, a)
 			if s := op.Do(t, "GET", "/v1/sessions/"+sessions[i], nil).Want(t, 200); s.Text(t, "state") != "collecting" {
 				t.Errorf("a refused session is %s", s.Body)
 			}
@@ -98,6 +99,7 @@ func TestFullQueue(t *testing.T) {
 }
 
 func TestRate(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
@@ -108,7 +110,7 @@ func TestRate(t *testing.T) {
 		a := op.Do(t, "GET", "/v1/sessions", nil)
 		if a.Status == 429 {
 			a.Refused(t, "too-many-requests")
-			retryAfter(t, a)
+			assertRetryAfter(t, a)
 			break
 		}
 		if a.Want(t, 200); let > 1000 {
@@ -124,6 +126,7 @@ func TestRate(t *testing.T) {
 }
 
 func TestConcurrency(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
@@ -153,13 +156,15 @@ func TestConcurrency(t *testing.T) {
 	}
 	for a := range refused {
 		a.Refused(t, "too-many-requests")
-		retryAfter(t, a)
+		assertRetryAfter(t, a)
 	}
 	op.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200)
 }
 
 // Single capabilities are bounded too.
 func TestSingleCapabilities(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
@@ -181,7 +186,7 @@ func TestSingleCapabilities(t *testing.T) {
 			defer mu.Unlock()
 			status[a.Status]++
 			if a.Status == 429 {
-				retryAfter(t, a)
+				assertRetryAfter(t, a)
 			} else if !strings.Contains(string(a.Body), `"match":false`) {
 				t.Errorf("%s", a.Body)
 			}
@@ -195,6 +200,7 @@ func TestSingleCapabilities(t *testing.T) {
 
 // A long queue raises an alarm that monitoring sees, and that ends when the queue has drained.
 func TestLongQueueRaisesAnAlarm(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	n.Serving(t)

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -27,7 +28,7 @@ func TestSetup(t *testing.T) {
 	n.Clock.Stop(t) // a wrong code delays the next attempt by only a second
 	try("0000").Want(t, 401).Refused(t, "wrong-setup-code")
 	a := try(first).Want(t, 429)
-	retryAfter(t, a)
+	assertRetryAfter(t, a)
 	n.Restart(t, nil) // prints a new code and invalidates the first
 	if n.SetupCode() == first || n.SetupCode() == "" {
 		t.Fatalf("code %q after %q", n.SetupCode(), first)
@@ -51,6 +52,7 @@ func TestSetup(t *testing.T) {
 
 // Shares are entered one by one to unseal. A wrong one is reported and logged.
 func TestShares(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	admin := n.Home.Admin
@@ -72,7 +74,7 @@ func TestShares(t *testing.T) {
 	afterDelay := func(share string) (a *appliancetest.Response) {
 		testwait.For(t, "the delay after a wrong share to end", func() bool {
 			if a = open(share); a.Status == 429 {
-				retryAfter(t, a)
+				assertRetryAfter(t, a)
 			}
 			return a.Status != 429
 		})
@@ -103,6 +105,8 @@ func TestShares(t *testing.T) {
 
 // A node that starts without its key file is sealed, and says so.
 func TestStartsSealed(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	admin := n.Home.Admin
