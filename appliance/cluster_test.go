@@ -266,7 +266,7 @@ func (c *testCluster) testPictureReplication(t *testing.T) {
 // testRevocation checks that a credential revoked on one node is rejected by all.
 func (c *testCluster) testRevocation(t *testing.T) {
 	home := c.Nodes[0].Home
-	for round := range testtier.Sweep(6, 20) {
+	for round := range 20 {
 		key := home.NewKey(t, access.Operator)
 		at := c.clientPerNode(key)
 		for i := range at {
@@ -379,7 +379,7 @@ func (c *testCluster) testIdempotencyKey(t *testing.T) {
 // testConcurrentDuplicate checks that when two nodes verify a new face concurrently, the later finds the earlier.
 func (c *testCluster) testConcurrentDuplicate(t *testing.T) {
 	testtier.Sequential(t)
-	for round := range testtier.Sweep(3, 5) {
+	for round := range 5 {
 		home := c.Nodes[round%3].Tenant(t) // an empty gallery
 		op := home.Key(t, access.Operator, access.Reviewer)
 		var all []string

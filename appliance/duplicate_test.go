@@ -67,7 +67,7 @@ func TestTwoAtOnce(t *testing.T) {
 	t.Parallel()
 	n, in := startWithInternals(t)
 	in.Jobs().Pause() // the test runs the jobs itself
-	rounds, together := testtier.Sweep(2, 6), 3
+	rounds, together := 6, 3
 	for round := range rounds {
 		home := n.Tenant(t) // an empty gallery
 		op := home.Key(t, access.Operator, access.Reviewer)

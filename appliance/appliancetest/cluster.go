@@ -12,7 +12,6 @@ import (
 	"gatehouse/appliance"
 	"gatehouse/appliance/offline"
 	"gatehouse/store/testport"
-	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -38,9 +37,6 @@ func StartCluster(t testing.TB, options ...Option) *Cluster {
 // FoundCluster starts and sets up the first node of a cluster.
 func FoundCluster(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
-	if testtier.RaceDetector { // So slowed, several nodes keep Raft's deadlines only on an idle machine.
-		testtier.Chaos(t)
-	}
 	c := &Cluster{options: options, down: map[*Node]bool{}}
 	c.Nodes = []*Node{Start(t, append(c.nodeOptions(testport.Reserve(t)), Config(func(c *appliance.Config) { c.Name = "a" }))...)}
 	return c

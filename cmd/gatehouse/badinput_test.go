@@ -81,13 +81,10 @@ func TestRefusedFiles(t *testing.T) {
 			{"--selfie", selfie, "--document", file}, {"--document", page, "--selfie", file},
 			{"--document", page, "--selfie", selfie, "--document-back", file}, {"--document", page, "--selfie", selfie, "--frame", selfie, "--frame", file},
 		}[i%4]
-		for k, args := range [][]string{
+		for _, args := range [][]string{
 			{"face", "inspect", file}, {"face", "embed", file}, append([]string{"face", "compare"}, compare...), {"document", "read", file},
 			append([]string{"verify"}, verify...), {"specimen", "--out", filepath.Join(dir, "out.png"), "--portrait", file},
 		} {
-			if (i+k)%3 >= testtier.Sweep(1, 3) {
-				continue // The commands share their reader of pictures, so they take turns: each file meets two.
-			}
 			t.Run(c.name+" "+strings.Join(args[:2], " "), func(t *testing.T) {
 				t.Parallel()
 				o := run(t, dropPrivileges(command(t, append(args, "--json")...)))

@@ -7,38 +7,19 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/store/disk/killpoint"
 	"gatehouse/store/testtier"
 )
 
-// The leader is killed after a review decision, whose response is lost.
+// The leader crashes after a review decision is committed but before it responds. A retry gets the response
+// from another node, and there is one decision.
 func TestLeaderDiesOverADecision(t *testing.T) {
 	testtier.Full(t)
-	t.Parallel()
-	c := startCluster(t, binary)
-	c.testRetriedDecision(t, func(leader *testNode, decide func() (*api.Case, error)) {
-		_, err := decide()
-		require.NoError(t, err, "the decision whose response is dropped")
-		require.NoError(t, leader.Signal(syscall.SIGKILL), "killing the leader")
-	})
-}
-
-// The leader crashes after a review decision is committed but before it responds.
-func TestLeaderDiesBeforeItResponds(t *testing.T) {
-	testtier.Chaos(t)
 	armed := filepath.Join(t.TempDir(), "armed")
 	t.Setenv(killpoint.Variable, armed)
 	c := startCluster(t, nextRelease(t))
-	c.testRetriedDecision(t, func(*testNode, func() (*api.Case, error)) { writeFile(t, armed, []byte(killpoint.Agreed)) })
-}
-
-// testRetriedDecision checks that a retry gets the response from another node, and that there is one decision. crash arranges
-// the leader's death.
-func (c *testCluster) testRetriedDecision(t *testing.T, crash func(leader *testNode, decide func() (*api.Case, error))) {
 	leader := c.nodes[0]
 	for _, name := range []string{"one", "another"} { // the same face, so the second goes to review
 		if err := c.verify(t.Context(), c.branch[leader], name); err != nil {
@@ -55,7 +36,7 @@ func (c *testCluster) testRetriedDecision(t *testing.T, crash func(leader *testN
 		return retry(t.Context(), func() (*api.Case, error) { return c.anyNode.DecideCase(t.Context(), key, taken.Id, d) })
 	}
 	approve := api.CaseDecision{Outcome: api.CaseOutcomeApproved, Reason: api.CaseReasonOtherOnFile}
-	crash(leader, func() (*api.Case, error) { return decide("decided", approve) })
+	writeFile(t, armed, []byte(killpoint.Agreed))
 	done, err := decide("decided", approve)
 	if err != nil || done.Review == nil || done.Review.Outcome != api.CaseOutcomeApproved {
 		t.Fatalf("%+v, %v", done, err)

@@ -29,7 +29,7 @@ func TestKilledAtRandomMoments(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	c := faulttest.Config{Binary: binary, Dir: tempDirOnDisk(t), Document: specimenJPEG(t), Selfie: readFile(t, obama2),
-		Kills: testtier.Sweep(5, 10), Seed: uint64(time.Now().UnixNano())}
+		Kills: 10, Seed: uint64(time.Now().UnixNano())}
 	if text := os.Getenv(crashSeed); text != "" {
 		seed, err := strconv.ParseUint(text, 10, 64)
 		if err != nil {

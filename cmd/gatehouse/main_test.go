@@ -26,7 +26,6 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx/onnxtest"
-	"gatehouse/store/testtier"
 )
 
 const (
@@ -137,13 +136,10 @@ const nextVersion = "7.1.0"
 // buildNextRelease runs only once, because each build links a whole node.
 var buildNextRelease = sync.OnceValues(func() (string, error) {
 	program := binary + "-next"
-	if testtier.IsChaos() { // The tag recompiles most packages.
-		return program, build(program, nextVersion, "killpoints")
-	}
-	return program, build(program, nextVersion)
+	return program, build(program, nextVersion, "killpoints")
 })
 
-// nextRelease returns a second build of the program, which has a later version and, in 'make chaos', kill points.
+// nextRelease returns a second build of the program, which has a later version and kill points.
 func nextRelease(t *testing.T) string {
 	t.Helper()
 	program, err := buildNextRelease()

@@ -82,7 +82,7 @@ func watchForTraffic(t *testing.T) {
 	s.createClient(t, "branch", "operator")
 	s.verify(t, "branch")
 	// The telemetry client in some runtime versions first sends after ten seconds, and then repeatedly.
-	end := time.After(time.Duration(testtier.Sweep(20, 60)) * time.Second)
+	end := time.After(time.Minute)
 	for _, args := range [][]string{
 		{"verify", "--document", passport, "--selfie", obama2}, {"document", "read", passport},
 		{"face", "compare", obama, obama2}, {"face", "inspect", biden}, {"face", "embed", biden},
