@@ -5,10 +5,12 @@ import (
 	"bytes"
 	"encoding/json"
 	"io/fs"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -28,13 +30,9 @@ func drawPassport(t *testing.T, surname, given string, birth time.Time) []byte {
 	holder.Expiry = mrz.Date{Raw: expiry.Format("060102"), ISO: expiry.Format(time.DateOnly), Possible: true}
 	s, err := specimen.Draw(specimen.Options{Format: mrz.TD3, Seed: 7, Fields: holder, Portrait: appliancetest.Portrait(t, "samples/obama.jpg"),
 		Today: time.Now(), Font: enginetest.Asset(t, "OCRB.otf")})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var b bytes.Buffer
-	if err := specimen.WriteJPEG(&b, s.Image, 92); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, specimen.WriteJPEG(&b, s.Image, 92))
 	return b.Bytes()
 }
 
@@ -50,9 +48,9 @@ func verifyExpectingRules(t *testing.T, c *appliancetest.Client, request string,
 		appliancetest.Part{Name: "document_front", Kind: "image/jpeg", Bytes: document},
 		appliancetest.Part{Name: "selfie", Kind: "image/jpeg", Bytes: appliancetest.Evidence(t).Selfie})
 	a := c.Decided(t, c.Do(t, "POST", "/v1/verifications?wait=30s", form))
-	if state, rules := waitForOutcome(t, c, a.Text(t, "id")); !slices.Equal(rules, want) || (state == "approved") != (len(want) == 0) {
-		t.Errorf("%s for %v, want %v", state, rules, want)
-	}
+	state, rules := waitForOutcome(t, c, a.Text(t, "id"))
+	assert.Equal(t, want, rules, "rules")
+	assert.Equal(t, len(want) == 0, state == "approved", "state == approved: %s, %v", state, want)
 	return a
 }
 
@@ -74,9 +72,8 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 			c.Do(t, "POST", "/v1/sessions", appliancetest.JSON(requestWithExpected("", bad))).Refused(t, "bad-value")
 		}
 		a := verifyExpectingRules(t, c, requestWithExpected("1", `{"name":"Muller, Hans","birth_date":"1974-08-12"}`), passport)
-		if a.Text(t, "decision.assurance.document") != "visual" || a.Text(t, "decision.assurance.presence") != "photo" {
-			t.Errorf("assurance: %s", a.Text(t, "decision.assurance"))
-		}
+		assert.Equal(t, "visual", a.Text(t, "decision.assurance.document"), "assurance: decision.assurance.document")
+		assert.Equal(t, "photo", a.Text(t, "decision.assurance.presence"), "assurance: decision.assurance.presence")
 		a = verifyExpectingRules(t, c, requestWithExpected("1", `{"name":"Marta Lindqvist","birth_date":"1974-12-08"}`), passport,
 			"subject.expected_name.failed", "subject.expected_birth.failed")
 		result := c.Do(t, "GET", "/v1/sessions/"+a.Text(t, "id")+"/result", nil, "Purpose: review").Want(t, 200)
@@ -84,23 +81,18 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 			t.Errorf("the result has %q", result.Text(t, "expected"))
 		}
 		leaves, err := json.Marshal(home.Leaves(t))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		for where, text := range map[string]string{"the session": string(a.Body), "the audit log": string(leaves), "the node's log": n.Log()} {
-			if strings.Contains(text, "Lindqvist") || strings.Contains(text, "1974-12-08") {
-				t.Errorf("%s has the expected identity", where)
-			}
+			assert.NotContains(t, text, "Lindqvist", "%s has the expected identity", where)
+			assert.NotContains(t, text, "1974-12-08", "%s has the expected identity", where)
 		}
 		subject := "/v1/subjects/" + a.Text(t, "subject")
 		export := c.Do(t, "GET", subject+"/export", nil, "Purpose: legal").Want(t, 200).Body
 		archive, err := zip.NewReader(bytes.NewReader(export), int64(len(export)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if person, err := fs.ReadFile(archive, "person.json"); err != nil || !bytes.Contains(person, []byte("Marta Lindqvist")) {
-			t.Errorf("the export lacks the expected name: %s, %v", person, err)
-		}
+		require.NoError(t, err)
+		person, err := fs.ReadFile(archive, "person.json")
+		require.NoError(t, err, "the export lacks the expected name: %s", person)
+		assert.Contains(t, string(person), "Marta Lindqvist", "the export lacks the expected name")
 		c.Do(t, "DELETE", subject+"?reason=legal", nil).Want(t, 200)
 		c.Do(t, "GET", "/v1/sessions/"+a.Text(t, "id")+"/result", nil, "Purpose: review").Want(t, 410)
 	})
@@ -156,9 +148,9 @@ func TestDocumentChecksInATestTenant(t *testing.T) {
 		"document.under_age":          "document.minimum_age.failed", "subject.name_mismatch": "subject.expected_name.failed",
 	} {
 		id := r.submit(t, name, "approved")
-		if state, rules := waitForOutcome(t, r.app, id); state != "review" || !slices.Equal(rules, []string{rule}) {
-			t.Errorf("%s: %s for %v", name, state, rules)
-		}
+		state, rules := waitForOutcome(t, r.app, id)
+		assert.Equal(t, "review", state, "%s: state", name)
+		assert.Equal(t, []string{rule}, rules, "%s: rules", name)
 		if name != "document.print" {
 			continue
 		}
@@ -166,9 +158,12 @@ func TestDocumentChecksInATestTenant(t *testing.T) {
 			Print []struct{ Field, Status, MRZ, Printed string }
 		}
 		r.app.Do(t, "GET", "/v1/sessions/"+id+"/result", nil, "Purpose: review").Want(t, 200).JSON(t, &result)
-		if p := result.Print; len(p) != 5 || p[0].Status != "conflicting" || p[0].MRZ == "" || p[0].Printed != "ANOTHER NAME" || p[1].Status != "confirmed" {
-			t.Errorf("%+v", p)
-		}
+		p := result.Print
+		require.Len(t, p, 5, "result.Print")
+		assert.Equal(t, "conflicting", p[0].Status, "result.Print[0].Status: %+v", p)
+		assert.NotEmpty(t, p[0].MRZ, "result.Print[0].MRZ")
+		assert.Equal(t, "ANOTHER NAME", p[0].Printed, "result.Print[0].Printed")
+		assert.Equal(t, "confirmed", p[1].Status, "result.Print[1].Status: %+v", p)
 	}
 	for _, c := range []struct{ document, selfie, slot, code string }{
 		{"document.back_missing", "approved", "document_back", "document.back_missing"},
@@ -182,9 +177,10 @@ func TestDocumentChecksInATestTenant(t *testing.T) {
 			r.app.Do(t, "POST", submit, nil)
 		}
 		var s struct{ Retakes []struct{ Slot, Code string } }
-		if r.waitForState(t, id, "collecting").JSON(t, &s); len(s.Retakes) != 1 || s.Retakes[0].Slot != c.slot || s.Retakes[0].Code != c.code {
-			t.Errorf("%s: %+v", c.code, s)
-		}
+		r.waitForState(t, id, "collecting").JSON(t, &s)
+		require.Len(t, s.Retakes, 1, "%s: Retakes", c.code)
+		assert.Equal(t, c.slot, s.Retakes[0].Slot, "%s: Retakes[0].Slot", c.code)
+		assert.Equal(t, c.code, s.Retakes[0].Code, "Retakes[0].Code")
 		r.app.Do(t, "POST", submit, nil).Refused(t, "evidence-missing")
 		r.app.Put(t, id, c.slot, appliancetest.Outcome(t, "approved")).Want(t, 200)
 		r.app.Do(t, "POST", submit, nil)

@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/store/state"
 	"gatehouse/store/testtier"
@@ -17,13 +20,9 @@ func TestAvailabilityCountsStoppedAndSealedTime(t *testing.T) {
 	n := appliancetest.Start(t)
 	measure := func() (a state.Availability) {
 		t.Helper()
-		if err := n.Appliance().AdvanceClock(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, n.Appliance().AdvanceClock(t.Context()))
 		err := n.Appliance().Records().State.View(func(v *state.View) (err error) { a, err = v.Availability(0, v.Time()); return err })
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return a
 	}
 	awaitUp := func(before state.Availability) (a state.Availability) {
@@ -42,7 +41,6 @@ func TestAvailabilityCountsStoppedAndSealedTime(t *testing.T) {
 	n.Clock.Advance(5 * time.Second)
 	var a state.Availability
 	testwait.For(t, "the sealed node leads and reports", func() bool { a = measure(); return a.Measured-before.Measured >= 5*time.Second })
-	if before.Down < time.Hour || a.Down-before.Down != a.Measured-before.Measured {
-		t.Errorf("sealed, from %+v to %+v", before, a)
-	}
+	assert.GreaterOrEqual(t, before.Down, time.Hour, "before.Down")
+	assert.Equal(t, a.Measured-before.Measured, a.Down-before.Down, "Down - before.Down")
 }

@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/offline"
@@ -34,14 +37,11 @@ type releasedBackup struct {
 func unpackReleasedBackup(t *testing.T) *releasedBackup {
 	t.Helper()
 	b := &releasedBackup{dir: t.TempDir()}
-	if out, err := exec.Command("tar", "xzf", "testdata/backup-0.3.0.tar.gz", "--no-same-owner", "-C", b.dir).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := exec.Command("tar", "xzf", "testdata/backup-0.3.0.tar.gz", "--no-same-owner", "-C", b.dir).CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	manifest, err1 := os.ReadFile(filepath.Join(b.dir, "manifest.json"))
 	picture, err2 := os.ReadFile(filepath.Join(b.dir, "picture.jpg"))
-	if err := errors.Join(err1, err2, json.Unmarshal(manifest, b)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(err1, err2, json.Unmarshal(manifest, b)))
 	b.source = offline.Source{Target: filepath.Join(b.dir, "data"), Keys: filepath.Join(b.dir, "keys"), Secret: b.Secret}
 	b.model = &backupModel{tenant: "ten_06hb3rm9nprj32is2pd5ui48c8"}
 	for name, p := range b.People {
@@ -62,22 +62,17 @@ func (b *releasedBackup) restore(t *testing.T, r offline.RestoreOptions) *offlin
 	t.Helper()
 	r.Source, r.Data = b.source, filepath.Join(t.TempDir(), "data")
 	out, err := offline.Restore(t.Context(), r, b.Until.Add(time.Minute))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if out.MissingPictures != 0 || out.Loss != nil || out.ReadOnly != "" {
-		t.Errorf("%+v", out)
-	}
+	require.NoError(t, err)
+	assert.Zero(t, out.MissingPictures, "Restore.MissingPictures")
+	assert.Nil(t, out.Loss, "Restore.Loss")
+	assert.Empty(t, out.ReadOnly, "Restore.ReadOnly")
 	err = errors.Join(b.model.compare(t, b.source, out, out.Index), inspectRestored(t, b.source, out, func(_ *restoredData, v *state.View) error {
 		holds, err := v.Holds(b.model.tenant, "", 2)
-		if len(holds) != 1 || v.Version() != 4 {
-			t.Errorf("holds %v at version %d, want one hold at version 4", holds, v.Version())
-		}
+		assert.Len(t, holds, 1, "holds")
+		assert.EqualValues(t, 4, v.Version(), "Version")
 		return err
 	}))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return out
 }
 
@@ -103,9 +98,9 @@ func (b *releasedBackup) requireBackupContinues(t *testing.T, n *appliancetest.N
 		s := n.Appliance().Backup()
 		return s.Index >= p.created.after && s.Compared && s.Missing == 0 && s.PicturesLag == 0
 	}, n.Log)
-	if v, err := offline.VerifyBackup(t.Context(), b.source, t.TempDir(), n.Clock.Now()); err != nil || v.Index < p.created.after {
-		t.Fatalf("%+v, %v", v, err)
-	}
+	v, err := offline.VerifyBackup(t.Context(), b.source, t.TempDir(), n.Clock.Now())
+	require.NoError(t, err)
+	require.GreaterOrEqual(t, v.Index, p.created.after, "Index")
 	b.restore(t, offline.RestoreOptions{Copy: true})
 }
 
@@ -115,9 +110,10 @@ func TestBackupOfTheRelease(t *testing.T) {
 	t.Parallel()
 	t.Run("verifies and restores", func(t *testing.T) {
 		b := unpackReleasedBackup(t)
-		if v, err := offline.VerifyBackup(t.Context(), b.source, t.TempDir(), time.Now()); err != nil || v.Index != 19 || v.Pictures != 3 {
-			t.Fatalf("%+v, %v", v, err)
-		}
+		v, err := offline.VerifyBackup(t.Context(), b.source, t.TempDir(), time.Now())
+		require.NoError(t, err)
+		require.EqualValues(t, 19, v.Index, "Index")
+		require.Equal(t, 3, v.Pictures, "Pictures")
 		if out := b.restore(t, offline.RestoreOptions{Copy: true}); out.Index != 19 {
 			t.Errorf("copy: %+v", out)
 		}

@@ -20,6 +20,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
@@ -134,9 +136,7 @@ func (w *backupScenario) tracef(format string, args ...any) {
 
 func (w *backupScenario) must(err error) {
 	w.t.Helper()
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	require.NoError(w.t, err)
 }
 
 func (w *backupScenario) applied() uint64 { return w.node.Appliance().Applied() }
@@ -198,9 +198,9 @@ func (w *backupScenario) checkInvariants() (verified bool) {
 			continue
 		}
 		out, err := offline.Restore(w.t.Context(), offline.RestoreOptions{Source: b.Source, Data: filepath.Join(dir, "data"), Copy: true}, time.Now())
-		if err != nil || out.Index < v.Index || out.Loss != nil {
-			w.t.Fatalf("verified up to entry %d, but the restore gives %+v, %v", v.Index, out, err)
-		}
+		require.NoError(w.t, err)
+		require.GreaterOrEqual(w.t, out.Index, v.Index, "Restore.Index")
+		require.Nil(w.t, out.Loss, "Restore.Loss")
 		w.must(b.history.compare(w.t, b.Source, out, v.Index))
 		w.must(os.RemoveAll(dir))
 		w.restores++
@@ -372,9 +372,10 @@ func (w *backupScenario) prune() {
 	_, err := offline.Drill(w.t.Context(), b.Source, w.t.TempDir(), time.Now())
 	w.must(err)
 	gone, err := offline.PruneBackup(w.t.Context(), b.Source, 30*24*time.Hour, true, time.Now())
-	if err != nil || gone.Copies == 0 || gone.Log == 0 || gone.Pictures == 0 {
-		w.t.Fatalf("prune has deleted %+v, %v", gone, err)
-	}
+	require.NoError(w.t, err)
+	require.NotZero(w.t, gone.Copies, "gone.Copies")
+	require.NotZero(w.t, gone.Log, "gone.Log")
+	require.NotZero(w.t, gone.Pictures, "gone.Pictures")
 }
 
 func (w *backupScenario) restart(meanwhile func()) {
@@ -477,9 +478,7 @@ func (w *backupScenario) kill() {
 			w.must(os.Truncate(file, 0))
 		}
 	})
-	if !errors.Is(err, appliance.ErrKilled) {
-		w.t.Fatal(err)
-	}
+	require.ErrorIs(w.t, err, appliance.ErrKilled)
 	w.node.Serving(w.t)
 	w.checkInvariants()
 	w.requireRecovery()

@@ -5,18 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
@@ -32,9 +33,7 @@ import (
 func newSecret(t *testing.T) string {
 	t.Helper()
 	s, err := backup.NewSecret(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return s.Text()
 }
 
@@ -86,9 +85,9 @@ func verifyBackup(t *testing.T, from offline.Source) (*offline.VerifyResult, err
 
 func mustVerify(t *testing.T, from offline.Source, pictures int) {
 	t.Helper()
-	if v, err := verifyBackup(t, from); err != nil || v.Pictures != pictures {
-		t.Fatalf("%+v, want %d pictures: %v", v, pictures, err)
-	}
+	v, err := verifyBackup(t, from)
+	require.NoError(t, err, "%+v, want %d pictures", v, pictures)
+	require.Equal(t, pictures, v.Pictures, "%+v, want %d pictures: Pictures", v, pictures)
 }
 
 // inventory describes every file and folder of a backup, to show that none has changed.
@@ -102,9 +101,7 @@ func inventory(t *testing.T, s offline.Source) map[string]string {
 			}
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 	}
 	return all
 }
@@ -122,9 +119,8 @@ func TestRolledBackNodeLeavesTheBackupAlone(t *testing.T) {
 	var before *offline.VerifyResult
 	n.Restart(t, func() {
 		var err error
-		if before, err = verifyBackup(t, n.source); err != nil {
-			t.Fatal(err)
-		}
+		before, err = verifyBackup(t, n.source)
+		require.NoError(t, err)
 		rename(t, n.Data, n.Data+".lost")
 		rename(t, snapshot, n.Data)
 	})
@@ -132,16 +128,16 @@ func TestRolledBackNodeLeavesTheBackupAlone(t *testing.T) {
 		op.Create(t)
 	}
 	n.waitForBackupProblem(t, "differ")
-	if b := n.backUpNow(t); b.Error == nil || *b.LagSeconds == 0 {
-		t.Errorf("the status hides it: %+v", b)
-	}
+	b := n.backUpNow(t)
+	require.NotNil(t, b.Error, "the status hides it: Error")
+	assert.NotZero(t, *b.LagSeconds, "the status hides it: LagSeconds")
 	if reason := n.waitForEvent(t, "backup.fail"); reason != "history_differs" {
 		t.Errorf("the failure's reason is %q", reason)
 	}
 	requestBackup(t, n.Home.Admin, n.source, false).Refused(t, "bad-value")
-	if after, err := verifyBackup(t, n.source); err != nil || after.Index != before.Index {
-		t.Errorf("the backup went from %+v to %+v: %v", before, after, err)
-	}
+	after, err := verifyBackup(t, n.source)
+	require.NoError(t, err, "the backup went from %+v to %+v", before, after)
+	assert.Equal(t, before.Index, after.Index, "the backup went from %+v to %+v: after.Index", before, after)
 	moved := newSource(t)
 	requestBackup(t, n.Home.Admin, moved, false).Want(t, 200)
 	n.backUpNow(t)
@@ -168,37 +164,32 @@ func TestTrialRestore(t *testing.T) {
 	if left := listFiles(t, filepath.Dir(r.Data)); len(left) > 0 {
 		t.Errorf("the refused restore left %q", left)
 	}
-	if b := n.backUpNow(t); b.Error != nil {
-		t.Fatal(*b.Error)
-	}
+	require.Nil(t, n.backUpNow(t).Error, "Error")
 
 	var before map[string]string
 	forwarded := filepath.Join(t.TempDir(), "events")
 	n.Restart(t, func() {
 		before, r.Copy = inventory(t, n.source), true
-		if _, err := offline.Restore(t.Context(), r, time.Now()); err != nil {
-			t.Fatal(err)
-		}
+		_, err := offline.Restore(t.Context(), r, time.Now())
+		require.NoError(t, err)
 		n.Change(func(c *appliance.Config) { c.Data, c.Forward = r.Data, []string{"file://" + forwarded} })
 	})
 	compliance.Do(t, "GET", "/v1/sessions/"+session+"/evidence/selfie", nil, "Purpose: review").Want(t, 200)
 	compliance.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=error", nil).Want(t, 200)
-	if b := n.Home.Admin.Do(t, "GET", "/v1/backup", nil).Want(t, 200); b.Text(t, "enabled") != "false" || b.Text(t, "copy") != "true" {
-		t.Errorf("%s", b.Body)
-	}
+	b := n.Home.Admin.Do(t, "GET", "/v1/backup", nil).Want(t, 200)
+	assert.Equal(t, "false", b.Text(t, "enabled"), "enabled")
+	assert.Equal(t, "true", b.Text(t, "copy"), "copy")
 	requestBackup(t, n.Home.Admin, n.source, false).Refused(t, "bad-value")
 	n.Restart(t, nil) // a node that starts sends what is waiting
 	var hooks api.Webhooks
 	n.Home.Admin.Do(t, "GET", "/v1/webhooks", nil).Want(t, 200).JSON(t, &hooks)
-	if hooks.Webhooks[0].Waiting == 0 || heard.Load() > 0 {
-		t.Errorf("the copy has sent %d webhooks: %+v", heard.Load(), hooks)
-	}
+	assert.NotZero(t, hooks.Webhooks[0].Waiting, "hooks.Webhooks[0].Waiting")
+	assert.LessOrEqual(t, heard.Load(), int32(0), "heard")
 	if _, err := os.Stat(forwarded); err == nil {
 		t.Error("the copy forwards its audit log")
 	}
-	if after := inventory(t, n.source); !maps.Equal(before, after) {
-		t.Errorf("the copy has changed the backup from\n%v\nto\n%v", before, after)
-	}
+	after := inventory(t, n.source)
+	assert.Equal(t, before, after, "the copy has changed the backup from\n%v\nto\n%v", before, after)
 }
 
 // A backup that cannot be written to is drilled and restored, and the cluster starts without one.
@@ -212,23 +203,19 @@ func TestUnwritableBackup(t *testing.T) {
 	n.backUpNow(t)
 	n.Restart(t, func() {
 		incoming := filepath.Join(n.source.Target, "incoming") // every write goes through it, and modes do not stop root
-		if err := errors.Join(os.RemoveAll(incoming), os.WriteFile(incoming, nil, 0o600)); err != nil {
-			t.Fatal(err)
-		}
-		if d, err := offline.Drill(t.Context(), n.source, t.TempDir(), time.Now().Add(time.Hour)); err != nil || d.NotNoted == "" {
-			t.Errorf("%+v, %v", d, err)
-		}
+		require.NoError(t, errors.Join(os.RemoveAll(incoming), os.WriteFile(incoming, nil, 0o600)))
+		d, err := offline.Drill(t.Context(), n.source, t.TempDir(), time.Now().Add(time.Hour))
+		require.NoError(t, err)
+		assert.NotEmpty(t, d.NotNoted, "NotNoted")
 		r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true},
 			time.Now())
-		if err != nil || r.ReadOnly == "" {
-			t.Fatalf("%+v, %v", r, err)
-		}
+		require.NoError(t, err)
+		require.NotEmpty(t, r.ReadOnly, "ReadOnly")
 		n.Change(func(c *appliance.Config) { c.Data = r.Data })
 	})
 	compliance.Do(t, "GET", "/v1/sessions/"+session+"/evidence/selfie", nil, "Purpose: review").Want(t, 200)
-	if b := n.Home.Admin.Do(t, "GET", "/v1/backup", nil).Want(t, 200); b.Text(t, "enabled") != "false" {
-		t.Errorf("%s", b.Body)
-	}
+	b := n.Home.Admin.Do(t, "GET", "/v1/backup", nil).Want(t, 200)
+	assert.Equal(t, "false", b.Text(t, "enabled"), "enabled: %s", b.Body)
 	next := newSource(t)
 	testwait.Until(t, func() bool { return requestBackup(t, n.Home.Admin, next, false).Status == 200 }, n.Log) // once it has the pictures
 	n.backUpNow(t)
@@ -245,23 +232,21 @@ func TestManageBackups(t *testing.T) {
 	n.backUpNow(t)
 
 	moved, second := newSource(t), newSource(t)
-	if err := os.WriteFile(filepath.Join(moved.Target, ".DS_Store"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(filepath.Join(moved.Target, ".DS_Store"), nil, 0o600))
 	requestBackup(t, admin, moved, false).Want(t, 200)
 	requestBackup(t, admin, moved, true).Refused(t, "bad-value")
 	requestBackup(t, admin, second, true).Want(t, 200)
-	if b := n.backUpNow(t); *b.PicturesMissing != 0 || *b.Second.PicturesMissing != 0 {
-		t.Errorf("%+v", b)
-	}
+	b := n.backUpNow(t)
+	assert.Zero(t, *b.PicturesMissing, "PicturesMissing")
+	assert.Zero(t, *b.Second.PicturesMissing, "Second.PicturesMissing")
 	mustVerify(t, moved, 2)
 	mustVerify(t, second, 2)
 
 	var info api.BackupArchives
 	admin.Do(t, "GET", "/v1/backup/archives", nil).Want(t, 200).JSON(t, &info)
-	if len(info.Archives) != 2 || info.Archives[1].Pictures.Count != 2 || len(info.Archives[0].Windows) != 1 {
-		t.Fatalf("%+v", info)
-	}
+	require.Len(t, info.Archives, 2, "info.Archives")
+	require.Equal(t, 2, info.Archives[1].Pictures.Count, "info.Archives[1].Pictures.Count")
+	require.Len(t, info.Archives[0].Windows, 1, "info.Archives[0].Windows")
 	earliest := info.Archives[0].Windows[0].From
 
 	secret := newSecret(t)
@@ -275,21 +260,19 @@ func TestManageBackups(t *testing.T) {
 		mustVerify(t, *s, 2)
 	}
 	r := offline.RestoreOptions{Source: moved, Data: filepath.Join(t.TempDir(), "data"), Copy: true, Until: earliest.Add(-time.Hour)}
-	if _, err := offline.Restore(t.Context(), r, time.Now()); !errors.Is(err, backup.ErrTooEarly) ||
-		!strings.Contains(err.Error(), earliest.Format(time.RFC3339)) {
-		t.Errorf("before the first copy: %v", err)
-	}
+	_, err := offline.Restore(t.Context(), r, time.Now())
+	assert.ErrorIs(t, err, backup.ErrTooEarly, "before the first copy")
+	assert.ErrorContains(t, err, earliest.Format(time.RFC3339), "before the first copy")
 	r.Until = earliest
 	if _, err := offline.Restore(t.Context(), r, time.Now()); err != nil {
 		t.Errorf("at the earliest time: %v", err)
 	}
 
-	if _, err := offline.Drill(t.Context(), moved, t.TempDir(), time.Now()); err != nil {
-		t.Fatal(err)
-	}
-	if p, err := offline.PruneBackup(t.Context(), moved, backup.KeyRetention, true, time.Now()); err != nil || p.NotReported != "" {
-		t.Fatalf("%+v, %v", p, err)
-	}
+	_, err = offline.Drill(t.Context(), moved, t.TempDir(), time.Now())
+	require.NoError(t, err)
+	p, err := offline.PruneBackup(t.Context(), moved, backup.KeyRetention, true, time.Now())
+	require.NoError(t, err)
+	require.Empty(t, p.NotReported, "NotReported")
 	n.waitForEvent(t, "backup.prune")
 
 	admin.Do(t, "DELETE", "/v1/backup?second=true", nil).Want(t, 200)
@@ -302,9 +285,7 @@ func TestManageBackups(t *testing.T) {
 	admin.Do(t, "POST", "/v1/backup/run", nil).Refused(t, "cluster-state")
 
 	// Pictures that vanish from the target fail verify, and come back once the cluster writes again.
-	if err := os.RemoveAll(filepath.Join(second.Target, "pictures")); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.RemoveAll(filepath.Join(second.Target, "pictures")))
 	if _, err := verifyBackup(t, second); !errors.Is(err, backup.ErrMissing) {
 		t.Errorf("without its pictures: %v", err)
 	}
@@ -321,25 +302,22 @@ func TestAcceptLossNamesTheLoss(t *testing.T) {
 	n.Home.Key(t, access.Operator).Create(t)
 	n.Home.Admin.Do(t, "DELETE", "/v1/backup", nil).Want(t, 200)
 	before, err := verifyBackup(t, n.source)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, part := range listFiles(t, filepath.Join(n.source.Target, "log")) {
 		if strings.HasSuffix(part, fmt.Sprintf("-%020d", before.Index)) {
-			if err := os.Truncate(part, 50); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.Truncate(part, 50))
 		}
 	}
 	r := offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true}
-	if _, err := offline.Restore(t.Context(), r, time.Now()); !errors.Is(err, backup.ErrDamaged) || !strings.Contains(err.Error(), "--accept-loss") {
-		t.Errorf("without accepting it: %v", err)
-	}
+	_, err = offline.Restore(t.Context(), r, time.Now())
+	assert.ErrorIs(t, err, backup.ErrDamaged, "without accepting it")
+	assert.ErrorContains(t, err, "--accept-loss", "without accepting it")
 	r.AcceptLoss = true
 	out, err := offline.Restore(t.Context(), r, time.Now())
-	if err != nil || out.Loss == nil || out.Loss.From != out.Index+1 || out.Loss.To != before.Index {
-		t.Errorf("%+v, %v", out, err)
-	}
+	require.NoError(t, err)
+	require.NotNil(t, out.Loss, "Restore.Loss")
+	assert.Equal(t, out.Index+1, out.Loss.From, "Restore.Loss.From")
+	assert.Equal(t, before.Index, out.Loss.To, "Restore.Loss.To")
 }
 
 // Enabling needs the proof of every node that is up, and names the others.
@@ -351,22 +329,17 @@ func TestEveryNodeProvesThatItCanWrite(t *testing.T) {
 	first, other := c.Nodes[0], c.Nodes[1]
 	to := newSource(t)
 	blocked := filepath.Join(to.Keys, "incoming", other.ID(t)+"-admin")
-	if err := errors.Join(os.Mkdir(filepath.Dir(blocked), 0o700), os.WriteFile(blocked, nil, 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(os.Mkdir(filepath.Dir(blocked), 0o700), os.WriteFile(blocked, nil, 0o600)))
 	var a *appliancetest.Response
 	testwait.Until(t, func() bool { a = requestBackup(t, first.Home.Admin, to, false); return a.Status != 503 }, first.Log)
-	if a.Refused(t, "bad-value"); !strings.Contains(a.Text(t, "detail"), "node b:") {
-		t.Errorf("%s", a.Body)
-	}
+	a.Refused(t, "bad-value")
+	assert.Contains(t, a.Text(t, "detail"), "node b:")
 	if left := listFiles(t, to.Target); len(left) > 0 {
 		t.Errorf("the refusal left %q", left)
 	}
 	c.Stop(t, other)
 	testwait.Until(t, func() bool { a = requestBackup(t, first.Home.Admin, to, false); return a.Status == 200 }, first.Log)
-	if !strings.Contains(string(a.Body), `"unchecked_nodes":["b"]`) {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Contains(t, string(a.Body), `"unchecked_nodes":["b"]`)
 }
 
 func TestBackupFilesInheritPermissions(t *testing.T) {
@@ -378,19 +351,15 @@ func TestBackupFilesInheritPermissions(t *testing.T) {
 	if owner == 0 {
 		owner = 64991
 	}
-	if err := errors.Join(os.Chown(to.Target, owner, -1), os.Chmod(to.Target, 0o770)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(os.Chown(to.Target, owner, -1), os.Chmod(to.Target, 0o770)))
 	requestBackup(t, n.Home.Admin, to, false).Want(t, 200)
 	n.Home.Admin.Do(t, "DELETE", "/v1/backup", nil).Want(t, 200)
 	for _, name := range []string{"archive.json", "branch", "branch/00000000000000000001"} {
 		info, err := os.Stat(filepath.Join(to.Target, name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if uid := info.Sys().(*syscall.Stat_t).Uid; int(uid) != owner || info.Mode().Perm()|0o110 != 0o770 {
-			t.Errorf("%s belongs to %d, with mode %v", name, uid, info.Mode())
-		}
+		require.NoError(t, err)
+		uid := info.Sys().(*syscall.Stat_t).Uid
+		assert.Equal(t, owner, int(uid), "uid: %s", name)
+		assert.EqualValues(t, 0o770, info.Mode().Perm()|0o110, "Perm | 0o110: %s", name)
 	}
 }
 
@@ -407,16 +376,14 @@ func TestBackupInVersionedBuckets(t *testing.T) {
 			Authority: data.Authority, Secret: newSecret(t)}
 	}
 	n := &backedUpNode{Node: appliancetest.Start(t), source: source("bank/keys")}
-	if a := requestBackup(t, n.Home.Admin, source("vault/keys"), false).Refused(t, "bad-value"); !strings.Contains(a.Text(t, "detail"), "90 days") {
-		t.Errorf("%s", a.Body)
-	}
+	a := requestBackup(t, n.Home.Admin, source("vault/keys"), false).Refused(t, "bad-value")
+	assert.Contains(t, a.Text(t, "detail"), "90 days")
 	n.Home.Key(t, access.Operator).Filled(t)
 	requestBackup(t, n.Home.Admin, n.source, false).Want(t, 200)
 	n.backUpNow(t)
 	mustVerify(t, n.source, 2)
-	if _, err := offline.Drill(t.Context(), n.source, t.TempDir(), time.Now()); err != nil {
-		t.Fatal(err)
-	}
+	_, err := offline.Drill(t.Context(), n.source, t.TempDir(), time.Now())
+	require.NoError(t, err)
 	if _, err := offline.PruneBackup(t.Context(), n.source, backup.KeyRetention, true, time.Now()); err != nil {
 		t.Errorf("pruning beside locked versions: %v", err)
 	}
@@ -444,17 +411,15 @@ func TestKeysOlderThanTheData(t *testing.T) {
 	r := offline.RestoreOptions{Source: stale, Data: filepath.Join(t.TempDir(), "data"), Copy: true}
 	r.AcceptLoss = true
 	out, err := offline.Restore(t.Context(), r, time.Now())
-	if err != nil || out.Loss == nil || !slices.Equal(out.Loss.Erased, []string{subject}) {
-		t.Fatalf("%+v, %v", out, err)
-	}
-	if b, err := os.ReadFile(filepath.Join(r.Data, "node.json")); err != nil || !regexp.MustCompile(`"format": ?2`).Match(b) {
-		t.Errorf("0.3.0 would start the copy: %s, %v", b, err)
-	}
+	require.NoError(t, err)
+	require.NotNil(t, out.Loss, "Restore.Loss")
+	require.Equal(t, []string{subject}, out.Loss.Erased, "Restore.Loss.Erased")
+	b, err := os.ReadFile(filepath.Join(r.Data, "node.json"))
+	require.NoError(t, err, "0.3.0 would start the copy: %s", b)
+	assert.True(t, regexp.MustCompile(`"format": ?2`).Match(b), "0.3.0 would start the copy: Match: %s", b)
 
 	// As 0.3.0 wrote it, the archive has no marks. A missing test piece does no harm.
-	if err := errors.Join(os.RemoveAll(filepath.Join(n.source.Target, "keyring-at")), os.Remove(filepath.Join(n.source.Target, "test"))); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(os.RemoveAll(filepath.Join(n.source.Target, "keyring-at")), os.Remove(filepath.Join(n.source.Target, "test"))))
 	if _, err := verifyBackup(t, stale); !errors.Is(err, backup.ErrStaleKeys) {
 		t.Errorf("verify without marks: %v", err)
 	}

@@ -2,8 +2,9 @@ package appliance_test
 
 import (
 	"errors"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
@@ -34,11 +35,8 @@ func TestVerifiedWithoutTheCard(t *testing.T) {
 	p := appliancetest.Evidence(t)
 	op := n.Home.Key(t, access.Operator)
 	got := op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "one", p.Document, p.Selfie)).Want(t, 200)
-	if !strings.Contains(string(got.Body), `"outcome":"approved"`) {
-		t.Errorf("%s", got.Body)
-	}
+	assert.Contains(t, string(got.Body), `"outcome":"approved"`)
 	status := string(n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).Body)
-	if !strings.Contains(status, `"device":"cuda:0"`) || !strings.Contains(status, `on cuda:0: warm-up failed: out of memory"`) {
-		t.Errorf("%s", status)
-	}
+	assert.Contains(t, status, `"device":"cuda:0"`)
+	assert.Contains(t, status, `on cuda:0: warm-up failed: out of memory"`)
 }

@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -27,9 +30,7 @@ func TestCertificateAfterARestoreAndAMove(t *testing.T) {
 		if err == nil {
 			_, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: n.Data, ClusterIsGone: true}, time.Now())
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 	})
 	enableBackup(t, n.Node, t.TempDir(), t.TempDir())
 	office.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
@@ -37,13 +38,14 @@ func TestCertificateAfterARestoreAndAMove(t *testing.T) {
 	path := "/v1/subjects/" + subject + "/certificate"
 	body := office.Do(t, "GET", path, nil).Want(t, 200).Body
 	var k api.ErasureCertificate
-	if err := json.Unmarshal(body, &k); err != nil || k.RemovedNodes == nil || k.FormerBackups == nil {
-		t.Fatalf("%s, %v", body, err)
-	}
-	if disks := *k.RemovedNodes; len(disks) != 1 || disks[0].Replaced == nil || disks[0].Node != k.Nodes[0].Node ||
-		!strings.Contains(k.Note, "\nformer-backup ") {
-		t.Errorf("%s", body)
-	}
+	require.NoError(t, json.Unmarshal(body, &k), "%s", body)
+	require.NotNil(t, k.RemovedNodes, "RemovedNodes")
+	require.NotNil(t, k.FormerBackups, "FormerBackups")
+	disks := *k.RemovedNodes
+	require.Len(t, disks, 1, "disks: %s", body)
+	require.NotNil(t, disks[0].Replaced, "disks[0].Replaced")
+	assert.Equal(t, k.Nodes[0].Node, disks[0].Node, "disks[0].Node")
+	assert.Contains(t, k.Note, "\nformer-backup ")
 	if strings.Contains(string(body), n.source.Keys) {
 		t.Errorf("a tenant sees the platform's paths: %s", body)
 	}
@@ -66,15 +68,16 @@ func TestCertificateOfACopy(t *testing.T) {
 		if err == nil {
 			_, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: n.Data, Copy: true}, time.Now())
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 	})
 	office.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
 	var k api.ErasureCertificate
 	body := office.Do(t, "GET", "/v1/subjects/"+subject+"/certificate", nil).Want(t, 200).Body
-	if err := json.Unmarshal(body, &k); err != nil || k.Copy == nil || k.RemovedNodes != nil || k.FormerBackups != nil || k.Nodes[0].Down != nil ||
-		strings.Contains(k.Note, "\nremoved ") || strings.Contains(k.Note, "\nformer-") {
-		t.Errorf("%s, %v", body, err)
-	}
+	require.NoError(t, json.Unmarshal(body, &k), "%s", body)
+	require.NotNil(t, k.Copy, "Copy")
+	assert.Nil(t, k.RemovedNodes, "RemovedNodes")
+	assert.Nil(t, k.FormerBackups, "FormerBackups")
+	assert.Nil(t, k.Nodes[0].Down, "Nodes[0].Down")
+	assert.NotContains(t, k.Note, "\nremoved ")
+	assert.NotContains(t, k.Note, "\nformer-")
 }

@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -45,9 +48,7 @@ func takeChallenge(t *testing.T, n *appliancetest.Node, in *appliance.Node, c ac
 		n.Clock.Advance(5 * time.Second)
 		st, err = s.Step(t.Context(), c, id, manifest, frames)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 }
 
 // requestWithLink returns a request for a session with consent and a capture link.
@@ -61,10 +62,10 @@ func assertPresence(t *testing.T, c *appliancetest.Client, id string, document, 
 	c.Put(t, id, "document_front", document).Want(t, 200)
 	c.Put(t, id, "selfie", selfie).Want(t, 200)
 	a := c.Decided(t, c.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil))
-	if state, rules := waitForOutcome(t, c, id); a.Text(t, "decision.assurance.presence") != presence || !slices.Equal(rules, want) ||
-		state != map[bool]string{true: "approved", false: "review"}[len(want) == 0] {
-		t.Errorf("want %s and %v, got %s for %v\n%s", presence, want, state, rules, c.Do(t, "GET", "/v1/sessions/"+id+"/result", nil, "Purpose: review").Body)
-	}
+	state, rules := waitForOutcome(t, c, id)
+	assert.Equal(t, presence, a.Text(t, "decision.assurance.presence"), "decision.assurance.presence")
+	assert.Equal(t, want, rules, "rules")
+	assert.Equal(t, map[bool]string{true: "approved", false: "review"}[len(want) == 0], state, "state")
 }
 
 func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
@@ -77,16 +78,12 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 	n, in := startWithInternals(t)
 	n.Clock.Stop(t)
 	h, err := head.New(t.Context(), enginetest.Cached(t).Faces, appliancetest.Portrait(t, "samples/biden.jpg"), 1)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	c, e := n.Home.Key(t, access.Operator, access.Reviewer), appliancetest.Evidence(t)
 	id, customer := c.Do(t, "POST", "/v1/sessions", requestWithLink("1")).Want(t, 201).Text(t, "id"), head.NewCustomer(h, head.Lightings()[0], 1)
 	takeChallenge(t, n, in, callerOf(n.Home, c), id, func(step challenge.Step) []challenge.Frame {
 		frames, err := customer.Perform(step)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return frames
 	})
 	assertPresence(t, c, id, e.Document, e.Selfie, "photo", "presence.same_person.failed", "presence.sufficient.failed")
@@ -110,35 +107,27 @@ func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
 	n.Clock.Stop(t)
 	seat := func(sample string) *head.Customer {
 		h, err := head.New(t.Context(), enginetest.Cached(t).Faces, appliancetest.Portrait(t, sample), 1)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return head.NewCustomer(h, head.Lightings()[0], 1)
 	}
 	performer, c := seat("samples/biden.jpg"), n.Home.Key(t, access.Operator)
 	victim, err := seat("samples/obama.jpg").Perform(challenge.Movement(challenge.TurnLeft))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	id, caller := c.Do(t, "POST", "/v1/sessions", requestWithLink("1")).Want(t, 201).Text(t, "id"), callerOf(n.Home, c)
 	takeChallenge(t, n, in, caller, id, func(step challenge.Step) []challenge.Frame {
 		frames, err := performer.Perform(step)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if victim != nil {
 			frames[0].JPEG, victim = victim[0].JPEG, nil
 		}
 		return frames
 	})
 	row, err := in.Records().Session(caller.Tenant, id)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	tries, err := in.Records().ChallengeTries(row)
-	if err != nil || row.Challenge.Passed || !slices.Contains(tries[0].Findings, string(challenge.PersonChanged)) {
-		t.Errorf("%+v, %v", tries, err)
-	}
+	require.NoError(t, err)
+	assert.False(t, row.Challenge.Passed, "row.Challenge.Passed")
+	assert.Contains(t, tries[0].Findings, string(challenge.PersonChanged))
 }
 
 func TestPresence(t *testing.T) {
@@ -179,16 +168,15 @@ func TestPresence(t *testing.T) {
 		}
 	}
 	for _, a := range []*appliancetest.Response{branch.Do(t, "GET", path, nil), branch.Do(t, "GET", path+"/result", nil, "Purpose: verification")} {
-		if bytes.Contains(a.Want(t, 200).Body, []byte("presence.challenge")) || bytes.Contains(a.Body, []byte("movement")) {
-			t.Errorf("the branch sees %s", a.Body)
-		}
+		assert.NotContains(t, string(a.Want(t, 200).Body), "presence.challenge", "the branch sees %s", a.Body)
+		assert.NotContains(t, string(a.Body), "movement", "the branch sees %s", a.Body)
 	}
 	at := "/v1/cases/" + c.Do(t, "GET", path, nil).Text(t, "case")
 	c.Do(t, "POST", at+"/claim", nil).Want(t, 200)
 	c.Do(t, "POST", at+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"selfie"}]}`)).Want(t, 200)
-	if st, err := in.KYC().Challenges.Status(t.Context(), callerOf(home, c), failed); err != nil || st.TriesLeft != 3 {
-		t.Errorf("after a reviewer has asked for another selfie: %+v, %v", st, err)
-	}
+	st, err := in.KYC().Challenges.Status(t.Context(), callerOf(home, c), failed)
+	require.NoError(t, err, "after a reviewer has asked for another selfie")
+	assert.Equal(t, 3, st.TriesLeft, "after a reviewer has asked for another selfie: TriesLeft")
 
 	assertPresence(t, c, create(appliancetest.JSON(appliancetest.Request("as before"))), good, good, "photo")
 	settings := appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_presence: {branch: attended}\n"})
@@ -208,8 +196,10 @@ func TestPresence(t *testing.T) {
 	c.Do(t, "PUT", "/v1/sessions/"+uploaded+"/attendance", nil).Refused(t, "session-closed")
 
 	leaves := home.Leaves(t)
-	if counts := appliancetest.Counts(leaves); counts["liveness.attend"] != 2 || counts["liveness.start"] != 4 || counts["liveness.end"] != 4 ||
-		!slices.ContainsFunc(leaves, func(l appliancetest.Leaf) bool { return l.Data["assurance"] == "visual challenge" }) {
-		t.Errorf("the audit log has %v", counts)
-	}
+	counts := appliancetest.Counts(leaves)
+	assert.Equal(t, 2, counts["liveness.attend"], "the audit log has %v: counts[liveness.attend]", counts)
+	assert.Equal(t, 4, counts["liveness.start"], "the audit log has %v: counts[liveness.start]", counts)
+	assert.Equal(t, 4, counts["liveness.end"], "the audit log has %v: counts[liveness.end]", counts)
+	assert.True(t, slices.ContainsFunc(leaves, func(l appliancetest.Leaf) bool { return l.Data["assurance"] == "visual challenge" }),
+		"the audit log has %v: want a match in leaves", counts)
 }

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
 	"gatehouse/appliance"
@@ -85,9 +87,7 @@ func startPopulatedNode(t *testing.T, options ...appliancetest.Option) *populate
 	result := h.superuser.Do(t, "GET", "/v1/sessions/"+h.ids["session"]+"/result", nil, "Purpose: review").Want(t, 200)
 	h.private = []string{"customer 4711", result.Text(t, "document.mrz.fields.surname"), result.Text(t, "document.mrz.fields.number"),
 		string(p.Selfie[:64]), `"events"`, `"leaf"`, `"candidates"`, `"similarity"`}
-	if slices.Contains(h.private, "") {
-		t.Fatalf("%s", result.Body)
-	}
+	require.NotContains(t, h.private, "", "%s", result.Body)
 	other := h.superuser.Do(t, "POST", "/v1/verifications?wait=30s",
 		appliancetest.VerificationFormOf(t, "under another name", p.Document, p.Selfie)).Want(t, 200)
 	h.ids["case"], h.ids["held"] = other.Text(t, "case"), other.Text(t, "subject")
@@ -190,9 +190,8 @@ func (h *populatedNode) assertAllRefused(t *testing.T, name string, routes []acc
 
 func (h *populatedNode) assertRefused(t *testing.T, name string, r access.Route, a *appliancetest.Response, problems ...string) {
 	t.Helper()
-	if !slices.Contains(problems, a.Problem(t)) || a.Status < 500 {
-		t.Errorf("%s: %s: %d %.300s", name, r.Operation, a.Status, a.Body)
-	}
+	assert.Contains(t, problems, a.Problem(t), "%s: %s", name, r.Operation)
+	assert.GreaterOrEqual(t, a.Status, 500, "%s: Status: %.300s", name, a.Body)
 	for _, p := range h.private {
 		if strings.Contains(string(a.Body), p) {
 			t.Errorf("%s: %s shows %.20q", name, r.Operation, p)
@@ -259,9 +258,7 @@ func (h *populatedNode) fingerprint(t *testing.T) string {
 	mark := h.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).Text(t, "state_hash")
 	for _, name := range []string{"seal.json", "keyring"} {
 		b, err := os.ReadFile(filepath.Join(h.Data, name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		mark += fmt.Sprintf(" %s %x", name, sha256.Sum256(b))
 	}
 	return mark
@@ -379,9 +376,8 @@ func TestNoSetupWithoutAgreement(t *testing.T) {
 			appliancetest.JSON(map[string]string{"code": n.SetupCode(), "organisation": "First Bank", "name": "head office"}))
 	}
 	quorum.setMode(noQuorum)
-	if a := setup().Want(t, 503).Refused(t, "unavailable"); strings.Contains(string(a.Body), "gh_") {
-		t.Errorf("%s", a.Body)
-	}
+	a := setup().Want(t, 503).Refused(t, "unavailable")
+	assert.NotContains(t, string(a.Body), "gh_")
 	quorum.setMode(withQuorum)
 	setup().Want(t, 201)
 }
@@ -410,9 +406,7 @@ func TestNothingWithoutItsLeaf(t *testing.T) {
 			// would find them.
 			left := filepath.Join(t.TempDir(), "left")
 			copyPath(t, h.Data, left)
-			if err := os.RemoveAll(h.Data); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.RemoveAll(h.Data))
 			copyPath(t, left, h.Data)
 		})
 		if exitcode.Of(why) != exitcode.Full {
@@ -420,10 +414,9 @@ func TestNothingWithoutItsLeaf(t *testing.T) {
 		}
 		h.waitUntilReady(t)
 		h.assertNotAudited(t, "full")
-		if after := h.superuser.Do(t, "GET", "/v1/sessions/"+h.ids["filled"], nil).Want(t, 200); after.Text(t, "evidence") != before.Text(t, "evidence") ||
-			after.Text(t, "state") != before.Text(t, "state") {
-			t.Errorf("%s, before %s", after.Body, before.Body)
-		}
+		after := h.superuser.Do(t, "GET", "/v1/sessions/"+h.ids["filled"], nil).Want(t, 200)
+		assert.Equal(t, before.Text(t, "evidence"), after.Text(t, "evidence"), "evidence")
+		assert.Equal(t, before.Text(t, "state"), after.Text(t, "state"), "state")
 		h.superuser.Do(t, "POST", "/v1/audit/keys/retire?early=true", nil).Want(t, 200)
 	})
 	if !t.Failed() {
@@ -449,12 +442,9 @@ func failWrites(t *testing.T, folder string) {
 			continue
 		}
 		var fd int
-		if _, err := fmt.Sscan(e.Name(), &fd); err != nil {
-			t.Fatal(err)
-		}
-		if err := unix.Dup3(int(full.Fd()), fd, unix.O_CLOEXEC); err != nil {
-			t.Fatal(err)
-		}
+		_, err := fmt.Sscan(e.Name(), &fd)
+		require.NoError(t, err)
+		require.NoError(t, unix.Dup3(int(full.Fd()), fd, unix.O_CLOEXEC))
 		found = true
 	}
 	if !found {

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
@@ -72,18 +74,14 @@ func (c *testCluster) testAuthorityRotation(t *testing.T) {
 	renewed := func(dir, want string) {
 		t.Helper()
 		_, by, err := offline.RenewCertificate(t.Context(), dir, hsm.Config{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if got := fmt.Sprintf("%x", sha256.Sum256(by.Raw)); got != want {
 			t.Errorf("certified by %s, want %s", got, want)
 		}
 	}
 	renewed(early, first) // no longer trusted: the command prints the remedy
 	c.Stop(t, b)
-	if err := os.RemoveAll(b.Data); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.RemoveAll(b.Data))
 	copyDataDir(t, middle, b.Data)
 	renewed(b.Data, second)
 	c.restart(t, b)
@@ -129,9 +127,7 @@ func (c *testCluster) testAuthorityRotation(t *testing.T) {
 // copyDataDir copies a stopped node's directory.
 func copyDataDir(t *testing.T, from, to string) {
 	t.Helper()
-	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.CopyFS(to, os.DirFS(from)))
 	// CopyFS creates world-readable files, but the node's files must be private.
 	err := filepath.WalkDir(to, func(path string, d os.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -139,7 +135,5 @@ func copyDataDir(t *testing.T, from, to string) {
 		}
 		return os.Chmod(path, 0o600)
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 }

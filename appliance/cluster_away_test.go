@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testwait"
@@ -58,15 +61,11 @@ func (c *testCluster) testNewTenant(t *testing.T) {
 func readKeyRings(t *testing.T, n *appliancetest.Node) map[string]string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(n.Data, "*keyring*"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	all := map[string]string{}
 	for _, f := range files {
 		b, err := os.ReadFile(f)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		all[filepath.Base(f)] = string(b)
 	}
 	return all
@@ -121,9 +120,8 @@ func (c *testCluster) testSigningKeyRotation(t *testing.T) {
 			all = append(all, checkpointSigners(t, n))
 		}
 		for _, s := range all {
-			if s != all[0] || len(strings.Fields(s)) != keys {
-				t.Errorf("%s: %q, want the same %d on all", what, all, keys)
-			}
+			assert.Equal(t, all[0], s, "%s: result", what)
+			assert.Len(t, strings.Fields(s), keys, "%s: result", what)
 		}
 		return all[0]
 	}
@@ -149,9 +147,7 @@ func (c *testCluster) testSigningKeyRotation(t *testing.T) {
 	// Its first successful response must already be correct.
 	testwait.Until(t, func() bool {
 		a, err := away.At(reviewer).Send(away.At(reviewer).Request(t, "GET", "/v1/subjects/"+made.Text(t, "subject"), nil, "Purpose: review"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if a.Status != 200 && a.Status != 503 {
 			t.Fatalf("a node that was away says %d %s", a.Status, a.Body)
 		}
@@ -183,9 +179,7 @@ func (c *testCluster) testErasure(t *testing.T) {
 		id := op.Filled(t)
 		op.Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Want(t, 202)
 		a := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200)
-		if got := a.Text(t, "state"); got != "approved" {
-			t.Fatalf("%s", a.Body)
-		}
+		require.Equal(t, "approved", a.Text(t, "state"), "state: %s", a.Body)
 		pictures = map[string]bool{}
 		testwait.Until(t, func() bool { // on all disks
 			for _, n := range c.Nodes {
@@ -273,9 +267,9 @@ func (c *testCluster) testNoQuorum(t *testing.T) {
 	n.Anonymous().Do(t, "GET", "/livez", nil).Want(t, 200)
 	for _, what := range []string{"/readyz", "/v1/status", "/v1/cluster", "/v1/sessions/" + session, "/nowhere"} {
 		a := n.Home.Admin.Do(t, "GET", what, nil)
-		if a.Status != 503 || a.Problem(t) != "unavailable" || a.Text(t, "next") == "" {
-			t.Errorf("%s while it waits: %d %s", what, a.Status, a.Body)
-		}
+		assert.Equal(t, 503, a.Status, "%s while it waits: Status: %s", what, a.Body)
+		assert.Equal(t, "unavailable", a.Problem(t), "%s while it waits: Problem", what)
+		assert.NotEmpty(t, a.Text(t, "next"), "%s while it waits: next", what)
 	}
 	if !n.Appliance().Members().Local().Starting {
 		t.Error("the node does not report that it is starting")

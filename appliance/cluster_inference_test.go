@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
@@ -52,12 +55,11 @@ func TestInferenceNode(t *testing.T) {
 	verifiesOnGPU()
 	home.Admin.Do(t, "PUT", "/v1/cluster/members/gpu/capacity", appliancetest.JSON(`{"workers":3}`)).Want(t, 200)
 	home.Admin.Do(t, "PUT", "/v1/cluster/members/gpu/capacity", appliancetest.JSON(`{"devices":["cuda:0"]}`)).Want(t, 409)
-	if status := gpu.At(home.Admin).Do(t, "GET", "/v1/status", nil).Want(t, 200); !strings.Contains(string(status.Body), "is an inference node") {
-		t.Errorf("%s", status.Body)
-	}
-	if there, here := gpu.Appliance().Jobs().Stats().Workers, a.Appliance().Jobs().Stats().Workers; there != 4 || here != 2 {
-		t.Errorf("%d jobs at a time there, %d here", there, here)
-	}
+	status := gpu.At(home.Admin).Do(t, "GET", "/v1/status", nil).Want(t, 200)
+	assert.Contains(t, string(status.Body), "is an inference node")
+	there, here := gpu.Appliance().Jobs().Stats().Workers, a.Appliance().Jobs().Stats().Workers
+	assert.Equal(t, 4, there, "there")
+	assert.Equal(t, 2, here, "here")
 
 	gpu.Appliance().Jobs().Pause()
 	waits := submitNewSessionTo(t, op, home, a, gpu, "customer 1")
@@ -91,9 +93,9 @@ func TestInferenceNode(t *testing.T) {
 	}
 	for _, n := range []*appliancetest.Node{a, gpu} {
 		r, err := offline.Recover(n.Data, []offline.Survivor{voter, inference}, nil, time.Now())
-		if err != nil || !slices.Equal(r.Voters, []string{voter.Node}) || !slices.Equal(r.Inference, []string{inference.Node}) {
-			t.Fatalf("%+v, %v", r, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, []string{voter.Node}, r.Voters, "Voters")
+		require.Equal(t, []string{inference.Node}, r.Inference, "Inference")
 		c.StartAgain(t, n)
 	}
 	a.Serving(t)
@@ -113,7 +115,7 @@ func TestInferenceNode(t *testing.T) {
 	testwait.For(t, "the backup", func() bool { return successor.Appliance().Backup().Index >= removed })
 	_ = c.Ended(a) // it has exited, or is about to
 	r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: from, Data: t.TempDir() + "/data", Copy: true}, time.Now())
-	if err != nil || r.Node != successor.ID(t) || !slices.Equal(r.Former, []string{gpu.ID(t)}) {
-		t.Errorf("%+v, %v", r, err)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, successor.ID(t), r.Node, "Node")
+	assert.Equal(t, []string{gpu.ID(t)}, r.Former, "Former")
 }

@@ -1,11 +1,13 @@
 package appliance_test
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
@@ -39,9 +41,8 @@ func (c *testCluster) testDraining(t *testing.T) {
 		all = append(all, id)
 	}
 	for _, id := range all {
-		if a := ops[0].Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "approved" {
-			t.Errorf("%s", a.Body)
-		}
+		a := ops[0].Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200)
+		assert.Equal(t, "approved", a.Text(t, "state"), "state: %s", a.Body)
 		if got := sessionRow(t, c.Nodes[0], home.ID, id).Node; got == of.ID(t) {
 			t.Errorf("%s was the job of a node that drains", id)
 		}
@@ -75,9 +76,9 @@ func (c *testCluster) assertDecidedOnce(t *testing.T, op *appliancetest.Client, 
 func (c *testCluster) assertDecidedElsewhere(t *testing.T, node, through *appliancetest.Node, home *appliancetest.Tenant, all []string) {
 	t.Helper()
 	for _, id := range all {
-		if r := sessionRow(t, through, home.ID, id); r.Node == node.ID(t) || r.Deaths != 0 {
-			t.Errorf("decided by %s after %d deaths", r.Node, r.Deaths)
-		}
+		r := sessionRow(t, through, home.ID, id)
+		assert.NotEqual(t, node.ID(t), r.Node, "Node")
+		assert.Zero(t, r.Deaths, "Deaths")
 	}
 }
 
@@ -157,9 +158,7 @@ func (c *testCluster) testPartitionedLeader(t *testing.T) {
 	home := through.TestTenant(t, "specimens")
 	op := home.Key(t, access.Operator)
 	all := c.queueJobsOn(t, op, home, through, lost)
-	if err := lost.Appliance().CutOff(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, lost.Appliance().CutOff())
 	lost.Appliance().Jobs().Resume()
 	testwait.For(t, "another leader", func() bool { // a request waits only some seconds for one
 		leader := through.Appliance().Raft().Status().Leader
@@ -178,10 +177,6 @@ func (c *testCluster) kill(t *testing.T, n *appliancetest.Node) {
 	jobs := n.Appliance().Jobs()
 	jobs.Pause()
 	testwait.Until(t, func() bool { return jobs.Stats().Running == 0 }, func() string { return "the workers end" })
-	if err := n.Appliance().Kill(); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.Ended(n); !errors.Is(err, appliance.ErrKilled) {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.Appliance().Kill())
+	require.ErrorIs(t, c.Ended(n), appliance.ErrKilled)
 }

@@ -3,7 +3,6 @@ package appliance_test
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +10,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
@@ -23,9 +25,7 @@ import (
 func readSurvivor(t *testing.T, n *appliancetest.Node) offline.Survivor {
 	t.Helper()
 	s, err := offline.ReadSurvivor(n.Data)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return *s
 }
 
@@ -68,43 +68,42 @@ func (c *testCluster) testRecovery(t *testing.T) {
 		"an earlier line":   {{Cluster: own.Cluster, Node: own.Node, Term: own.Term, Index: own.Index - 1, Applied: own.Applied - 1}},
 		"no member":         {own, {Cluster: own.Cluster, Node: "nod_06c2t0e6o1qk5f3b2a1s9d8f7g", Term: 1, Index: 1}},
 	} {
-		if _, err := offline.Recover(n.Data, peers, nil, time.Now()); !errors.Is(err, offline.ErrRecovery) {
-			t.Errorf("%s: %v", what, err)
-		}
+		_, err := offline.Recover(n.Data, peers, nil, time.Now())
+		assert.ErrorIs(t, err, offline.ErrRecovery, what)
 	}
 	if now := readSurvivor(t, n); now != own {
 		t.Fatalf("a recovery that was refused has changed the node from %v to %v", own, now)
 	}
 	r, err := offline.Recover(n.Data, []offline.Survivor{own}, []string{"INC-1"}, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r.First != own.Node || len(r.Lost) != 2 || r.Epoch != 2 {
-		t.Errorf("%+v", r)
-	}
+	require.NoError(t, err)
+	assert.Equal(t, own.Node, r.First, "First")
+	assert.Len(t, r.Lost, 2, "Lost")
+	assert.EqualValues(t, 2, r.Epoch, "Epoch")
 	for _, kept := range []string{"state.db", "raft/log", "raft/vote.db"} {
-		if _, err := os.Stat(filepath.Join(r.Kept, kept)); err != nil {
-			t.Error(err)
-		}
+		_, err := os.Stat(filepath.Join(r.Kept, kept))
+		assert.NoError(t, err)
 	}
 
 	c.StartAgain(t, n)
 	n.Serving(t)
 	var known struct{ Lost []string }
-	if b, err := os.ReadFile(filepath.Join(n.Data, "peer", "members.json")); err != nil || json.Unmarshal(b, &known) != nil ||
-		!slices.Equal(known.Lost, r.Lost) {
-		t.Errorf("it keeps out %v, not %v: %v", known.Lost, r.Lost, err)
-	}
-	if s := n.ClusterStatus(t); len(s.Members) != 1 || !s.Quorum || s.Leader != own.Node || len(s.Advice) > 0 {
-		t.Errorf("the cluster after the recovery: %+v", s)
-	}
+	b, err := os.ReadFile(filepath.Join(n.Data, "peer", "members.json"))
+	require.NoError(t, err, "it keeps out %v, not %v", known.Lost, r.Lost)
+	require.NoError(t, json.Unmarshal(b, &known), "it keeps out %v, not %v", known.Lost, r.Lost)
+	assert.Equal(t, r.Lost, known.Lost, "it keeps out %v, not %v: known.Lost", known.Lost, r.Lost)
+	s := n.ClusterStatus(t)
+	assert.Len(t, s.Members, 1, "the cluster after the recovery: Members")
+	assert.True(t, s.Quorum, "the cluster after the recovery: Quorum")
+	assert.Equal(t, own.Node, s.Leader, "the cluster after the recovery: Leader")
+	assert.Empty(t, s.Advice, "the cluster after the recovery: Advice")
 	waitForDecision(t, op, session)
 	waitForDecision(t, op, waits) // its node is lost
 	leaves := auditEvents(t, home.Admin, "log=system&from=0")
-	if len(leaves) < 4 || leaves[0].Action != "log.epoch.start" || leaves[1].Action != "cluster.recover" ||
-		leaves[2].Action != "node.member.remove" || leaves[3].Action != "node.member.remove" {
-		t.Errorf("the new epoch begins with %+v", leaves[:min(4, len(leaves))])
-	}
+	require.GreaterOrEqual(t, len(leaves), 4, "length of leaves")
+	assert.Equal(t, "log.epoch.start", leaves[0].Action, "leaves[0].Action")
+	assert.Equal(t, "cluster.recover", leaves[1].Action, "leaves[1].Action")
+	assert.Equal(t, "node.member.remove", leaves[2].Action, "leaves[2].Action")
+	assert.Equal(t, "node.member.remove", leaves[3].Action, "leaves[3].Action")
 	closed := auditEvents(t, home.Admin, "log=system&limit=200&epoch=1")
 	if len(closed) < events {
 		t.Errorf("the closed log has %d events, it had %d", len(closed), events)
@@ -116,19 +115,17 @@ func (c *testCluster) testRecovery(t *testing.T) {
 		Total  int
 	}
 	auditor.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(fmt.Sprintf(`{"session":%q,"epoch":1}`, session))).Want(t, 200).JSON(t, &found)
-	if want := own.Cluster + "/" + home.ID + "/e1"; found.Total == 0 || found.Origin != want {
-		t.Errorf("a search in the closed log: %+v, want events of %s", found, want)
-	}
+	want := own.Cluster + "/" + home.ID + "/e1"
+	assert.NotZero(t, found.Total, "a search in the closed log: found.Total")
+	assert.Equal(t, want, found.Origin, "a search in the closed log: found.Origin")
 	auditor.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(`{}`)).Want(t, 200)
 	policy := string(auditor.Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body)
-	if _, err := trust.ParsePolicy([]byte(policy)); err != nil {
-		t.Errorf("%v: %s", err, policy)
-	}
+	_, err = trust.ParsePolicy([]byte(policy))
+	assert.NoError(t, err, "%s", policy)
 	for _, origin := range []string{home.ID + "/e1", home.ID + "/e2", "system/e1", "system/e2"} {
-		if !strings.Contains(policy, "log "+own.Cluster+"/"+origin+"+") ||
-			strings.HasSuffix(origin, "/e1") != strings.Contains(policy, "valid "+own.Cluster+"/"+origin+"+") {
-			t.Errorf("the policy and the key of %s:\n%s", origin, policy)
-		}
+		assert.Contains(t, policy, "log "+own.Cluster+"/"+origin+"+", "the policy and the key of %s", origin)
+		assert.Equal(t, strings.Contains(policy, "valid "+own.Cluster+"/"+origin+"+"), strings.HasSuffix(origin, "/e1"),
+			"the policy and the key of %s: origin: %s", origin, policy)
 	}
 
 	// A lost node that returns is not admitted.
@@ -149,17 +146,11 @@ func (c *testCluster) testRecovery(t *testing.T) {
 	for _, one := range []*appliancetest.Node{fresh, n} {
 		c.Stop(t, one)
 		report, err := offline.Check(context.Background(), one.Data, func(string, int, int) {})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		kept := slices.ContainsFunc(report.Notes, func(note string) bool { return strings.Contains(note, "before a recovery") })
-		if kept != (one == n) {
-			t.Fatalf("%+v", report)
-		}
+		require.Equal(t, one == n, kept, "kept: %+v", report)
 		for _, f := range report.Findings {
-			if f.Kind != "evidence" { // pictures may not all have come yet, or were on the lost nodes alone
-				t.Error(f)
-			}
+			assert.Equal(t, "evidence", f.Kind, "Kind: %v", f) // pictures may not all have come yet, or were on the lost nodes alone
 		}
 	}
 }
@@ -170,19 +161,17 @@ func (c *testCluster) testRestore(t *testing.T) {
 	n := c.Nodes[0]
 	data := filepath.Join(t.TempDir(), "data")
 	r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: c.backup, Data: data, Watch: time.Second}, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(r.Former) != 1 || r.Epoch != 3 { // the recovery had removed two
-		t.Errorf("%+v", r)
-	}
+	require.NoError(t, err)
+	// the recovery had removed two
+	assert.Len(t, r.Former, 1, "Former")
+	assert.EqualValues(t, 3, r.Epoch, "Epoch")
 	n.Change(func(c *appliance.Config) { c.Data, c.SealFile = data, data+".seal" })
 	c.StartAgain(t, n)
 	defer c.Stop(t, n) // before its directory is removed
 	n.Serving(t)
-	if s := n.ClusterStatus(t); len(s.Members) != 1 || !s.Quorum {
-		t.Errorf("the cluster after the restore: %+v", s)
-	}
+	s := n.ClusterStatus(t)
+	assert.Len(t, s.Members, 1, "the cluster after the restore: Members")
+	assert.True(t, s.Quorum, "the cluster after the restore: Quorum")
 	op := n.Home.Key(t, access.Operator)
 	session := op.Filled(t)
 	op.Do(t, "POST", "/v1/sessions/"+session+"/submit", nil).Want(t, 202)

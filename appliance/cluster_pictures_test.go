@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -26,13 +29,9 @@ func (c *testCluster) testMissingPictures(t *testing.T) {
 		path := filepath.Join(at.Data, "blobs", e.Blob[:2], e.Blob[2:4], e.Blob)
 		testwait.Until(t, func() bool { return blobNames(t, at)[e.Blob] }, func() string { return "the picture on this node too" })
 		b, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		b[len(b)/2] ^= 1
-		if err := os.WriteFile(path, b, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(path, b, 0o600))
 	}
 	a := at.At(home.Key(t, access.Reviewer)).Do(t, "GET", "/v1/sessions/"+id+"/evidence/selfie", nil, "Purpose: review").Want(t, 200)
 	if !bytes.Equal(a.Body, appliancetest.Evidence(t).Selfie) {
@@ -40,9 +39,9 @@ func (c *testCluster) testMissingPictures(t *testing.T) {
 	}
 	submitTo(t, op, home, through, at, id)
 	c.assertDecidedOnce(t, op, home, []string{id})
-	if r := sessionRow(t, through, home.ID, id); r.Node != at.ID(t) || r.Attempt != 1 {
-		t.Errorf("decided by %s, attempt %d", r.Node, r.Attempt)
-	}
+	r := sessionRow(t, through, home.ID, id)
+	assert.Equal(t, at.ID(t), r.Node, "Node")
+	assert.EqualValues(t, 1, r.Attempt, "Attempt")
 
 	c.Stop(t, at)
 	at.Change(func(c *appliance.Config) { c.Reserve = 1 << 60 })
@@ -75,9 +74,10 @@ func (c *testCluster) testMissingPictures(t *testing.T) {
 	}
 	c.assertDecidedOnce(t, op, home, all)
 	for i, id := range all {
-		if r := sessionRow(t, through, home.ID, id); r.Node == at.ID(t) || r.Deaths != 0 || r.Attempt > 1 != (i == 3) {
-			t.Errorf("session %d was decided by %s, attempt %d after %d deaths", i, r.Node, r.Attempt, r.Deaths)
-		}
+		r := sessionRow(t, through, home.ID, id)
+		assert.NotEqual(t, at.ID(t), r.Node, "Node")
+		assert.Zero(t, r.Deaths, "Deaths")
+		assert.Equal(t, i == 3, r.Attempt > 1, "Attempt > 1: %d, %s, %d, %d", i, r.Node, r.Attempt, r.Deaths)
 	}
 	c.Stop(t, at)
 	at.Change(func(c *appliance.Config) { c.Reserve = 1 << 20 })

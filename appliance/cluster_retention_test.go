@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/membership"
@@ -56,9 +59,7 @@ func TestDataGoesFromEveryNode(t *testing.T) {
 	testwait.Until(t, func() bool {
 		for _, n := range c.Nodes {
 			i, err := membership.OpenIdentity(filepath.Join(n.Data, "peer"))
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			if i.Leaf().NotAfter.Sub(n.Clock.Now()) < 20*24*time.Hour {
 				return false
 			}
@@ -73,8 +74,7 @@ func TestDataGoesFromEveryNode(t *testing.T) {
 	}
 	all(0, "0")
 	for _, n := range c.Nodes {
-		if a := n.At(one).Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); a.Text(t, "state") != "approved" {
-			t.Errorf("%s", a.Body)
-		}
+		a := n.At(one).Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200)
+		assert.Equal(t, "approved", a.Text(t, "state"), "state: %s", a.Body)
 	}
 }

@@ -2,8 +2,10 @@ package appliance_test
 
 import (
 	"fmt"
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -33,9 +35,7 @@ func (c *testCluster) testScreening(t *testing.T) {
 	admins := c.clientPerNode(home.Key(t, access.TenantAdmin))
 	ops := c.clientPerNode(home.Key(t, access.Operator))
 	people, err := synthetic.New(1)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var rows []string
 	var asked []map[string]any
 	for i := range 500 {
@@ -58,9 +58,8 @@ func (c *testCluster) testScreening(t *testing.T) {
 				at := (first + i + n) % len(ops)
 				ops[at].Do(t, "POST", "/v1/screenings", appliancetest.JSON(q)).Want(t, 200).JSON(t, &said[at])
 			}
-			if !reflect.DeepEqual(said[0], said[1]) || !reflect.DeepEqual(said[0], said[2]) {
-				t.Fatalf("%v: the nodes say\n%+v\n%+v\n%+v", q, said[0], said[1], said[2])
-			}
+			require.Equal(t, said[1], said[0], "%v: said[0]", q)
+			require.Equal(t, said[2], said[0], "%v: said[0]", q)
 			all = append(all, said[0])
 		}
 		return all
@@ -86,9 +85,9 @@ func (c *testCluster) testScreening(t *testing.T) {
 	settle(2, "/v1/settings", "format: 1\nscreening: {without: [watch]}\n")
 	change := officers[0].Do(t, "GET", "/v1/settings", nil).Want(t, 200).Number(t, "waiting.change")
 	officers[0].Do(t, "POST", "/v1/settings/approval", appliancetest.JSON(map[string]any{"change": int64(change), "approve": true})).Want(t, 200)
-	if all := ask(0); alerts(all) != 0 || len(all[0].Lists) != 0 {
-		t.Errorf("the list is left out: %+v", all[0])
-	}
+	all := ask(0)
+	assert.Zero(t, alerts(all), "the list is left out: alerts")
+	assert.Empty(t, all[0].Lists, "the list is left out: ask[0].Lists")
 	admins[0].Do(t, "POST", "/v1/settings/undo", appliancetest.JSON(`{}`)).Want(t, 200)
 	admins[0].Do(t, "POST", "/v1/settings/undo", appliancetest.JSON(`{}`)).Want(t, 200)
 	if n := alerts(ask(1)); n != usual {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/pquerna/otp/totp"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/appliancetest"
@@ -28,9 +30,7 @@ func (c *testCluster) testSignIn(t *testing.T) {
 	// at returns a node's service once it has applied all committed entries, as the API layer ensures.
 	at := func(i int) *staff.Service {
 		t.Helper()
-		if err := services[i].Cluster.Read(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, services[i].Cluster.Read(t.Context()))
 		return services[i]
 	}
 	from := staff.Visitor{Caller: access.Caller{Authn: access.ByNothing, Request: "req-1"}, Address: "10.0.0.1", Origin: "https://idv.bank.test"}
@@ -38,52 +38,42 @@ func (c *testCluster) testSignIn(t *testing.T) {
 	invited := admins[0].Do(t, "POST", "/v1/users", appliancetest.JSON(`{"name":"Anna","roles":["compliance"]}`)).Want(t, 201)
 	user, link := invited.Text(t, "id"), strings.TrimPrefix(invited.Text(t, "link"), staff.LinkPath)
 	in, err := at(1).AcceptInvitation(t.Context(), from, link)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	who, login, err := at(2).Authenticate(in.Cookie)
-	if err != nil || who.Client != user || len(who.Roles) > 0 {
-		t.Fatalf("%+v, %v", who, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, user, who.Client, "who.Client")
+	require.Empty(t, who.Roles, "who.Roles")
 	made, err := at(0).NewAuthenticator(who, "")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	key, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(made.Key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	// Use the next period's code: each code is valid once, and a phone's clock may be ahead. The period may
 	// end meanwhile.
 	next := time.Now()
 	code := func() string {
 		text, err := totp.GenerateCode(base32.StdEncoding.EncodeToString(key), next)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		next = next.Add(30 * time.Second)
 		return text
 	}
 	mine := from
 	mine.Caller = who
-	if _, _, err := at(2).SetPassword(t.Context(), mine, login,
-		staff.PasswordChange{Login: "anna", Password: "three nodes, one person", Ticket: made.Ticket, Code: code()}); err != nil {
-		t.Fatal(err)
-	}
+	_, _, err = at(2).SetPassword(t.Context(), mine, login,
+		staff.PasswordChange{Login: "anna", Password: "three nodes, one person", Ticket: made.Ticket, Code: code()})
+	require.NoError(t, err)
 	if _, _, err := at(0).Authenticate(in.Cookie); !errors.Is(err, problem.New(problem.SignedOut, "")) {
 		t.Errorf("the first cookie still counts at another node: %v", err)
 	}
 	a := staff.SignInForm{Tenant: home.ID, Login: "anna", Password: "three nodes, one person", Code: code()}
-	if in, err = at(0).SignIn(t.Context(), from, a); err != nil {
-		t.Fatal(err)
-	}
+	in, err = at(0).SignIn(t.Context(), from, a)
+	require.NoError(t, err)
 	if _, err := at(1).SignIn(t.Context(), from, a); !errors.Is(err, problem.New(problem.WrongSignIn, "")) {
 		t.Errorf("a code counts again at another node: %v", err)
 	}
 	for i := range services {
-		if who, _, err := at(i).Authenticate(in.Cookie); err != nil || !who.HasRole(access.Compliance) {
-			t.Errorf("node %d: %+v, %v", i, who, err)
-		}
+		who, _, err := at(i).Authenticate(in.Cookie)
+		require.NoError(t, err, "node %d", i)
+		assert.True(t, who.HasRole(access.Compliance), "node %d: HasRole: %+v", i, who)
 	}
 	admins[2].Do(t, "DELETE", "/v1/users/"+user, nil).Want(t, 200)
 	for i := range services {

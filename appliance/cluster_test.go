@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
@@ -89,9 +92,7 @@ func sessionRow(t *testing.T, n *appliancetest.Node, tenant, id string) *command
 	t.Helper()
 	var s *command.Session
 	err := n.Appliance().State().View(func(v *state.View) (err error) { s, err = v.Session(tenant, id); return err })
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return s
 }
 
@@ -109,9 +110,7 @@ func submitTo(t *testing.T, op *appliancetest.Client, home *appliancetest.Tenant
 	caller := callerOf(home, op)
 	_, err := through.Appliance().Records().Propose(t.Context(), caller, command.Type_SUBMIT, &command.Submit{Session: id, Node: to.ID(t)},
 		nil, proposal.Event(caller, audit.SessionSubmit, "session", id))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 }
 
 // blobNames returns the names of the pictures on a node's disk.
@@ -127,9 +126,7 @@ func blobNames(t *testing.T, n *appliancetest.Node) map[string]bool {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return all
 }
 
@@ -173,9 +170,7 @@ func (c *testCluster) testDecision(t *testing.T) {
 	r := ops[2].Request(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil)
 	go func() {
 		a, err := ops[2].Send(r)
-		if err != nil {
-			t.Error(err)
-		}
+		assert.NoError(t, err)
 		waits <- a
 	}()
 	ops[1].Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Want(t, 202)
@@ -202,9 +197,8 @@ func (c *testCluster) testDecision(t *testing.T) {
 		}
 	}
 	for i := range c.Nodes {
-		if !bytes.Equal(sessions[i], sessions[0]) || !bytes.Equal(results[i], results[0]) {
-			t.Errorf("node %d answers otherwise:\n%s\n%s", i, sessions[i], results[i])
-		}
+		assert.Equal(t, sessions[0], sessions[i], "node %d answers otherwise: sessions[i]", i)
+		assert.Equal(t, results[0], results[i], "node %d answers otherwise: results[i]", i)
 	}
 	if got := sessionRow(t, c.Nodes[0], c.Nodes[0].Home.ID, id).Node; got == c.Nodes[2].ID(t) {
 		t.Error("the node whose workers pause has decided")
@@ -217,9 +211,7 @@ func (c *testCluster) testProgressEvents(t *testing.T) {
 	id := ops[0].Create(t)
 	watch := c.Nodes[2].Dial(t, nil)
 	a, err := watch.Do(ops[2].Request(t, "GET", "/v1/sessions/"+id+"/events", nil))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer a.Body.Close()
 	told := make(chan string, 16)
 	go func() {
@@ -335,9 +327,9 @@ func (c *testCluster) testIdempotencyKey(t *testing.T) {
 	one := func(what string, status int, do ...func() *appliancetest.Response) {
 		t.Helper()
 		a := sendConcurrently(t, do...)
-		if a[0].Status != status || a[1].Status != status || !bytes.Equal(a[0].Body, a[1].Body) {
-			t.Errorf("%s: %d %s\n%d %s", what, a[0].Status, a[0].Body, a[1].Status, a[1].Body)
-		}
+		assert.Equal(t, status, a[0].Status, "%s: sendConcurrently[0].Status: %s, %d, %s", what, a[0].Body, a[1].Status, a[1].Body)
+		assert.Equal(t, status, a[1].Status, "%s: sendConcurrently[1].Status: %d, %s, %s", what, a[0].Status, a[0].Body, a[1].Body)
+		assert.Equal(t, a[1].Body, a[0].Body, "%s: sendConcurrently[0].Body", what)
 	}
 	clients, sessions := count("/v1/clients"), appliancetest.Counts(home.Leaves(t))["session.create"]
 	const rounds = 10
@@ -353,17 +345,19 @@ func (c *testCluster) testIdempotencyKey(t *testing.T) {
 	if got := appliancetest.Counts(home.Leaves(t))["session.create"] - sessions; got != rounds {
 		t.Errorf("%d sessions by %d keys", got, rounds)
 	}
-	if got := count("/v1/clients") - clients; got < rounds || got > rounds+1 { // and the auditor's
-		t.Errorf("%d clients by %d keys", got, rounds)
-	}
+	// and the auditor's
+	got := count("/v1/clients") - clients
+	assert.GreaterOrEqual(t, got, rounds, "result")
+	assert.LessOrEqual(t, got, rounds+1, "result")
 	made := appliancetest.Counts(home.Leaves(t))["decision.make"]
 	p := appliancetest.Evidence(t)
 	form := appliancetest.VerificationFormOf(t, "customer of one key", p.Document, p.Selfie)
 	v := sendConcurrently(t, prepareRequest(t, ops[1], "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: v"),
 		prepareRequest(t, ops[2], "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: v"))
-	if v[0].Status != 200 || v[1].Status != 200 || v[0].Text(t, "id") != v[1].Text(t, "id") || v[0].Text(t, "state") != v[1].Text(t, "state") {
-		t.Errorf("a verification: %d %s\n%d %s", v[0].Status, v[0].Body, v[1].Status, v[1].Body)
-	}
+	assert.Equal(t, 200, v[0].Status, "a verification: sendConcurrently[0].Status: %s, %d, %s", v[0].Body, v[1].Status, v[1].Body)
+	assert.Equal(t, 200, v[1].Status, "a verification: sendConcurrently[1].Status: %d, %s, %s", v[0].Status, v[0].Body, v[1].Body)
+	assert.Equal(t, v[1].Text(t, "id"), v[0].Text(t, "id"), "a verification: id")
+	assert.Equal(t, v[1].Text(t, "state"), v[0].Text(t, "state"), "a verification: state")
 	if got := appliancetest.Counts(home.Leaves(t))["decision.make"] - made; got != 1 {
 		t.Errorf("%d decisions by one key", got)
 	}
@@ -400,8 +394,7 @@ func (c *testCluster) testConcurrentDuplicate(t *testing.T) {
 				t.Errorf("round %d: %s %v", round, state, rules)
 			}
 		}
-		if approved != 1 || duplicates != 1 {
-			t.Errorf("round %d: %d approved, %d duplicates", round, approved, duplicates)
-		}
+		assert.Equal(t, 1, approved, "round %d: approved", round)
+		assert.Equal(t, 1, duplicates, "round %d: duplicates", round)
 	}
 }

@@ -15,6 +15,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/state"
@@ -29,14 +32,11 @@ func startExampleConnector(t *testing.T, secret string) string {
 	if err == nil {
 		err = service.Start()
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { _ = service.Wait() }) // it is killed
 	var port int
-	if _, err := fmt.Fscanf(out, "listening on port %d", &port); err != nil {
-		t.Fatal(err)
-	}
+	_, err = fmt.Fscanf(out, "listening on port %d", &port)
+	require.NoError(t, err)
 	return fmt.Sprintf("http://127.0.0.1:%d/", port)
 }
 
@@ -60,9 +60,7 @@ func TestConnectorReceivesPictures(t *testing.T) {
 			_, bad := jpeg.Decode(bytes.NewReader(p.JPEG))
 			query.Kind, err = query.Kind+" "+p.Name, cmp.Or(err, bad)
 		}
-		if err != nil {
-			t.Error(err)
-		}
+		assert.NoError(t, err)
 		mu.Lock()
 		defer mu.Unlock()
 		asked = append(asked, query.Kind)
@@ -77,9 +75,8 @@ func TestConnectorReceivesPictures(t *testing.T) {
 		"- {name: documents, url: '%s', send: [portrait, document_front, document_back], timeout_seconds: 30}",
 		startExampleConnector(t, secretOf("live")), documents.URL)
 	tried := r.app.Do(t, "POST", "/v1/connectors/test", appliancetest.JSON(map[string]string{"name": "live", "document": settings})).Want(t, 200)
-	if tried.Text(t, "signal.status") != "failed" || tried.Text(t, "sent.selfie") == "" {
-		t.Errorf("the test with a black picture: %s", tried.Body)
-	}
+	assert.Equal(t, "failed", tried.Text(t, "signal.status"), "the test with a black picture: signal.status")
+	assert.NotEmpty(t, tried.Text(t, "sent.selfie"), "the test with a black picture: sent.selfie")
 	second := r.tenant.NewKey(t, access.TenantAdmin)
 	change := r.app.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": settings})).Number(t, "waiting.change")
 	second.Do(t, "POST", "/v1/settings/approval",

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -101,8 +103,9 @@ func TestAConnector(t *testing.T) {
 	approve(proposed)
 
 	leaves := r.tenant.Leaves(t)
-	if n := appliancetest.Counts(leaves); n["connector.change"] != 3 || n["connector.query"] != 4 || n["connector.test"] != 2 {
-		t.Errorf("audit events: %v", n)
-	}
+	n := appliancetest.Counts(leaves)
+	assert.Equal(t, 3, n["connector.change"], "audit events: Counts[connector.change]")
+	assert.Equal(t, 4, n["connector.query"], "audit events: Counts[connector.query]")
+	assert.Equal(t, 2, n["connector.test"], "audit events: Counts[connector.test]")
 	want(fmt.Sprint(leaves), false, "token=x", "known since 2009", "612.125", "whsec_")
 }

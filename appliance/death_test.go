@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -35,32 +38,30 @@ func TestThreeDeaths(t *testing.T) {
 	}
 	for range 3 {
 		n.Restart(t, func() { // as a killed process leaves it
-			if err := os.WriteFile(filepath.Join(n.Data, "jobs", poison), nil, 0o600); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.WriteFile(filepath.Join(n.Data, "jobs", poison), nil, 0o600))
 		})
 	}
 	s := op.Do(t, "GET", "/v1/sessions/"+poison+"?wait=30s", nil).Want(t, 200)
-	if s.Text(t, "state") != "failed" || s.Text(t, "failure") != "worker_died" || s.Text(t, "attempt") != "3" {
-		t.Errorf("%s", s.Body)
-	}
+	assert.Equal(t, "failed", s.Text(t, "state"), "state")
+	assert.Equal(t, "worker_died", s.Text(t, "failure"), "failure")
+	assert.Equal(t, "3", s.Text(t, "attempt"), "attempt")
 	for _, id := range innocent {
-		if s := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200); s.Text(t, "state") != "approved" || s.Text(t, "attempt") != "1" {
-			t.Errorf("%s", s.Body)
-		}
+		s := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200)
+		assert.Equal(t, "approved", s.Text(t, "state"), "state")
+		assert.Equal(t, "1", s.Text(t, "attempt"), "attempt")
 	}
 	counts := map[string]int{}
 	for _, l := range n.Home.Leaves(t) {
 		if l.Object["id"] == poison {
 			counts[l.Action]++
-			if (l.Action == "session.retry" || l.Action == "session.fail") && l.Reason != "worker_died" {
-				t.Errorf("%+v", l)
+			if l.Action == "session.retry" || l.Action == "session.fail" {
+				assert.Equal(t, "worker_died", l.Reason, "Reason: %+v", l)
 			}
 		}
 	}
-	if counts["session.retry"] != 2 || counts["session.fail"] != 1 || counts["decision.make"] != 0 {
-		t.Errorf("%v", counts)
-	}
+	assert.Equal(t, 2, counts["session.retry"], "counts[session.retry]")
+	assert.Equal(t, 1, counts["session.fail"], "counts[session.fail]")
+	assert.Zero(t, counts["decision.make"], "counts[decision.make]")
 	op.Do(t, "POST", "/v1/sessions/"+poison+"/submit", nil).Refused(t, "session-closed")
 }
 
@@ -80,13 +81,12 @@ func TestSubmittedSurvivesAStop(t *testing.T) {
 	}
 	n.Restart(t, nil)
 	for _, id := range all {
-		if s := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200); s.Text(t, "state") != "approved" {
-			t.Errorf("%s", s.Body)
-		}
+		s := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200)
+		assert.Equal(t, "approved", s.Text(t, "state"), "state: %s", s.Body)
 	}
-	if counts := appliancetest.Counts(home.Leaves(t)); counts["decision.make"] != 4 || counts["session.retry"] != 0 {
-		t.Errorf("%v", counts)
-	}
+	counts := appliancetest.Counts(home.Leaves(t))
+	assert.Equal(t, 4, counts["decision.make"], "counts[decision.make]")
+	assert.Zero(t, counts["session.retry"], "counts[session.retry]")
 }
 
 // submitToAbsentNode submits a session to another node, which does not exist.
@@ -97,18 +97,14 @@ func submitToAbsentNode(t *testing.T, n *appliancetest.Node, in *appliance.Node,
 	c := callerOf(n.Home, op)
 	_, err := in.Records().Propose(t.Context(), c, command.Type_SUBMIT, &command.Submit{Session: id, Node: node}, nil,
 		proposal.Event(c, audit.SessionSubmit, "session", id))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return id
 }
 
 // reassignJobs reassigns a node's jobs to another node.
 func reassignJobs(t *testing.T, in *appliance.Node, from, to string) {
 	t.Helper()
-	if err := in.Pipeline().ReassignFrom(t.Context(), from, func() string { return to }); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, in.Pipeline().ReassignFrom(t.Context(), from, func() string { return to }))
 }
 
 // A job that was only queued on lost nodes is not blamed, however many they were. A job that was running at a
@@ -125,19 +121,17 @@ func TestLostNodes(t *testing.T) {
 		reassignJobs(t, in, fmt.Sprint("nod_", i), fmt.Sprint("nod_", i+1))
 	}
 	n.Restart(t, func() { // the job was running when this node was lost
-		if err := os.WriteFile(filepath.Join(n.Data, "jobs", died), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(filepath.Join(n.Data, "jobs", died), nil, 0o600))
 	})
 	n.Restart(t, nil) // a crash is counted once
-	if r := sessionRow(t, n, n.Home.ID, died); r.Deaths != 1 || r.Node != "nod_5" || r.State != state.Submitted {
-		t.Fatalf("%v", r)
-	}
+	r := sessionRow(t, n, n.Home.ID, died)
+	require.EqualValues(t, 1, r.Deaths, "Deaths")
+	require.Equal(t, "nod_5", r.Node, "Node")
+	require.Equal(t, state.Submitted, r.State, "State")
 	reassignJobs(t, in, "nod_5", in.Records().Node)
 	for id, deaths := range map[string]uint32{waited: 0, died: 1} {
-		if s := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200); s.Text(t, "state") != "approved" {
-			t.Errorf("%s", s.Body)
-		}
+		s := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200)
+		assert.Equal(t, "approved", s.Text(t, "state"), "state: %s", s.Body)
 		if r := sessionRow(t, n, n.Home.ID, id); r.Deaths != deaths {
 			t.Errorf("%d deaths, want %d", r.Deaths, deaths)
 		}
@@ -153,7 +147,8 @@ func TestPoisonThatLeavesNoWord(t *testing.T) {
 	for i := range 100 {
 		reassignJobs(t, in, fmt.Sprint("nod_", i%2), fmt.Sprint("nod_", (i+1)%2))
 	}
-	if r := sessionRow(t, n, n.Home.ID, id); r.State != state.Failed || r.Failure != "node_lost" || r.Attempt < 15 {
-		t.Errorf("%v", r)
-	}
+	r := sessionRow(t, n, n.Home.ID, id)
+	assert.Equal(t, state.Failed, r.State, "State")
+	assert.Equal(t, "node_lost", r.Failure, "Failure")
+	assert.GreaterOrEqual(t, r.Attempt, uint32(15), "Attempt")
 }

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/datadir"
@@ -20,15 +23,11 @@ func TestDemoIsOnlyForDemos(t *testing.T) {
 	refused := func(c appliance.Config, want string) {
 		t.Helper()
 		n, err := appliance.New(c)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if err = n.Open(t.Context()); err == nil {
 			err = n.Close()
 		}
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("want %q: %v", want, err)
-		}
+		assert.ErrorContains(t, err, want, "want %q", want)
 	}
 	demo := startWithBackup(t, appliancetest.Config(func(c *appliance.Config) { c.Demo = true }))
 	demo.backUpNow(t)
@@ -61,14 +60,13 @@ func TestDemoIsOnlyForDemos(t *testing.T) {
 		c.Demo = false
 		refused(c, "was created as a demo")
 		c.Demo, c.Data = true, filepath.Join(t.TempDir(), "restored")
-		if _, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: demo.source, Data: c.Data, Copy: true}, time.Now()); err != nil {
-			t.Fatal(err)
-		}
+		_, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: demo.source, Data: c.Data, Copy: true}, time.Now())
+		require.NoError(t, err)
 		refused(c, "was not created as a demo")
 	})
-	if _, secret, _ := strings.Cut(link, "secret="); secret == "" || strings.Contains(demo.DemoLink(), secret) {
-		t.Errorf("the link %s is %s after a restart", link, demo.DemoLink())
-	}
+	_, secret, _ := strings.Cut(link, "secret=")
+	assert.NotEmpty(t, secret, "secret: %s", link)
+	assert.NotContains(t, demo.DemoLink(), secret)
 
 	ordinary := appliancetest.Start(t)
 	if link := ordinary.DemoLink(); link != "" {
@@ -84,9 +82,7 @@ func TestDemoIsOnlyForDemos(t *testing.T) {
 				f.Demo = demo
 				err = f.Write(c.Data)
 			}
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 		}
 		mark(true)
 		refused(c, "was not created as a demo")

@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -35,10 +38,9 @@ func submitUnstartedJob(t *testing.T, in *appliance.Node, home *appliancetest.Te
 	id := op.Filled(t)
 	s := in.Records()
 	c := callerOf(home, op)
-	if _, err := s.Propose(t.Context(), c, command.Type_SUBMIT, &command.Submit{Session: id, Node: s.Node}, nil,
-		proposal.Event(c, audit.SessionSubmit, "session", id)); err != nil {
-		t.Fatal(err)
-	}
+	_, err := s.Propose(t.Context(), c, command.Type_SUBMIT, &command.Submit{Session: id, Node: s.Node}, nil,
+		proposal.Event(c, audit.SessionSubmit, "session", id))
+	require.NoError(t, err)
 	return jobs.Job{Tenant: home.ID, Session: id, Attempt: 1}
 }
 
@@ -78,9 +80,7 @@ func TestTwoAtOnce(t *testing.T) {
 		var group sync.WaitGroup
 		for _, j := range all {
 			group.Go(func() {
-				if err := in.Pipeline().Work(t.Context(), j); err != nil {
-					t.Error(err)
-				}
+				assert.NoError(t, in.Pipeline().Work(t.Context(), j))
 			})
 		}
 		group.Wait()
@@ -95,9 +95,8 @@ func TestTwoAtOnce(t *testing.T) {
 				t.Errorf("round %d: %s %v", round, state, rules)
 			}
 		}
-		if approved != 1 || duplicates != together-1 {
-			t.Errorf("round %d: %d approved, %d duplicates", round, approved, duplicates)
-		}
+		assert.Equal(t, 1, approved, "round %d: approved", round)
+		assert.Equal(t, together-1, duplicates, "round %d: duplicates", round)
 	}
 }
 
@@ -127,23 +126,19 @@ func TestSearchAgain(t *testing.T) {
 			return
 		}
 		if proposals++; proposals == 1 {
-			if err := other.Work(t.Context(), first); err != nil {
-				t.Error(err)
-			}
+			assert.NoError(t, other.Work(t.Context(), first))
 		}
 	})
-	if err := s.Work(t.Context(), second); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, s.Work(t.Context(), second))
 	if state, rules := waitForOutcome(t, op, first.Session); state != "approved" {
 		t.Errorf("the first: %s %v", state, rules)
 	}
-	if state, rules := waitForOutcome(t, op, second.Session); !isDuplicate(state, rules) || proposals != 2 {
-		t.Errorf("the second, proposed %d times: %s %v", proposals, state, rules)
-	}
-	if counts := appliancetest.Counts(home.Leaves(t)); counts["decision.make"] != 2 || counts["template.enrol"] != 2 {
-		t.Errorf("%v", counts)
-	}
+	state, rules := waitForOutcome(t, op, second.Session)
+	assert.True(t, isDuplicate(state, rules), "the second, proposed %d times: isDuplicate: %s, %v", proposals, state, rules)
+	assert.Equal(t, 2, proposals, "the second, proposed %d times: proposals", proposals)
+	counts := appliancetest.Counts(home.Leaves(t))
+	assert.Equal(t, 2, counts["decision.make"], "counts[decision.make]")
+	assert.Equal(t, 2, counts["template.enrol"], "counts[template.enrol]")
 }
 
 // verifyNewCustomer verifies the face under a new name.
@@ -160,9 +155,8 @@ func TestDuplicateAfterTheSeal(t *testing.T) {
 	t.Parallel()
 	n, in := startWithInternals(t)
 	op := n.Home.Key(t, access.Operator, access.Reviewer)
-	if state, rules := verifyNewCustomer(t, op); state != "approved" {
-		t.Fatalf("%s %v", state, rules)
-	}
+	state, rules := verifyNewCustomer(t, op)
+	require.Equal(t, "approved", state, "state: %v", rules)
 	ready := func(want bool) {
 		t.Helper()
 		if ok, why := in.KYCConfig().Galleries.Ready(); ok != want {
@@ -175,17 +169,16 @@ func TestDuplicateAfterTheSeal(t *testing.T) {
 	op.Do(t, "POST", "/v1/sessions/"+late+"/submit", nil).Want(t, 202)
 	n.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
 	ready(false)
-	if templates, bytes := in.KYCConfig().Galleries.Size(); templates != 0 || bytes != 0 {
-		t.Errorf("sealed, with %d templates of %d bytes", templates, bytes)
-	}
+	templates, bytes := in.KYCConfig().Galleries.Size()
+	assert.Zero(t, templates, "templates")
+	assert.Zero(t, bytes, "bytes")
 	n.Home.Admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Want(t, 200)
-	if state, rules := waitForOutcome(t, op, late); !isDuplicate(state, rules) { // the pool resumes by itself
-		t.Errorf("%s %v", state, rules)
-	}
+	// the pool resumes by itself
+	state, rules = waitForOutcome(t, op, late)
+	assert.True(t, isDuplicate(state, rules), "isDuplicate: %s, %v", state, rules)
 	ready(true)
-	if state, rules := verifyNewCustomer(t, op); !isDuplicate(state, rules) {
-		t.Errorf("%s %v", state, rules)
-	}
+	state, rules = verifyNewCustomer(t, op)
+	assert.True(t, isDuplicate(state, rules), "isDuplicate: %s, %v", state, rules)
 }
 
 // A restarted node finds earlier enrolments, both from the templates and from a snapshot.
@@ -196,23 +189,22 @@ func TestDuplicateAfterAStart(t *testing.T) {
 	var in *appliance.Node // the running instance
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }))
 	op := n.Home.Key(t, access.Operator, access.Reviewer)
-	if state, rules := verifyNewCustomer(t, op); state != "approved" {
-		t.Fatalf("%s %v", state, rules)
-	}
+	state, rules := verifyNewCustomer(t, op)
+	require.Equal(t, "approved", state, "state: %v", rules)
 	folder := filepath.Join(n.Data, "gallery")
 	n.Restart(t, func() {
-		if files, err := os.ReadDir(folder); err != nil || len(files) > 0 {
-			t.Errorf("a snapshot of one face: %v, %v", files, err)
-		}
+		files, err := os.ReadDir(folder)
+		require.NoError(t, err, "a snapshot of one face")
+		assert.Empty(t, files, "a snapshot of one face: files")
 	})
 	if state, rules := verifyNewCustomer(t, op); !isDuplicate(state, rules) {
 		t.Errorf("from the templates: %s %v", state, rules)
 	}
 	blockMany(t, in, n.Home, 300) // enough to trigger a snapshot
 	n.Restart(t, func() {
-		if files, err := os.ReadDir(folder); err != nil || len(files) != 2 {
-			t.Errorf("the snapshot is %v, %v", files, err)
-		}
+		files, err := os.ReadDir(folder)
+		require.NoError(t, err)
+		assert.Len(t, files, 2, "files")
 	})
 	if state, rules := verifyNewCustomer(t, op); !isDuplicate(state, rules) {
 		t.Errorf("from the snapshot: %s %v", state, rules)
@@ -221,9 +213,11 @@ func TestDuplicateAfterAStart(t *testing.T) {
 		t.Error("the snapshot was not used")
 	}
 	s, err := in.KYCConfig().Galleries.Stats(n.Home.ID)
-	if err != nil || s.Snapshot == 0 || s.Blocklist.Templates != 300 || s.Subjects.Templates != 1 || s.Applicants.Templates != 2 {
-		t.Errorf("%+v, %v", s, err)
-	}
+	require.NoError(t, err)
+	assert.NotZero(t, s.Snapshot, "Snapshot")
+	assert.Equal(t, 300, s.Blocklist.Templates, "Blocklist.Templates")
+	assert.Equal(t, 1, s.Subjects.Templates, "Subjects.Templates")
+	assert.Equal(t, 2, s.Applicants.Templates, "Applicants.Templates")
 }
 
 // blockMany puts invented faces on the blocklist.
@@ -233,13 +227,9 @@ func blockMany(t *testing.T, in *appliance.Node, home *appliancetest.Tenant, man
 	invented := specimen.NewTemplateGenerator(1, in.Builtin[0].Dimension())
 	model := in.Builtin[0].Calibration.Match.EmbeddingID
 	var row *command.Tenant
-	if err := s.State.View(func(v *state.View) (err error) { row, err = v.Tenant(home.ID); return err }); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, s.State.View(func(v *state.View) (err error) { row, err = v.Tenant(home.ID); return err }))
 	owner, err := s.Keys.Tenant(home.ID, row.Key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	c := callerOf(home, home.Key(t, access.Operator))
 	var group sync.WaitGroup
 	for part := range 20 { // concurrently, since each waits for the disk

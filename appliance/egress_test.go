@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/egress/egresstest"
@@ -45,7 +47,5 @@ func TestTenantsReachOnlyAllowedNetworks(t *testing.T) {
 			}
 		}
 	}
-	if got := slices.Compact(network.Attempts()); !slices.Equal(got, []string{"10.0.0.1:443"}) {
-		t.Errorf("attempts: %q", got)
-	}
+	assert.Equal(t, []string{"10.0.0.1:443"}, slices.Compact(network.Attempts()), "attempts")
 }

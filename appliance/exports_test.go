@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
@@ -32,19 +35,14 @@ func TestExportsInTheMiddle(t *testing.T) {
 			e.Facts = map[string]string{"filler": filler}
 			all = append(all, e)
 		}
-		if err := in.Records().Record(t.Context(), c, all...); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, in.Records().Record(t.Context(), c, all...))
 	}
 	slow := func() *http.Response {
 		res, err := n.Dial(t, nil).Do(auditor.Request(t, "POST", "/v1/audit/exports", appliancetest.JSON(`{}`), "X-Request-Id: slow"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		t.Cleanup(func() { res.Body.Close() })
-		if res.StatusCode != 200 || res.ContentLength < 16<<20 {
-			t.Fatalf("%s, %d bytes", res.Status, res.ContentLength)
-		}
+		require.Equal(t, 200, res.StatusCode, "res.StatusCode: %s, %d", res.Status, res.ContentLength)
+		require.GreaterOrEqual(t, res.ContentLength, int64(16<<20), "res.ContentLength")
 		return res
 	}
 	small := func(who *appliancetest.Client) *appliancetest.Response {
@@ -63,9 +61,9 @@ func TestExportsInTheMiddle(t *testing.T) {
 	testwait.For(t, "the abandoned export to end", func() bool { return small(auditor).Status == 200 })
 	testwait.For(t, "the log to say that an export was cut off", func() bool { return strings.Contains(n.Log(), "an export was cut off") })
 	whole := slow()
-	if got, err := io.Copy(io.Discard, whole.Body); err != nil || got != whole.ContentLength {
-		t.Errorf("%d of %d bytes, %v", got, whole.ContentLength, err)
-	}
+	got, err := io.Copy(io.Discard, whole.Body)
+	require.NoError(t, err)
+	assert.Equal(t, whole.ContentLength, got, "Copy")
 	for range 3 { // its slot is free
 		small(auditor).Want(t, 200)
 	}

@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -31,7 +34,9 @@ func TestForwardingOfANode(t *testing.T) {
 		}
 	}
 	n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).JSON(t, &status)
-	if f := status.Forwarding; len(f) != 1 || f[0].Sink == "" || f[0].Alarm || f[0].Error != "" {
-		t.Errorf("%+v", f)
-	}
+	f := status.Forwarding
+	require.Len(t, f, 1, "status.Forwarding")
+	assert.NotEmpty(t, f[0].Sink, "status.Forwarding[0].Sink")
+	assert.False(t, f[0].Alarm, "status.Forwarding[0].Alarm")
+	assert.Empty(t, f[0].Error, "status.Forwarding[0].Error")
 }

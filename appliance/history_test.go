@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -20,22 +23,17 @@ import (
 func tryOpen(t *testing.T, n *appliancetest.Node) error {
 	t.Helper()
 	node, err := appliance.New(n.Configuration())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if err = node.Open(t.Context()); err == nil {
-		if err := node.Close(); err != nil {
-			t.Error(err)
-		}
+		assert.NoError(t, node.Close())
 	}
 	return err
 }
 
 func copyPath(t *testing.T, from, to string) {
 	t.Helper()
-	if out, err := exec.Command("cp", "-a", from, to).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := exec.Command("cp", "-a", from, to).CombinedOutput()
+	require.NoError(t, err, "%s", out)
 }
 
 // A node whose state is older than what it has signed must not serve.
@@ -53,29 +51,21 @@ func TestOldCopyIsRefused(t *testing.T) {
 	n.Restart(t, func() {
 		copyPath(t, n.Data, good)
 		for _, name := range []string{"state.db", "raft"} {
-			if err := os.RemoveAll(filepath.Join(n.Data, name)); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.RemoveAll(filepath.Join(n.Data, name)))
 			copyPath(t, filepath.Join(old, name), filepath.Join(n.Data, name))
 		}
-		if err := tryOpen(t, n); !errors.Is(err, audit.ErrRollback) || exitcode.Of(err) != exitcode.History {
-			t.Errorf("an old copy: %v, exit %d", err, exitcode.Of(err))
-		}
+		err := tryOpen(t, n)
+		assert.ErrorIs(t, err, audit.ErrRollback, "an old copy")
+		assert.Equal(t, exitcode.History, exitcode.Of(err), "an old copy: Of")
 		for _, gone := range []string{"node.json", filepath.Join("raft", "log"), filepath.Join("raft", "vote.db")} {
-			if err := os.RemoveAll(n.Data); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.RemoveAll(n.Data))
 			copyPath(t, good, n.Data)
-			if err := os.RemoveAll(filepath.Join(n.Data, gone)); err != nil {
-				t.Fatal(err)
-			}
-			if err := tryOpen(t, n); err == nil || exitcode.Of(err) != exitcode.History {
-				t.Errorf("without %s: %v", gone, err)
-			}
+			require.NoError(t, os.RemoveAll(filepath.Join(n.Data, gone)))
+			err := tryOpen(t, n)
+			require.Error(t, err, "without %s", gone)
+			assert.Equal(t, exitcode.History, exitcode.Of(err), "without %s: Of", gone)
 		}
-		if err := os.RemoveAll(n.Data); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.RemoveAll(n.Data))
 		copyPath(t, good, n.Data)
 	})
 	op.Create(t)
@@ -99,12 +89,12 @@ func TestCheck(t *testing.T) {
 	}
 	n.Restart(t, func() {
 		r, err := offline.Check(t.Context(), n.Data, func(string, int, int) {})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(r.Findings) != 0 || len(r.Notes) != 0 || r.Orphans != 0 || r.Blobs < 2 || len(r.Logs) < 3 {
-			t.Errorf("%+v", r)
-		}
+		require.NoError(t, err)
+		assert.Empty(t, r.Findings, "Findings")
+		assert.Empty(t, r.Notes, "Notes")
+		assert.Zero(t, r.Orphans, "Orphans")
+		assert.GreaterOrEqual(t, r.Blobs, 2, "Blobs")
+		assert.GreaterOrEqual(t, len(r.Logs), 3, "length of Logs")
 	})
 	op.Do(t, "GET", "/v1/sessions/"+s.Text(t, "id"), nil).Want(t, 200)
 }
@@ -131,17 +121,11 @@ func TestLostSeal(t *testing.T) {
 	n.Restart(t, func() {
 		copyPath(t, n.Data, good)
 		key, err := os.ReadFile(keyFile)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		with := func(names ...string) {
 			t.Helper()
-			if err := os.RemoveAll(n.Data); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.Mkdir(n.Data, 0o700); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.RemoveAll(n.Data))
+			require.NoError(t, os.Mkdir(n.Data, 0o700))
 			for _, name := range append([]string{"node.json", "keyring"}, names...) {
 				copyPath(t, filepath.Join(good, name), filepath.Join(n.Data, name))
 			}
@@ -149,15 +133,16 @@ func TestLostSeal(t *testing.T) {
 		untouched := func(what string) {
 			t.Helper()
 			now, err := os.ReadFile(keyFile)
-			if err != nil || string(now) != string(key) || fileExists(t, keyFile+".left") || !fileExists(t, filepath.Join(n.Data, "keyring")) {
-				t.Errorf("with %s: the keys were touched: %v", what, err)
-			}
+			require.NoError(t, err, "with %s: the keys were touched", what)
+			assert.Equal(t, string(key), string(now), "with %s: the keys were touched: now", what)
+			assert.False(t, fileExists(t, keyFile+".left"), "with %s: the keys were touched: fileExists", what)
+			assert.True(t, fileExists(t, filepath.Join(n.Data, "keyring")), "with %s: the keys were touched: fileExists", what)
 		}
 		for _, left := range []string{"blobs", "audit", "raft", "state.db", "jobs", "tls"} {
 			with(left)
-			if err := tryOpen(t, n); !errors.Is(err, datadir.ErrData) || exitcode.Of(err) != exitcode.History {
-				t.Errorf("with %s: %v, exit %d", left, err, exitcode.Of(err))
-			}
+			err := tryOpen(t, n)
+			assert.ErrorIs(t, err, datadir.ErrData, "with %s", left)
+			assert.Equal(t, exitcode.History, exitcode.Of(err), "with %s: Of", left)
 			untouched(left)
 		}
 		with()
@@ -165,21 +150,16 @@ func TestLostSeal(t *testing.T) {
 			t.Errorf("a first start that was cut off: %v", err)
 		}
 		old, err := os.ReadFile(keyFile + ".left")
-		if err != nil || string(old) != string(key) || !fileExists(t, filepath.Join(n.Data, "keyring.left")) {
-			t.Errorf("the old key file is lost: %v", err)
-		}
-		if now, err := os.ReadFile(keyFile); err != nil || string(now) == string(key) {
-			t.Errorf("the new key file is the old one: %v", err)
-		}
-		if err := os.Rename(keyFile+".left", keyFile); err != nil {
-			t.Error(err)
-		}
-		if err := os.RemoveAll(n.Data); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err, "the old key file is lost")
+		assert.Equal(t, string(key), string(old), "the old key file is lost: old")
+		assert.True(t, fileExists(t, filepath.Join(n.Data, "keyring.left")), "the old key file is lost: fileExists")
+		now, err := os.ReadFile(keyFile)
+		require.NoError(t, err, "the new key file is the old one")
+		assert.NotEqual(t, string(key), string(now), "the new key file is the old one: now")
+		assert.NoError(t, os.Rename(keyFile+".left", keyFile))
+		require.NoError(t, os.RemoveAll(n.Data))
 		copyPath(t, good, n.Data)
 	})
-	if s := op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200); s.Text(t, "state") != "approved" {
-		t.Errorf("%s", s.Body)
-	}
+	s := op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
+	assert.Equal(t, "approved", s.Text(t, "state"), "state: %s", s.Body)
 }

@@ -1,7 +1,6 @@
 package appliance_test
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -9,6 +8,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
@@ -46,9 +48,8 @@ func replaceKeyFile(t *testing.T, n *appliancetest.Node) {
 	t.Helper()
 	n.Home.Admin.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(`{"kind":"hsm"}`)).Want(t, 201)
 	s := getSeal(t, n)
-	if s.Warning == nil || !strings.Contains(*s.Warning, "protects nothing") {
-		t.Errorf("no warning about the key file: %+v", s)
-	}
+	require.NotNil(t, s.Warning, "no warning about the key file: Warning")
+	assert.Contains(t, *s.Warning, "protects nothing", "no warning about the key file")
 	n.Home.Admin.Do(t, "DELETE", "/v1/seal/slots/"+s.Slots[0].Id, nil).Want(t, 200)
 }
 
@@ -73,9 +74,9 @@ func TestHSMUnsealsANode(t *testing.T) {
 	t.Run("an operator's seal survives a restart", func(t *testing.T) {
 		admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
 		n.Restart(t, nil)
-		if s := getSeal(t, n.Node); !s.Sealed || s.Manual == nil {
-			t.Fatalf("%+v", s)
-		}
+		s := getSeal(t, n.Node)
+		require.True(t, s.Sealed, "Sealed")
+		require.NotNil(t, s.Manual, "Manual")
 		admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"hsm":true}`)).Want(t, 200)
 	})
 	t.Run("the node waits for its HSM", func(t *testing.T) {
@@ -99,9 +100,7 @@ func TestHSMUnsealsANode(t *testing.T) {
 			op.Create(t) // the node keeps serving, and its log grows
 			signed, _, _ := strings.Cut(office.Do(t, "GET", path+"/certificate", nil).Want(t, 200).Text(t, "note"), "\n\n")
 			c, err := audit.ParseCertificate(signed + "\n")
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			return !c.Nodes[0].At.IsZero()
 		}
 		for range 50 {
@@ -112,18 +111,15 @@ func TestHSMUnsealsANode(t *testing.T) {
 		testwait.For(t, "the alarm", func() bool { return strings.Contains(n.Log(), "hsm_failing") })
 		repair()
 		testwait.For(t, "the certificate", isWiped)
-		if now := *getSeal(t, n.Node).Slots[0].HsmKey; now == before || token.Keys() != 1 {
-			t.Errorf("key %s, and %d keys in the token", now, token.Keys())
-		}
+		assert.NotEqual(t, before, *getSeal(t, n.Node).Slots[0].HsmKey, "now")
+		assert.Equal(t, 1, token.Keys(), "Keys")
 	})
 	t.Run("a restore to another HSM", func(t *testing.T) {
 		n.waitForBackup(t)
 		other := hsmtest.New(t)
 		n.Change(func(c *appliance.Config) { c.HSM = other.Config })
 		n.Restart(t, func() {
-			if err := os.RemoveAll(n.Data); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.RemoveAll(n.Data))
 			restore := func() error {
 				_, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: n.Data, ClusterIsGone: true,
 					HSM: offline.HSMOptions{Config: other.Config}}, time.Now())
@@ -131,21 +127,18 @@ func TestHSMUnsealsANode(t *testing.T) {
 			}
 			other.WritePIN("a wrong PIN")
 			for range 3 {
-				if err := restore(); !errors.Is(err, hsm.ErrWrongPIN) {
-					t.Fatal(err)
-				}
+				require.ErrorIs(t, restore(), hsm.ErrWrongPIN)
 			}
 			other.WritePIN(hsmtest.PIN)
-			if err := restore(); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, restore())
 		})
 		n.Serving(t)
 		op.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200)
 		_, rejected := other.Logins()
-		if _, err := os.Stat(n.Data + ".seal"); !errors.Is(err, fs.ErrNotExist) || rejected != 1 || other.Keys() != 1 {
-			t.Errorf("key file: %v; %d rejected logins; %d keys", err, rejected, other.Keys())
-		}
+		_, err := os.Stat(n.Data + ".seal")
+		assert.ErrorIs(t, err, fs.ErrNotExist, "key file")
+		assert.Equal(t, 1, rejected, "key file: rejected")
+		assert.Equal(t, 1, other.Keys(), "key file: Keys")
 	})
 	if strings.Contains(n.Log(), hsmtest.PIN) {
 		t.Error("the PIN is in the log")
@@ -163,10 +156,9 @@ func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
 	for _, name := range []string{"b", "c"} {
 		peer, data := testport.Reserve(t), filepath.Join(t.TempDir(), "data")
 		invitation := first.Home.Admin.Do(t, "POST", "/v1/cluster/invitations", appliancetest.JSON(`{}`)).Want(t, 201).Text(t, "token")
-		if _, err := offline.Join(t.Context(), offline.JoinOptions{Data: data, Token: invitation, Peer: peer, Name: name, Version: "test",
-			HSM: offline.HSMOptions{Config: token.Config}}); err != nil {
-			t.Fatal(err)
-		}
+		_, err := offline.Join(t.Context(), offline.JoinOptions{Data: data, Token: invitation, Peer: peer, Name: name, Version: "test",
+			HSM: offline.HSMOptions{Config: token.Config}})
+		require.NoError(t, err)
 		n := appliancetest.Open(t, func(n *appliancetest.Node) { n.Data = data }, appliancetest.Config(func(c *appliance.Config) {
 			c.Data, c.HSM, c.Engine.Runtime.Workers = data, token.Config, 1
 		}))
@@ -178,9 +170,8 @@ func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
 	for _, n := range c.Nodes {
 		c.Stop(t, n)
 	}
-	if _, _, err := offline.RenewCertificate(t.Context(), first.Data, token.Config); err != nil {
-		t.Fatal(err)
-	}
+	_, _, err := offline.RenewCertificate(t.Context(), first.Data, token.Config)
+	require.NoError(t, err)
 	token.WritePIN("a wrong PIN")
 	for _, n := range c.Nodes {
 		c.StartAgain(t, n)
@@ -207,9 +198,9 @@ func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
 	for _, n := range c.Nodes {
 		n.Serving(t)
 	}
-	if _, rejected := token.Logins(); rejected != 2 || token.Keys() != 3 {
-		t.Errorf("the token rejected %d logins and has %d keys", rejected, token.Keys())
-	}
+	_, rejected := token.Logins()
+	assert.Equal(t, 2, rejected, "rejected")
+	assert.Equal(t, 3, token.Keys(), "Keys")
 }
 
 func TestStandbyWithAnHSM(t *testing.T) {
@@ -223,9 +214,9 @@ func TestStandbyWithAnHSM(t *testing.T) {
 	s.Data = filepath.Join(t.TempDir(), "standby")
 	s.config.Data, s.config.HSM = s.Data, token.Config
 	options := offline.RestoreOptions{Source: n.source, Data: s.Data, HSM: offline.HSMOptions{Config: token.Config}}
-	if made, err := offline.InitStandby(t.Context(), options, "second site", time.Now()); err != nil || made.SealFile != "" {
-		t.Fatalf("%+v, %v", made, err)
-	}
+	made, err := offline.InitStandby(t.Context(), options, "second site", time.Now())
+	require.NoError(t, err)
+	require.Empty(t, made.SealFile, "made.SealFile")
 	s.start(t)
 	plugIn := token.Inject(hsmtest.Removed)
 	subject := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
@@ -235,17 +226,14 @@ func TestStandbyWithAnHSM(t *testing.T) {
 	}
 	plugIn()
 	s.waitForStatus(t, func(s *offline.StandbyStatus) bool { return s.WipedUntil != 0 && s.Problem == "" })
-	if _, err := s.stop(); err != nil || token.Keys() != 1 {
-		t.Fatalf("%d keys in the token: %v", token.Keys(), err)
-	}
+	_, err = s.stop()
+	require.NoError(t, err)
+	require.Equal(t, 1, token.Keys(), "Keys")
 	s.start(t)
-	if err := n.End(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.End())
 	s.approve(t, backup.OldSiteIsolated, people[:]...)
-	if _, err := s.Promote(t.Context(), offline.PromoteOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	_, err = s.Promote(t.Context(), offline.PromoteOptions{})
+	require.NoError(t, err)
 	s.stop()
 	s.openNode(t, n).Serving(t)
 }

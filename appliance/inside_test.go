@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -12,6 +11,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
@@ -70,31 +72,26 @@ func TestSubmittedIsDecided(t *testing.T) {
 	c := callerOf(n.Home, op)
 	decided := func(id string) {
 		t.Helper()
-		if s := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200); s.Text(t, "state") != "approved" || s.Text(t, "attempt") != "1" {
-			t.Errorf("%s", s.Body)
-		}
+		s := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200)
+		assert.Equal(t, "approved", s.Text(t, "state"), "state")
+		assert.Equal(t, "1", s.Text(t, "attempt"), "attempt")
 	}
 	t.Run("the caller leaves", func(t *testing.T) {
 		id := op.FilledOf(t, "customer 1")
 		ctx, leave := context.WithCancel(t.Context())
 		defer leave()
 		s, _ := servicesWithHook(in, func(*command.Command) { leave() })
-		if err := s.Sessions.Submit(ctx, c, id, nil); err != nil {
-			t.Error(err)
-		}
+		assert.NoError(t, s.Sessions.Submit(ctx, c, id, nil))
 		decided(id)
 	})
 	t.Run("somebody else has submitted it", func(t *testing.T) {
 		id := op.FilledOf(t, "customer 1")
 		e := proposal.Event(c, audit.SessionSubmit, "session", id)
 		s := in.Records()
-		if _, err := s.Propose(t.Context(), c, command.Type_SUBMIT, &command.Submit{Session: id, Node: s.Node}, nil, e); err != nil {
-			t.Fatal(err)
-		}
+		_, err := s.Propose(t.Context(), c, command.Type_SUBMIT, &command.Submit{Session: id, Node: s.Node}, nil, e)
+		require.NoError(t, err)
 		for range 2 { // idempotent
-			if err := in.Pipeline().Reconcile(); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, in.Pipeline().Reconcile())
 		}
 		decided(id)
 	})
@@ -106,15 +103,13 @@ func TestSubmittedIsDecided(t *testing.T) {
 		})
 		e := proposal.Event(c, audit.SessionSubmit, "session", id)
 		in.Jobs().Pause() // the test runs the job itself
-		if _, err := s.Propose(t.Context(), c, command.Type_SUBMIT, &command.Submit{Session: id, Node: s.Node}, nil, e); err != nil {
-			t.Fatal(err)
-		}
+		_, err := s.Propose(t.Context(), c, command.Type_SUBMIT, &command.Submit{Session: id, Node: s.Node}, nil, e)
+		require.NoError(t, err)
 		if err := deaf.Work(t.Context(), jobs.Job{Tenant: n.Home.ID, Session: id, Attempt: 1}); err != nil {
 			t.Errorf("the job is blamed: %v", err)
 		}
-		if a := op.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); a.Text(t, "state") != "submitted" {
-			t.Errorf("%s", a.Body)
-		}
+		a := op.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200)
+		assert.Equal(t, "submitted", a.Text(t, "state"), "state: %s", a.Body)
 		in.Jobs().Resume()
 		decided(id)
 	})
@@ -155,24 +150,23 @@ func TestErasedWhileItIsRead(t *testing.T) {
 		}},
 	} {
 		t.Run(r.name, func(t *testing.T) {
-			if something, err := r.read(in.KYC(), r.of); err != nil || !something {
-				t.Fatalf("before: %v", err)
-			}
+			something, err := r.read(in.KYC(), r.of)
+			require.NoError(t, err, "before")
+			require.True(t, something, "before: something")
 			erased := false
 			s, _ := servicesWithHook(in, func(cmd *command.Command) {
 				if cmd.Type != command.Type_RECORD || erased {
 					return
 				}
 				erased = true
-				if _, _, err := in.KYC().Subjects.Erase(t.Context(), c, r.of.Text(t, "subject"), "legal"); err != nil {
-					t.Error(err)
-				}
+				_, _, err := in.KYC().Subjects.Erase(t.Context(), c, r.of.Text(t, "subject"), "legal")
+				assert.NoError(t, err)
 			})
-			something, err := r.read(s, r.of)
+			something, err = r.read(s, r.of)
 			var told *problem.Problem
-			if something || !errors.As(err, &told) || told.Kind.Status() != 410 {
-				t.Errorf("something left: %v; %v", something, err)
-			}
+			require.False(t, something, "something left: something")
+			require.ErrorAs(t, err, &told, "something left")
+			assert.Equal(t, 410, told.Kind.Status(), "something left: Status")
 			if !erased {
 				t.Error("no access event was proposed")
 			}
@@ -190,9 +184,7 @@ func blobPaths(t *testing.T, n *appliancetest.Node) map[string]bool {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return all
 }
 
@@ -207,9 +199,8 @@ func TestPicturesGoAtOnce(t *testing.T) {
 	first := blobPaths(t, n)
 	op.Put(t, id, "selfie", p.Stranger).Want(t, 200)
 	second := blobPaths(t, n)
-	if len(first) != 1 || len(second) != 1 {
-		t.Fatalf("a picture that was replaced stays: %v, %v", first, second)
-	}
+	require.Len(t, first, 1, "a picture that was replaced stays: first")
+	require.Len(t, second, 1, "a picture that was replaced stays: second")
 	for path := range first {
 		if second[path] {
 			t.Errorf("%s is still there", path)
@@ -218,14 +209,12 @@ func TestPicturesGoAtOnce(t *testing.T) {
 	pass := func(d time.Duration) {
 		t.Helper()
 		n.Clock.Advance(d)
-		if err := in.AdvanceClock(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, in.AdvanceClock(t.Context()))
 	}
 	pass(31 * time.Minute)
-	if s := op.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); s.Text(t, "state") != "expired" || len(blobPaths(t, n)) != 1 {
-		t.Errorf("%s", s.Body)
-	}
+	s := op.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200)
+	assert.Equal(t, "expired", s.Text(t, "state"), "state")
+	assert.Len(t, blobPaths(t, n), 1, "blobPaths")
 	pass(24 * time.Hour)
 	if left := blobPaths(t, n); len(left) != 0 {
 		t.Errorf("evidence of an expired session is left: %v", left)
@@ -244,9 +233,7 @@ func TestManyExpireAtOnce(t *testing.T) {
 		op.Create(t)
 	}
 	n.Clock.Advance(31 * time.Minute)
-	if err := in.AdvanceClock(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, in.AdvanceClock(t.Context()))
 	if got := appliancetest.Counts(n.Home.Leaves(t))["session.expire"]; got != many {
 		t.Errorf("%d of %d sessions expired", got, many)
 	}
@@ -280,26 +267,20 @@ func TestRequestsCannotBeGuessed(t *testing.T) {
 	n.Restart(t, func() {
 		for _, file := range []string{"state.db", filepath.Join("raft", "log", "*.log")} {
 			parts, err := filepath.Glob(filepath.Join(n.Data, file))
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			var b []byte
 			for _, part := range parts {
 				of, err := os.ReadFile(part)
-				if err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, err)
 				b = append(b, of...)
 			}
 			text := string(b)
 			lower := strings.ToLower(text)
-			if !strings.Contains(text, id) || !strings.Contains(text, whole.Text(t, "id")) {
-				t.Errorf("%s does not hold what was done: the test looks in the wrong place", file)
-			}
+			assert.Contains(t, text, id, "%s does not hold what was done: the test looks in the wrong place", file)
+			assert.Contains(t, text, whole.Text(t, "id"), "%s does not hold what was done: the test looks in the wrong place", file)
 			for what, s := range secret {
-				if strings.Contains(text, string(s)) || strings.Contains(lower, hex.EncodeToString(s)) {
-					t.Errorf("%s holds %s", file, what)
-				}
+				assert.NotContains(t, text, string(s), "%s, %s", file, what)
+				assert.NotContains(t, lower, hex.EncodeToString(s), "%s, %s", file, what)
 			}
 		}
 	})
@@ -328,7 +309,6 @@ func TestSlowInside(t *testing.T) {
 	}))
 	op := n.Home.Key(t, access.Operator)
 	a := op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 1"))).Want(t, 503)
-	if a.Problem(t) != "unavailable" || a.Header.Get("Retry-After") == "" {
-		t.Errorf("%v %s", a.Header, a.Body)
-	}
+	assert.Equal(t, "unavailable", a.Problem(t), "Problem")
+	assert.NotEmpty(t, a.Header.Get("Retry-After"), "Retry-After")
 }

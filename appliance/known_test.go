@@ -2,9 +2,11 @@ package appliance_test
 
 import (
 	"crypto/rand"
-	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -33,34 +35,26 @@ func TestTwoPersonsWithOneReference(t *testing.T) {
 	home := n.Tenant(t)
 	s, c := in.Records(), callerOf(home, home.Key(t, access.Operator))
 	var row *command.Tenant
-	if err := s.State.View(func(v *state.View) (err error) { row, err = v.Tenant(home.ID); return err }); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, s.State.View(func(v *state.View) (err error) { row, err = v.Tenant(home.ID); return err }))
 	owner, err := s.Keys.Tenant(home.ID, row.Key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, reference := range []string{"M\u00fcller", "Mu\u0308ller"} {
 		now := time.Now()
 		u := &command.Subject{Id: id.New(id.Subject, now, rand.Reader), Tenant: home.ID, CreatedNs: now.UnixNano(), Sealed: []byte("sealed")}
-		if _, u.Key, err = owner.NewSubject(u.Id); err != nil {
-			t.Fatal(err)
-		}
-		if u.Reference, err = owner.BlindIndex("subject_ref", []byte(reference)); err != nil {
-			t.Fatal(err)
-		}
+		_, u.Key, err = owner.NewSubject(u.Id)
+		require.NoError(t, err)
+		u.Reference, err = owner.BlindIndex("subject_ref", []byte(reference))
+		require.NoError(t, err)
 		begun := &command.Session{Id: id.New(id.Session, now, rand.Reader), Tenant: home.ID, Kind: "identity", Consent: &command.Consent{TextVersion: "1"},
 			CreatedNs: now.UnixNano(), ExpiresNs: now.Add(time.Hour).UnixNano(), TtlNs: int64(time.Hour)}
-		if _, err := s.Propose(t.Context(), c, command.Type_CREATE_SESSION, &command.CreateSession{Session: begun, Subject: u},
-			nil, proposal.Event(c, audit.SessionCreate, "session", begun.Id)); err != nil {
-			t.Fatal(err)
-		}
+		_, err := s.Propose(t.Context(), c, command.Type_CREATE_SESSION, &command.CreateSession{Session: begun, Subject: u},
+			nil, proposal.Event(c, audit.SessionCreate, "session", begun.Id))
+		require.NoError(t, err)
 	}
 	p := appliancetest.Evidence(t)
-	if state, rules := verifyCustomer(t, home, "M\u00fcller ", p.Document, p.Selfie); state != "review" ||
-		!slices.Equal(rules, []string{"subject.reference.failed"}) {
-		t.Errorf("%s %v", state, rules)
-	}
+	state, rules := verifyCustomer(t, home, "M\u00fcller ", p.Document, p.Selfie)
+	assert.Equal(t, "review", state, "state")
+	assert.Equal(t, []string{"subject.reference.failed"}, rules, "rules")
 }
 
 // Submitting somebody else's passport by mistake raises no suspicion: the right one is accepted under any
@@ -73,9 +67,9 @@ func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 	p := appliancetest.Evidence(t)
 	wrong, another := appliancetest.PassportOf(t, "biden", 8), appliancetest.PassportOf(t, "biden", 9)
 	home := n.Tenant(t)
-	if state, rules := verifyCustomer(t, home, "customer 1", wrong, p.Selfie); state != "rejected" || !slices.Contains(rules, "face.possible_match.failed") {
-		t.Errorf("somebody else's passport: %s %v", state, rules)
-	}
+	state, got := verifyCustomer(t, home, "customer 1", wrong, p.Selfie)
+	assert.Equal(t, "rejected", state, "somebody else's passport: state")
+	assert.Contains(t, got, "face.possible_match.failed", "somebody else's passport")
 	if state, rules := verifyCustomer(t, home, "customer 2", p.Document, p.Selfie); state != "approved" {
 		t.Errorf("the right one: %s %v", state, rules)
 	}
@@ -94,9 +88,7 @@ func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 		t.Errorf("with it again: %s %v", state, rules)
 	}
 	erased := rules.Do(t, "DELETE", "/v1/subjects/"+back.Text(t, "subject")+"?reason=legal", nil).Want(t, 200)
-	if erased.Text(t, "linked") != "1" {
-		t.Errorf("%s", erased.Body)
-	}
+	assert.Equal(t, "1", erased.Text(t, "linked"), "linked: %s", erased.Body)
 	var known struct{ Subjects struct{ Compared int } }
 	rules.Do(t, "POST", "/v1/faces/search", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Selfie}),
 		"Purpose: legal").Want(t, 200).JSON(t, &known)
@@ -106,11 +98,11 @@ func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 
 	home = n.Tenant(t)
 	for _, document := range [][]byte{wrong, wrong, another} { // a repeated document counts once
-		if state, rules := verifyCustomer(t, home, "", document, p.Selfie); state != "rejected" || slices.Contains(rules, "face.attempts.failed") {
-			t.Errorf("%s %v", state, rules)
-		}
+		state, rules := verifyCustomer(t, home, "", document, p.Selfie)
+		assert.Equal(t, "rejected", state, "state")
+		assert.NotContains(t, rules, "face.attempts.failed")
 	}
-	if state, rules := verifyCustomer(t, home, "", p.Document, p.Selfie); state != "review" || !slices.Equal(rules, []string{"face.attempts.failed"}) {
-		t.Errorf("a third document: %s %v", state, rules)
-	}
+	state, got = verifyCustomer(t, home, "", p.Document, p.Selfie)
+	assert.Equal(t, "review", state, "a third document: state")
+	assert.Equal(t, []string{"face.attempts.failed"}, got, "a third document: rules")
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/enginetest"
@@ -22,13 +24,9 @@ func TestLicenceByOwnLayout(t *testing.T) {
 	c := n.Tenant(t).Key(t, access.Operator, access.Reviewer, access.TenantAdmin)
 	s, err := specimen.DrawCard(specimen.EULicence, specimen.Options{Seed: 7, Portrait: appliancetest.Portrait(t, "samples/obama.jpg"),
 		Today: today, Font: enginetest.Asset(t, "OCRB.otf")})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var licence bytes.Buffer
-	if err := specimen.WriteJPEG(&licence, s.Image, 92); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, specimen.WriteJPEG(&licence, s.Image, 92))
 	settings := func(text string) *appliancetest.Response {
 		return c.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\n" + text}))
 	}

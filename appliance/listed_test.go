@@ -1,9 +1,11 @@
 package appliance_test
 
 import (
-	"slices"
 	"sync"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -21,13 +23,9 @@ func TestListedBeforeTheDecision(t *testing.T) {
 	home := n.Tenant(t)
 	officer := home.Key(t, access.Operator, access.Compliance)
 	first, second := submitUnstartedJob(t, in, home), submitUnstartedJob(t, in, home)
-	if err := in.Pipeline().Work(t.Context(), first); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, in.Pipeline().Work(t.Context(), first))
 	holder, err := in.Records().Holder(first.Tenant, first.Session)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	version := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,"+holder.Names[0])).Want(t, 201).Text(t, "waiting.id")
 	activate := sync.OnceFunc(func() {
 		officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
@@ -37,10 +35,8 @@ func TestListedBeforeTheDecision(t *testing.T) {
 			activate()
 		}
 	})
-	if err := s.Work(t.Context(), second); err != nil {
-		t.Fatal(err)
-	}
-	if state, rules := waitForOutcome(t, officer, second.Session); state != "review" || !slices.Contains(rules, "screening.no_hit.failed") {
-		t.Errorf("%s %v", state, rules)
-	}
+	require.NoError(t, s.Work(t.Context(), second))
+	state, rules := waitForOutcome(t, officer, second.Session)
+	assert.Equal(t, "review", state, "state")
+	assert.Contains(t, rules, "screening.no_hit.failed")
 }

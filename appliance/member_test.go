@@ -4,8 +4,9 @@ import (
 	"crypto/rand"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
@@ -22,28 +23,18 @@ func TestMemberRefusesAnEmptyDirectory(t *testing.T) {
 	config := n.Configuration()
 	n.LoseKeyFile(t)
 	testwait.For(t, "the marker", func() bool { _, err := os.Stat(config.Data + ".member"); return err == nil })
-	if err := n.End(); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Rename(config.Data, config.Data+".unmounted"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.End())
+	require.NoError(t, os.Rename(config.Data, config.Data+".unmounted"))
 	again, err := appliance.New(config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := again.Open(t.Context()); err == nil || !strings.Contains(err.Error(), "was a member") {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.ErrorContains(t, again.Open(t.Context()), "was a member")
 }
 
 func TestNodeThatIsNotSetUpSendsClientsOn(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.Open(t)
 	key, _, err := access.NewKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	testwait.For(t, "a new server to be ready for its setup", func() bool { return n.Anonymous().Do(t, "GET", "/readyz", nil).Status == 200 })
 	for _, path := range []string{"/v1/sessions", "/v1/status", "/readyz"} {
 		n.As(key).Do(t, "GET", path, nil).Want(t, 503)
@@ -59,17 +50,13 @@ func TestBackupNeedsFourEyes(t *testing.T) {
 	n.Tenant(t).Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(`{"document":"{format: 1, changes: {second_person: true}}"}`)).Want(t, 200)
 	newSecret := func() string {
 		s, err := backup.NewSecret(rand.Reader)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return s.Text()
 	}
 	place := t.TempDir()
 	targets := appliancetest.JSON(map[string]string{"target": filepath.Join(place, "data"), "keys_target": filepath.Join(place, "keys"), "secret": newSecret()})
 	for _, dir := range []string{"data", "keys"} {
-		if err := os.Mkdir(filepath.Join(place, dir), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.Mkdir(filepath.Join(place, dir), 0o700))
 	}
 	for _, change := range []struct {
 		path string

@@ -3,9 +3,10 @@ package appliance_test
 import (
 	"context"
 	"crypto/rand"
-	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
@@ -48,9 +49,7 @@ func TestDuplicateAcrossPromotion(t *testing.T) {
 	home, c := n.Home, in.KYCConfig()
 	must := func(err error) {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 	}
 	customer, alone, overtaken := submitUnstartedJob(t, in, home), submitUnstartedJob(t, in, home), submitUnstartedJob(t, in, home)
 	op := home.Key(t, access.Operator, access.Reviewer)
@@ -106,20 +105,25 @@ func TestDuplicateAcrossPromotion(t *testing.T) {
 	}
 	op.Do(t, "GET", "/v1/sessions/"+overtaken.Session+"/result", nil, "Purpose: review").Want(t, 200).JSON(t, &result)
 	_, rules := waitForOutcome(t, op, overtaken.Session)
-	if l := result.Search; decisions != 2 || !slices.Contains(rules, "face.unique.failed") || l.Model != "second" || l.Subjects.ByOther != 1 ||
-		len(l.Subjects.Candidates) != 1 || l.Subjects.Candidates[0].Model != old.Model() {
-		t.Errorf("%d decisions, rules %v: %+v", decisions, rules, l)
-	}
+	l := result.Search
+	assert.Equal(t, 2, decisions, "%d decisions, rules %v: decisions", decisions, rules)
+	assert.Contains(t, rules, "face.unique.failed", "%d decisions, rules %v", decisions, rules)
+	assert.Equal(t, "second", l.Model, "%d decisions, rules %v: Model", decisions, rules)
+	assert.Equal(t, 1, l.Subjects.ByOther, "%d decisions, rules %v: Subjects.ByOther", decisions, rules)
+	require.Len(t, l.Subjects.Candidates, 1, "%d decisions, rules %v: Subjects.Candidates", decisions, rules)
+	assert.Equal(t, old.Model(), l.Subjects.Candidates[0].Model, "%d decisions, rules %v: Subjects.Candidates[0].Model", decisions, rules)
 
 	delete(packs.byName, old.Ref.Name)
 	must(worker.Work(t.Context(), alone))
-	if state, rules := waitForOutcome(t, op, alone.Session); state == "approved" || !slices.Contains(rules, "face.unique.unavailable") {
-		t.Errorf("without the old pack: %s %v", state, rules)
-	}
+	got, rules := waitForOutcome(t, op, alone.Session)
+	assert.NotEqual(t, "approved", got, "without the old pack: state")
+	assert.Contains(t, rules, "face.unique.unavailable", "without the old pack")
 	must(c.Store.State.View(func(v *state.View) error {
 		p, _, err := v.TemplateProgress()
-		if err == nil && (p.Done != 1 || p.Waiting != 1 || p.WithoutPicture != 1) {
-			t.Errorf("%+v", p)
+		if err == nil {
+			assert.EqualValues(t, 1, p.Done, "Done")
+			assert.EqualValues(t, 1, p.Waiting, "Waiting")
+			assert.EqualValues(t, 1, p.WithoutPicture, "WithoutPicture")
 		}
 		return err
 	}))

@@ -9,6 +9,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
@@ -33,9 +35,8 @@ func readinessChecks(t *testing.T, c *appliancetest.Client, status int) map[stri
 			t.Errorf("%s does not say why", k.Name)
 		}
 	}
-	if r.Ready != (status == 200) || len(checks) < 4 {
-		t.Errorf("%+v", r)
-	}
+	assert.Equal(t, status == 200, r.Ready, "Ready")
+	assert.GreaterOrEqual(t, len(checks), 4, "length of checks")
 	return checks
 }
 
@@ -50,9 +51,10 @@ func TestFullDisk(t *testing.T) {
 	op.Put(t, "ses_0", "selfie", p.Selfie).Want(t, 507).Refused(t, "disk-full")
 	op.Do(t, "POST", "/v1/verifications", appliancetest.VerificationForm(t, p.Document, p.Selfie)).Want(t, 507).Refused(t, "disk-full")
 	checks := readinessChecks(t, n.Home.Admin, 503)
-	if checks["disk"] || !checks["read"] || !checks["seal"] || !checks["models"] {
-		t.Errorf("%v", checks)
-	}
+	assert.False(t, checks["disk"], "checks[disk]: %v", checks)
+	assert.True(t, checks["read"], "checks[read]: %v", checks)
+	assert.True(t, checks["seal"], "checks[seal]: %v", checks)
+	assert.True(t, checks["models"], "checks[models]: %v", checks)
 	op.Do(t, "GET", "/v1/sessions", nil).Want(t, 200)
 	n.Home.Leaves(t)
 }
@@ -66,14 +68,14 @@ func TestReady(t *testing.T) {
 		}
 	}
 	s := n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200)
-	if s.Text(t, "role") != "leader" || s.Text(t, "set_up") != "true" || s.Text(t, "sealed") != "false" ||
-		len(s.Text(t, "state_hash")) != 64 || s.Text(t, "version") != "test" {
-		t.Errorf("%s", s.Body)
-	}
-	if other := n.Tenant(t).Key(t, access.Monitor).Do(t, "GET", "/v1/status", nil).Want(t, 200); strings.Contains(string(other.Body), n.Home.ID) ||
-		strings.Contains(string(other.Body), "/system/") {
-		t.Errorf("a tenant sees what is not its own: %s", other.Body)
-	}
+	assert.Equal(t, "leader", s.Text(t, "role"), "role")
+	assert.Equal(t, "true", s.Text(t, "set_up"), "set_up")
+	assert.Equal(t, "false", s.Text(t, "sealed"), "sealed")
+	assert.Len(t, s.Text(t, "state_hash"), 64, "state_hash")
+	assert.Equal(t, "test", s.Text(t, "version"), "version")
+	other := n.Tenant(t).Key(t, access.Monitor).Do(t, "GET", "/v1/status", nil).Want(t, 200)
+	assert.NotContains(t, string(other.Body), n.Home.ID, "a tenant sees what is not its own")
+	assert.NotContains(t, string(other.Body), "/system/", "a tenant sees what is not its own")
 }
 
 func TestMetrics(t *testing.T) {
@@ -93,9 +95,7 @@ func TestMetrics(t *testing.T) {
 	})
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(bytes.NewReader(a.Body))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, name := range []string{"gatehouse_http_requests_total", "gatehouse_http_request_seconds", "gatehouse_stage_seconds",
 		"gatehouse_denied_total", "gatehouse_state_commit_seconds",
 		"gatehouse_info", "gatehouse_jobs_waiting", "gatehouse_jobs_waiting_batch", "gatehouse_jobs_running",
@@ -103,9 +103,9 @@ func TestMetrics(t *testing.T) {
 		"gatehouse_raft_last_index", "gatehouse_raft_applied_index", "gatehouse_raft_term", "gatehouse_raft_leader",
 		"gatehouse_state_bytes", "gatehouse_sealed",
 		"gatehouse_disk_free_bytes", "gatehouse_disk_total_bytes", "gatehouse_disk_full", "process_resident_memory_bytes", "go_goroutines"} {
-		if f := families[name]; f == nil || f.GetHelp() == "" {
-			t.Errorf("no %s, or it does not say what it is", name)
-		}
+		f := families[name]
+		require.NotNil(t, f, "no %s, or it does not say what it is: families[name]", name)
+		assert.NotEmpty(t, f.GetHelp(), "no %s, or it does not say what it is: GetHelp", name)
 	}
 	for _, private := range []string{id, "ses_", "cli_", "sub_", "clu_", "gh_", "/nothing"} {
 		if strings.Contains(string(a.Body), private) {
@@ -155,9 +155,9 @@ func TestMetricsOfATenant(t *testing.T) {
 	alarms := regexp.MustCompile(`(?m)^(# \w+ gatehouse_anomaly .*|gatehouse_anomaly\{.*tenant="` + other.ID + `"\} 0)\n`)
 	before := alarms.ReplaceAllString(metrics(other), "")
 	verify(n.Home)
-	if after := alarms.ReplaceAllString(metrics(other), ""); after != before || !strings.Contains(after, "gatehouse_sealed 0\n") {
-		t.Errorf("before another tenant's verification:\n%s\nafter it:\n%s", before, after)
-	}
+	after := alarms.ReplaceAllString(metrics(other), "")
+	assert.Equal(t, before, after, "after")
+	assert.Contains(t, after, "gatehouse_sealed 0\n")
 	verify(other)
 	own := `gatehouse_verifications_total{outcome="approved",tenant="` + other.ID + `"} 1` + "\n"
 	// The worker counts a verification after the commit, so the response can arrive first.
@@ -166,9 +166,10 @@ func TestMetricsOfATenant(t *testing.T) {
 		return strings.Contains(all, own) && strings.Contains(all, `tenant="`+n.Home.ID+`"`)
 	}
 	testwait.Until(t, counted, func() string { return metrics(n.Home) })
-	if seen := metrics(other); !strings.Contains(seen, own) || strings.Contains(seen, n.Home.ID) || strings.Contains(seen, "gatehouse_jobs_") {
-		t.Errorf("the tenant sees:\n%s", seen)
-	}
+	seen := metrics(other)
+	assert.Contains(t, seen, own, "the tenant sees")
+	assert.NotContains(t, seen, n.Home.ID, "the tenant sees")
+	assert.NotContains(t, seen, "gatehouse_jobs_", "the tenant sees")
 	all := metrics(n.Home)
 	for _, want := range []string{own, `tenant="` + n.Home.ID + `"`, "# TYPE gatehouse_jobs_done_total counter\n",
 		"# TYPE gatehouse_copies_healed_total counter\n", "# TYPE gatehouse_copies_rotten_total counter\n"} {

@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -19,9 +22,10 @@ import (
 
 func assertRetryAfter(t *testing.T, a *appliancetest.Response) {
 	t.Helper()
-	if s, err := strconv.Atoi(a.Header.Get("Retry-After")); err != nil || s < 1 || s > 60 {
-		t.Errorf("Retry-After: %q", a.Header.Get("Retry-After"))
-	}
+	s, err := strconv.Atoi(a.Header.Get("Retry-After"))
+	require.NoError(t, err, "Retry-After")
+	assert.GreaterOrEqual(t, s, 1, "Retry-After: Atoi")
+	assert.LessOrEqual(t, s, 60, "Retry-After: Atoi")
 }
 
 // Work beyond the queue's capacity is refused, and accepted work completes.
@@ -46,9 +50,8 @@ func TestFullQueue(t *testing.T) {
 		r := op.Request(t, "POST", "/v1/sessions/"+id+"/submit", nil)
 		wait.Go(func() {
 			var err error
-			if answers[i], err = op.Send(r); err != nil {
-				t.Error(err)
-			}
+			answers[i], err = op.Send(r)
+			assert.NoError(t, err)
 		})
 	}
 	wait.Wait()
@@ -80,12 +83,11 @@ func TestFullQueue(t *testing.T) {
 				t.Errorf("a refused session is %s", s.Body)
 			}
 		default:
-			t.Errorf("%d %s", a.Status, a.Body)
+			t.Errorf("unexpected response %d %s", a.Status, a.Body)
 		}
 	}
-	if accepted < 2 || refused == 0 {
-		t.Errorf("%d accepted, %d refused; forms refused %d", accepted, refused, refusedForms)
-	}
+	assert.GreaterOrEqual(t, accepted, 2, "accepted: %d", refusedForms)
+	assert.NotZero(t, refused, "refused")
 	// A refused request is accepted once there is capacity.
 	for i, a := range answers {
 		if a.Status == http.StatusTooManyRequests {
@@ -145,15 +147,14 @@ func TestConcurrency(t *testing.T) {
 			case a.Status == 429:
 				refused <- a
 			case a.Status != 200:
-				t.Errorf("%d %s", a.Status, a.Body)
+				t.Errorf("status %d, want 200: %s", a.Status, a.Body)
 			}
 		})
 	}
 	wait.Wait()
 	close(refused)
-	if len(refused) == 0 || len(refused) > many-256 {
-		t.Errorf("%d of %d requests at one time were refused", len(refused), many)
-	}
+	assert.NotEmpty(t, refused, "refused: %d", many)
+	assert.LessOrEqual(t, len(refused), many-256, "length of refused")
 	for a := range refused {
 		a.Refused(t, "too-many-requests")
 		assertRetryAfter(t, a)
@@ -188,14 +189,14 @@ func TestSingleCapabilities(t *testing.T) {
 			if a.Status == 429 {
 				assertRetryAfter(t, a)
 			} else if !strings.Contains(string(a.Body), `"match":false`) {
-				t.Errorf("%s", a.Body)
+				t.Errorf("want no match: %s", a.Body)
 			}
 		})
 	}
 	wait.Wait()
-	if status[200] == 0 || status[429] == 0 || status[200]+status[429] != 40 {
-		t.Errorf("%v", status)
-	}
+	assert.NotZero(t, status[200], "status[200]")
+	assert.NotZero(t, status[429], "status[429]")
+	assert.Equal(t, 40, status[200]+status[429], "status[200] + status[429]")
 }
 
 // A long queue raises an alarm that monitoring sees, and that ends when the queue has drained.

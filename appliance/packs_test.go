@@ -2,13 +2,14 @@ package appliance_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
@@ -82,9 +83,7 @@ func TestPackReachesNodeThatWasDown(t *testing.T) {
 
 	c.Stop(t, away)
 	part := blobFile(away.Data, ref.Blobs[0])
-	if err := os.Truncate(part, 1<<20); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Truncate(part, 1<<20))
 	c.StartAgain(t, away)
 	waitForPack(t, away, "bank-1")
 
@@ -105,9 +104,8 @@ func TestRestoreWithImportedPack(t *testing.T) {
 	file := enginetest.NewBankPack(t).File(t)
 	ref := promoteFile(t, n.Node, file)
 	n.waitForBackup(t)
-	if _, err := offline.VerifyBackup(t.Context(), n.source, t.TempDir(), time.Now()); err != nil {
-		t.Fatal(err)
-	}
+	_, err := offline.VerifyBackup(t.Context(), n.source, t.TempDir(), time.Now())
+	require.NoError(t, err)
 	restore := func(until time.Time) (*offline.RestoreResult, error) {
 		return offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "data"), Copy: true, Until: until},
 			time.Now())
@@ -121,27 +119,24 @@ func TestRestoreWithImportedPack(t *testing.T) {
 	abandonPack(t, n.Node)
 	n.waitForBackup(t)
 	out, err := restore(then)
-	if err != nil || out.MissingPacks != nil || out.Pictures != 0 {
-		t.Fatalf("%+v, %v", out, err)
-	}
-	if r, err := offline.Check(t.Context(), out.Data, func(string, int, int) {}); err != nil || len(r.Findings) > 0 || r.Orphans > 0 {
-		t.Errorf("%+v, %v", r, err)
-	}
+	require.NoError(t, err)
+	require.Nil(t, out.MissingPacks, "restore.MissingPacks")
+	require.Zero(t, out.Pictures, "restore.Pictures")
+	r, err := offline.Check(t.Context(), out.Data, func(string, int, int) {})
+	require.NoError(t, err)
+	assert.Empty(t, r.Findings, "Findings")
+	assert.LessOrEqual(t, r.Orphans, 0, "Orphans")
 	restored := open(out)
 	waitForPack(t, restored, "bank-1")
 	assertComparedBy(t, restored.At(operator), ref.Model)
 
 	// Without its file, the node says why it is not ready, and accepts the original from --models.
-	if err := os.Truncate(filepath.Join(n.source.Target, "pictures", ref.Blobs[0][:2], ref.Blobs[0]), 100); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := restore(then); !errors.Is(err, backup.ErrMissing) || !strings.Contains(fmt.Sprint(err), "active model pack bank-1") {
-		t.Error(err)
-	}
+	require.NoError(t, os.Truncate(filepath.Join(n.source.Target, "pictures", ref.Blobs[0][:2], ref.Blobs[0]), 100))
+	_, err = restore(then)
+	assert.ErrorIs(t, err, backup.ErrMissing)
+	assert.Contains(t, fmt.Sprint(err), "active model pack bank-1")
 	restored.Restart(t, func() {
-		if err := os.Remove(blobFile(out.Data, ref.Blobs[0])); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.Remove(blobFile(out.Data, ref.Blobs[0])))
 	})
 	testwait.Until(t, func() bool {
 		a := restored.At(n.Home.Admin).Do(t, "GET", "/readyz", nil)
@@ -151,9 +146,7 @@ func TestRestoreWithImportedPack(t *testing.T) {
 		t.Errorf("a node without its pack offers %d workers", workers)
 	}
 	own, err := pack.Open(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	restored.Change(func(c *appliance.Config) { c.Engine.Pack = own })
 	restored.Restart(t, nil)
 	waitForPack(t, restored, "bank-1")

@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -74,12 +77,10 @@ func TestPatience(t *testing.T) {
 				fmt.Fprintf(conn, "POST /v1/sessions HTTP/1.1\r\nHost: x\r\n%sContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{", credential)
 				all := bufio.NewReader(conn)
 				res, err := http.ReadResponse(all, nil)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if _, err := io.Copy(io.Discard, res.Body); err != nil || res.StatusCode != 401 {
-					t.Errorf("%s, %v", res.Status, err)
-				}
+				require.NoError(t, err)
+				_, err = io.Copy(io.Discard, res.Body)
+				require.NoError(t, err)
+				assert.Equal(t, 401, res.StatusCode, "res.StatusCode: %s", res.Status)
 				if _, err := all.ReadByte(); err != io.EOF {
 					t.Errorf("the connection is held: %v", err)
 				}
@@ -87,9 +88,9 @@ func TestPatience(t *testing.T) {
 		}
 	})
 	// Ten seconds (anonymousTimeout), not the sixty of a body.
-	if far := listener.reset(); far <= 0 || far > 11*time.Second {
-		t.Errorf("whoever shows no credential may take %v", far)
-	}
+	far := listener.reset()
+	assert.Positive(t, far, "whoever shows no credential may take %v: far", far)
+	assert.LessOrEqual(t, far, 11*time.Second, "whoever shows no credential may take %v: far", far)
 	t.Run("after it", func(t *testing.T) { testSlowResponses(t, n, in, limit) })
 }
 
@@ -104,9 +105,10 @@ func testSlowResponses(t *testing.T, n *appliancetest.Node, in *appliance.Node, 
 		conn := dialHTTP1(t, n)
 		start := time.Now()
 		fmt.Fprintf(conn, "GET /v1/sessions/%s?wait=1500ms HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n\r\n", id, op.Key)
-		if a := readResponse(t, conn); a == nil || a.Status != 200 || time.Since(start) < limit {
-			t.Errorf("after %v: %+v", time.Since(start), a)
-		}
+		a := readResponse(t, conn)
+		require.NotNil(t, a, "readResponse")
+		assert.Equal(t, 200, a.Status, "Status: %+v", a)
+		assert.GreaterOrEqual(t, time.Since(start), limit, "Since")
 	})
 	t.Run("a wait after a body", func(t *testing.T) {
 		t.Parallel()
@@ -118,12 +120,10 @@ func testSlowResponses(t *testing.T, n *appliancetest.Node, in *appliance.Node, 
 			op.Key, form.Kind, len(form.Bytes), form.Bytes)
 		time.AfterFunc(3*limit/2, in.Jobs().Resume)
 		a := readResponse(t, conn)
-		if a == nil || a.Status != 200 || time.Since(start) < 3*limit/2 {
-			t.Fatalf("after %v: %+v", time.Since(start), a)
-		}
-		if a.Text(t, "state") != "approved" {
-			t.Errorf("%s", a.Body)
-		}
+		require.NotNil(t, a, "readResponse")
+		require.Equal(t, 200, a.Status, "Status: %+v", a)
+		require.GreaterOrEqual(t, time.Since(start), 3*limit/2, "Since")
+		assert.Equal(t, "approved", a.Text(t, "state"), "state: %s", a.Body)
 	})
 	t.Run("events", func(t *testing.T) {
 		t.Parallel()
@@ -131,9 +131,7 @@ func testSlowResponses(t *testing.T, n *appliancetest.Node, in *appliance.Node, 
 		conn := dialHTTP1(t, n)
 		fmt.Fprintf(conn, "GET /v1/sessions/%s/events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n\r\n", id, op.Key)
 		res, err := http.ReadResponse(bufio.NewReader(conn), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		lines := bufio.NewScanner(res.Body)
 		next := func(state string) {
 			t.Helper()

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -33,9 +35,9 @@ func TestPlacementIsLoggedAndInTheStatus(t *testing.T) {
 			t.Errorf("no %s in %s", want, status)
 		}
 	}
-	if log := n.Log(); !strings.Contains(log, "model placement") || !strings.Contains(log, "WRONG") {
-		t.Errorf("the log lacks the placement:\n%s", log)
-	}
+	log := n.Log()
+	assert.Contains(t, log, "model placement", "the log lacks the placement")
+	assert.Contains(t, log, "WRONG", "the log lacks the placement")
 	if other := string(n.Home.Key(t, access.Operator).Do(t, "GET", "/v1/status", nil).Body); strings.Contains(other, "placements") {
 		t.Errorf("an operator sees %s", other)
 	}

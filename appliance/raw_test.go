@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
@@ -28,13 +29,9 @@ import (
 func dialHTTP1(t *testing.T, n *appliancetest.Node) *tls.Conn {
 	t.Helper()
 	c, err := tls.Dial("tcp", n.Address(), &tls.Config{RootCAs: n.Roots(t), MinVersion: tls.VersionTLS13, NextProtos: []string{"http/1.1"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { c.Close() })
-	if err := c.SetDeadline(time.Now().Add(5 * time.Minute)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.SetDeadline(time.Now().Add(5*time.Minute)))
 	return c
 }
 
@@ -97,9 +94,8 @@ func TestBodyThatLies(t *testing.T) {
 			if a == nil {
 				t.Fatal("no answer")
 			}
-			if a.Status != c.status || a.Problem(t) != c.kind {
-				t.Errorf("%d %.300s, want %d %s", a.Status, a.Body, c.status, c.kind)
-			}
+			assert.Equal(t, c.status, a.Status, "Status: %.300s, %s", a.Body, c.kind)
+			assert.Equal(t, c.kind, a.Problem(t), "Problem")
 			if s := op.Do(t, "GET", "/v1/sessions/"+id, nil); s.Text(t, "state") != "created" {
 				t.Errorf("something was kept: %s", s.Body)
 			}
@@ -125,13 +121,11 @@ func TestBodyLongerThanItsLength(t *testing.T) {
 		id, op.Key, picture[:3000])
 	in := bufio.NewReader(conn)
 	first, err := http.ReadResponse(in, nil)
-	if err != nil || first.StatusCode != 200 {
-		t.Fatalf("%v %v", first, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, 200, first.StatusCode, "first.StatusCode: %v", first)
 	b, err := io.ReadAll(first.Body)
-	if err != nil || !strings.Contains(string(b), `"bytes":1000`) {
-		t.Errorf("%s %v", b, err)
-	}
+	require.NoError(t, err, "%s", b)
+	assert.Contains(t, string(b), `"bytes":1000`)
 	if second, err := http.ReadResponse(in, nil); err == nil && second.StatusCode != 400 {
 		t.Errorf("the rest was answered %s", second.Status)
 	}
@@ -237,8 +231,9 @@ func testStalledRequests(t *testing.T, n *appliancetest.Node, all map[string]str
 				}
 				return
 			}
-			if a.Status != 408 || strings.Contains(sent, "Content-Length") && a.Problem(t) != "too-slow" {
-				t.Errorf("%d %s", a.Status, a.Body)
+			assert.Equal(t, 408, a.Status, "Status: %s", a.Body)
+			if strings.Contains(sent, "Content-Length") {
+				assert.Equal(t, "too-slow", a.Problem(t), "Problem: %s", a.Body)
 			}
 		})
 	}
@@ -264,9 +259,8 @@ func TestRefusalWaitsForTheBody(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			status, answer, sent := upload(t, n, c.key, c.size)
-			if status != c.status || !strings.Contains(answer, "urn:gatehouse:problem:"+c.problem) {
-				t.Errorf("status %q: %s", status, answer)
-			}
+			assert.Equal(t, c.status, status, "status %q: status", status)
+			assert.Contains(t, answer, "urn:gatehouse:problem:"+c.problem, "status %q", status)
 			if c.whole && sent != c.size {
 				t.Errorf("answered after %d of %d bytes", sent, c.size)
 			}
@@ -281,25 +275,18 @@ func TestRefusalWaitsForTheBody(t *testing.T) {
 func upload(t *testing.T, n *appliancetest.Node, key string, size int) (status, answer string, sent int) {
 	t.Helper()
 	c, err := tls.Dial("tcp", n.Address(), &tls.Config{RootCAs: n.Roots(t), MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer c.Close()
-	if err := c.SetDeadline(time.Now().Add(5 * time.Minute)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.WriteString(c, http2.ClientPreface); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.SetDeadline(time.Now().Add(5*time.Minute)))
+	_, err = io.WriteString(c, http2.ClientPreface)
+	require.NoError(t, err)
 	frames := http2.NewFramer(c, c)
 	frames.ReadMetaHeaders = hpack.NewDecoder(4096, nil)
 	var head bytes.Buffer
 	fields := hpack.NewEncoder(&head)
 	for _, f := range [][2]string{{":method", "POST"}, {":scheme", "https"}, {":authority", n.Address()}, {":path", "/v1/tenants"},
 		{"content-type", "application/json"}, {"authorization", "Bearer " + key}} {
-		if err := fields.WriteField(hpack.HeaderField{Name: f[0], Value: f[1]}); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, fields.WriteField(hpack.HeaderField{Name: f[0], Value: f[1]}))
 	}
 	err = errors.Join(frames.WriteSettings(), frames.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: head.Bytes(), EndHeaders: true}))
 	const window = 65_535                           // RFC 9113, 6.9.2

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -43,13 +46,9 @@ func testKeyRotation(t *testing.T, n *appliancetest.Node) {
 	key := func() (*command.Tenant, *keys.Tenant) {
 		var row *command.Tenant
 		err := sealed.State.View(func(v *state.View) (err error) { row, err = v.Tenant(n.Home.ID); return err })
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		one, err := sealed.Keys.Tenant(row.Id, row.Key)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return row, one
 	}
 	first, _ := key()
@@ -64,15 +63,13 @@ func testKeyRotation(t *testing.T, n *appliancetest.Node) {
 	if _, err := sealed.Keys.Tenant(first.Id, first.Key); err == nil {
 		t.Error("the tenant's first key opens")
 	}
-	if a := admin.Do(t, "GET", "/v1/users", nil).Want(t, 200); !strings.Contains(string(a.Body), "Ada Reviewer") {
-		t.Errorf("%s", a.Body)
-	}
+	a := admin.Do(t, "GET", "/v1/users", nil).Want(t, 200)
+	assert.Contains(t, string(a.Body), "Ada Reviewer")
 	if a := session(); a.Text(t, "subject") != before {
 		t.Errorf("the bank's customer is somebody new: %s", a.Body)
 	}
-	if a := office.Do(t, "GET", "/v1/subjects/"+before, nil, "Purpose: compliance").Want(t, 200); a.Text(t, "subject_ref") != reference {
-		t.Errorf("%s", a.Body)
-	}
+	a = office.Do(t, "GET", "/v1/subjects/"+before, nil, "Purpose: compliance").Want(t, 200)
+	assert.Equal(t, reference, a.Text(t, "subject_ref"), "subject_ref: %s", a.Body)
 }
 
 // testErasureCertificate checks that the certificate states when the keys were destroyed and that nothing is left, and
@@ -88,9 +85,8 @@ func testErasureCertificate(t *testing.T, n *appliancetest.Node) {
 	op.Do(t, "GET", path, nil).Refused(t, "forbidden")
 	office.Do(t, "GET", "/v1/subjects/sub_x/certificate", nil).Refused(t, "not-found")
 	office.Do(t, "DELETE", "/v1/subjects/"+gone+"?reason=subject_request", nil).Want(t, 200)
-	if a := office.Do(t, "GET", path, nil).Want(t, 200); !strings.Contains(a.Text(t, "note"), "\nsubject "+gone+"\n") {
-		t.Errorf("%s", a.Body)
-	}
+	a := office.Do(t, "GET", path, nil).Want(t, 200)
+	assert.Contains(t, a.Text(t, "note"), "\nsubject "+gone+"\n")
 
 	var last *appliancetest.Response
 	testwait.Until(t, func() bool {
@@ -100,21 +96,18 @@ func testErasureCertificate(t *testing.T, n *appliancetest.Node) {
 	}, func() string { return string(last.Body) })
 	text := last.Text(t, "note")
 	policy, err := trust.ParsePolicy(n.Home.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	signed, _, _ := strings.Cut(text, "\n\n")
 	k, err := audit.ParseCertificate(signed + "\n")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := policy.VerifyNote([]byte(text), k.Log, k.Size); err != nil || k.Keys.Before(k.Erased) || len(k.Nodes) != 1 || k.Nodes[0].At.Before(k.Keys) {
-		t.Errorf("%s\n%v", text, err)
-	}
+	require.NoError(t, err)
+	_, _, err = policy.VerifyNote([]byte(text), k.Log, k.Size)
+	require.NoError(t, err, "%s", text)
+	assert.False(t, k.Keys.Before(k.Erased), "Keys.Before")
+	require.Len(t, k.Nodes, 1, "Nodes")
+	assert.False(t, k.Nodes[0].At.Before(k.Keys), "Nodes[0].At.Before")
 	if _, _, err := policy.VerifyNote([]byte(strings.Replace(text, gone, lives, 1)), k.Log, k.Size); !errors.Is(err, trust.ErrSignature) {
 		t.Errorf("of somebody else: %v", err)
 	}
-	if a := office.Do(t, "GET", "/v1/subjects/"+lives, nil, "Purpose: compliance").Want(t, 200); a.Text(t, "id") != lives {
-		t.Errorf("%s", a.Body)
-	}
+	a = office.Do(t, "GET", "/v1/subjects/"+lives, nil, "Purpose: compliance").Want(t, 200)
+	assert.Equal(t, lives, a.Text(t, "id"), "id: %s", a.Body)
 }

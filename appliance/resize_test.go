@@ -7,6 +7,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
@@ -70,9 +73,9 @@ func TestResize(t *testing.T) {
 		op.Do(t, "POST", "/v1/sessions/"+sessions[len(sessions)-1]+"/submit", nil).Want(t, 202)
 		resize(step.body).Want(t, step.status)
 		host.mu.Lock()
-		if got := in.Jobs().Stats().Workers; got != step.jobs || host.inUse != step.devices {
-			t.Errorf("%s: %d jobs at a time on %q", step.body, got, host.inUse)
-		}
+		got := in.Jobs().Stats().Workers
+		assert.Equal(t, step.jobs, got, "%s: Stats.Workers", step.body)
+		assert.Equal(t, step.devices, host.inUse, "%s: host.inUse", step.body)
 		host.mu.Unlock()
 	}
 	for _, session := range sessions {
@@ -89,19 +92,16 @@ func TestResize(t *testing.T) {
 		t.Helper()
 		var c api.Cluster
 		n.Home.Admin.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).JSON(t, &c)
-		if s := c.Members[0].Sizing; s.Current.Workers != current || s.Configured.Workers != configured {
-			t.Errorf("%+v, want %d workers, and %d configured", s, current, configured)
-		}
+		s := c.Members[0].Sizing
+		assert.Equal(t, current, s.Current.Workers, "Current.Workers")
+		assert.Equal(t, configured, s.Configured.Workers, "Configured.Workers")
 	}
 	sizing(1, 2)
-	if err := in.Reconfigure(t.Context(), membership.Capacity{Workers: 3}); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, in.Reconfigure(t.Context(), membership.Capacity{Workers: 3}))
 	sizing(3, 3)
 	n.Change(func(c *appliance.Config) { c.GPUs = nil })
 	n.Restart(t, func() {})
 	sizing(2, 2)
-	if a := resize(`{"devices":["cuda:0"]}`).Want(t, 409); !strings.Contains(string(a.Body), "--runtime") {
-		t.Errorf("%s", a.Body)
-	}
+	a := resize(`{"devices":["cuda:0"]}`).Want(t, 409)
+	assert.Contains(t, string(a.Body), "--runtime")
 }

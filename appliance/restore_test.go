@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -47,9 +50,7 @@ func frequentBackups(c *appliance.Config) { c.BackupEvery = 50 * time.Millisecon
 func enableBackup(t *testing.T, n *appliancetest.Node, target, keys string) offline.Source {
 	t.Helper()
 	secret, err := backup.NewSecret(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	s := offline.Source{Target: target, Keys: keys, Secret: secret.Text()}
 	n.Home.Admin.Do(t, "PUT", "/v1/backup", appliancetest.JSON(map[string]string{"target": s.Target, "keys_target": s.Keys, "secret": s.Secret})).Want(t, 200)
 	return s
@@ -66,9 +67,7 @@ func listFiles(t *testing.T, dir string) (all []string) {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return all
 }
 
@@ -101,9 +100,7 @@ func (s *backedUpNode) waitForBackupProblem(t *testing.T, problem string) {
 
 func rename(t *testing.T, from, to string) {
 	t.Helper()
-	if err := os.Rename(from, to); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Rename(from, to))
 }
 
 // A restore from the backup alone brings back everything except erased subjects.
@@ -133,12 +130,11 @@ func TestRestore(t *testing.T) {
 	n.waitForBackup(t)
 
 	d, err := offline.Drill(t.Context(), n.source, filepath.Join(t.TempDir(), "scratch"), time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if d.Logs == 0 || d.Proved != d.Logs || d.Pictures == 0 || d.Hash == "" {
-		t.Errorf("%+v", d)
-	}
+	require.NoError(t, err)
+	assert.NotZero(t, d.Logs, "Logs")
+	assert.Equal(t, d.Logs, d.Proved, "Proved")
+	assert.NotZero(t, d.Pictures, "Pictures")
+	assert.NotEmpty(t, d.Hash, "Hash")
 	n.assertPointInTimeRestore(t, then, customer, erased)
 	former := filepath.Join(t.TempDir(), "former")
 	var r *offline.RestoreResult
@@ -146,21 +142,17 @@ func TestRestore(t *testing.T) {
 		copyPath(t, n.Data, former)
 		copyPath(t, n.Data+".seal", former+".seal")
 		for _, gone := range []string{n.Data, n.Data + ".seal"} {
-			if err := os.RemoveAll(gone); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.RemoveAll(gone))
 		}
-		if r, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: n.Data, Watch: time.Millisecond, Approved: []string{"INC-1"}},
-			time.Now()); err != nil {
-			t.Fatal(err)
-		}
-		if c, err := offline.Check(t.Context(), n.Data, func(string, int, int) {}); err != nil || len(c.Findings) != 0 {
-			t.Fatalf("%+v, %v", c, err)
-		}
+		r, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: n.Data, Watch: time.Millisecond, Approved: []string{"INC-1"}},
+			time.Now())
+		require.NoError(t, err)
+		c, err := offline.Check(t.Context(), n.Data, func(string, int, int) {})
+		require.NoError(t, err)
+		require.Empty(t, c.Findings, "Findings")
 	})
-	if r.Epoch != 2 || r.Pictures < 3 {
-		t.Errorf("%+v", r)
-	}
+	assert.EqualValues(t, 2, r.Epoch, "Epoch")
+	assert.GreaterOrEqual(t, r.Pictures, 3, "Pictures")
 	compliance.Do(t, "GET", "/v1/sessions/"+customer.Text(t, "id")+"/evidence/selfie", nil, "Purpose: review").Want(t, 200)
 	compliance.Do(t, "GET", "/v1/sessions/"+customer.Text(t, "id")+"/result", nil, "Purpose: review").Want(t, 200)
 	if at := compliance.Do(t, "GET", "/v1/subjects/"+erased.Text(t, "subject"), nil, "Purpose: review").Want(t, 200).Text(t, "erased_at"); at == "" {
@@ -174,9 +166,10 @@ func TestRestore(t *testing.T) {
 	op.Do(t, "POST", "/v1/sessions/"+open+"/submit?wait=30s", nil).Want(t, 200)
 	verified("a third")
 	begins := n.Home.Admin.Leaves(t, "system")
-	if counts := appliancetest.Counts(begins); begins[0].Action != "log.epoch.start" || begins[0].Reason != "restored" || counts["backup.restore"] != 1 {
-		t.Errorf("%v", counts)
-	}
+	counts := appliancetest.Counts(begins)
+	assert.Equal(t, "log.epoch.start", begins[0].Action, "begins[0].Action")
+	assert.Equal(t, "restored", begins[0].Reason, "begins[0].Reason")
+	assert.Equal(t, 1, counts["backup.restore"], "counts[backup.restore]")
 	n.waitForBackup(t) // in a branch of its own
 
 	n.Restart(t, func() {
@@ -200,14 +193,13 @@ func (s *backedUpNode) assertDrillMissesPictures(t *testing.T) {
 		s.disableBackup(t)
 		defer func() { requestBackup(t, s.Home.Admin, s.source, false).Want(t, 200) }()
 		copyPath(t, s.source.Target, from.Target)
-		if err := os.RemoveAll(filepath.Join(from.Target, "pictures")); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.RemoveAll(filepath.Join(from.Target, "pictures")))
 		return offline.Drill(t.Context(), from, filepath.Join(t.TempDir(), "scratch"), time.Now())
 	}
-	if d, err := drill(); err != nil || d.Waiting == 0 || d.Pictures != 0 {
-		t.Errorf("%+v, %v", d, err)
-	}
+	d, err := drill()
+	require.NoError(t, err)
+	assert.NotZero(t, d.Waiting, "Waiting")
+	assert.Zero(t, d.Pictures, "Pictures")
 	s.Clock.Advance(archiver.MaxPictureLag)
 	s.Home.Key(t, access.Reviewer)
 	s.waitForBackup(t)
@@ -221,24 +213,18 @@ func (s *backedUpNode) assertDrillMissesPictures(t *testing.T) {
 func (s *backedUpNode) assertPointInTimeRestore(t *testing.T, then time.Time, living, erased *appliancetest.Response) {
 	r := offline.RestoreOptions{Source: s.source, Data: filepath.Join(t.TempDir(), "data"), Until: then, Copy: true}
 	out, err := offline.Restore(t.Context(), r, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if out.Until.After(then) || !out.Erased.After(then) || out.Index >= s.internals.Applied() {
-		t.Errorf("back to %v: %+v", then, out)
-	}
-	if c, err := offline.Check(t.Context(), r.Data, func(string, int, int) {}); err != nil || len(c.Findings) != 0 {
-		t.Errorf("%+v, %v", c, err)
-	}
+	require.NoError(t, err)
+	assert.False(t, out.Until.After(then), "back to %v: Restore.Until.After: %+v", then, out)
+	assert.True(t, out.Erased.After(then), "back to %v: Restore.Erased.After: %+v", then, out)
+	assert.Less(t, out.Index, s.internals.Applied(), "back to %v: Restore.Index", then)
+	c, err := offline.Check(t.Context(), r.Data, func(string, int, int) {})
+	require.NoError(t, err)
+	assert.Empty(t, c.Findings, "Findings")
 	k, err := keys.Open(r.Data, out.Cluster)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer k.Seal()
 	st, err := state.Open(filepath.Join(r.Data, "state.db"), false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer st.Close()
 	err = errors.Join(k.UnsealFile(), st.View(func(v *state.View) error {
 		row, err1 := v.Tenant(s.Home.ID)
@@ -247,18 +233,15 @@ func (s *backedUpNode) assertPointInTimeRestore(t *testing.T, then time.Time, li
 		if err := errors.Join(err1, err2, err3); err != nil {
 			return err
 		}
-		if other.ErasedNs == 0 || len(other.Key) > 0 {
-			t.Error("the erased person is back")
-		}
+		assert.NotZero(t, other.ErasedNs, "the erased person is back: other.ErasedNs")
+		assert.Empty(t, other.Key, "the erased person is back: other.Key")
 		tenant, err := k.Tenant(row.Id, row.Key)
 		if err == nil {
 			_, err = tenant.Subject(one.Id, one.Key)
 		}
 		return err
 	}))
-	if err != nil {
-		t.Error(err)
-	}
+	assert.NoError(t, err)
 }
 
 // An impossible restore is refused and leaves nothing behind.
@@ -269,17 +252,13 @@ func TestRestoreRefuses(t *testing.T) {
 	n.Home.Key(t, access.Operator).Filled(t)
 	n.waitForBackup(t)
 	n.assertDrillMissesPictures(t)
-	if err := n.RestartAfterFailure(t, func() {}); err != nil { // starts a new log epoch
-		t.Fatal(err)
-	}
+	require.NoError(t, n.RestartAfterFailure(t, func() {})) // starts a new log epoch
 	n.waitForBackup(t)
 	n.disableBackup(t)
 	other := startWithBackup(t)
 	other.waitForBackup(t)
 	full := t.TempDir()
-	if err := os.WriteFile(filepath.Join(full, "x"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(filepath.Join(full, "x"), nil, 0o600))
 	damage := func(folder string, by func([]byte) []byte) func(*testing.T, *offline.RestoreOptions) {
 		return func(t *testing.T, r *offline.RestoreOptions) {
 			to := filepath.Join(t.TempDir(), "target")
@@ -294,9 +273,7 @@ func TestRestoreRefuses(t *testing.T) {
 			if b = by(b); b != nil && err == nil {
 				err = os.WriteFile(path, b, 0o600)
 			}
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 		}
 	}
 	for name, c := range map[string]struct {
@@ -317,16 +294,12 @@ func TestRestoreRefuses(t *testing.T) {
 		"a backup that vanishes": {func(t *testing.T, r *offline.RestoreOptions) {
 			damage("state", func(b []byte) []byte { return b })(t, r)
 			r.Progress = func(what string, _, _ int) {
-				if err := os.RemoveAll(r.Target); err != nil {
-					t.Error(err)
-				}
+				assert.NoError(t, os.RemoveAll(r.Target))
 			}
 		}, fs.ErrNotExist},
 		"no newest pieces": {func(t *testing.T, r *offline.RestoreOptions) {
 			damage("log", func([]byte) []byte { return nil })(t, r)
-			if err := os.RemoveAll(filepath.Join(r.Target, "log")); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.RemoveAll(filepath.Join(r.Target, "log")))
 		}, backup.ErrTruncated},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -368,9 +341,7 @@ func TestRestoreRefuses(t *testing.T) {
 				break
 			}
 			for _, done := range []string{r.Data, r.Data + ".seal"} { // it is as the crash has left it
-				if err := os.RemoveAll(done); err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, os.RemoveAll(done))
 			}
 			rename(t, crashed, r.Data)
 			if left > 0 {
@@ -380,8 +351,8 @@ func TestRestoreRefuses(t *testing.T) {
 				t.Errorf("half a directory is taken for a whole one after %d steps: %v", step, err)
 			}
 		}
-		if c, err := offline.Check(t.Context(), r.Data, func(string, int, int) {}); err != nil || len(c.Findings) > 0 {
-			t.Errorf("%+v, %v", c, err)
-		}
+		c, err := offline.Check(t.Context(), r.Data, func(string, int, int) {})
+		require.NoError(t, err)
+		assert.Empty(t, c.Findings, "Findings")
 	})
 }

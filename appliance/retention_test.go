@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -39,14 +42,12 @@ func TestDataGoesAtTheEndOfItsTime(t *testing.T) {
 		other.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(`{}`)).Want(t, 200) // advances the state's clock
 	}
 	files := func() (count int) {
-		if err := filepath.WalkDir(filepath.Join(n.Data, "blobs"), func(_ string, d os.DirEntry, err error) error {
+		require.NoError(t, filepath.WalkDir(filepath.Join(n.Data, "blobs"), func(_ string, d os.DirEntry, err error) error {
 			if err == nil && d.Type().IsRegular() {
 				count++
 			}
 			return err
-		}); err != nil {
-			t.Fatal(err)
-		}
+		}))
 		return count
 	}
 	pass(5 * 366 * 24 * time.Hour)
@@ -56,19 +57,19 @@ func TestDataGoesAtTheEndOfItsTime(t *testing.T) {
 	for range 2 {
 		pass(23 * time.Hour)
 	}
-	if a := one.Do(t, "GET", "/v1/sessions/"+a.Text(t, "id"), nil).Want(t, 200); a.Text(t, "state") != "erased" {
-		t.Errorf("%s", a.Body)
-	}
-	if a := other.Do(t, "GET", "/v1/gallery", nil).Want(t, 200); a.Text(t, "subjects.templates") != "0" || files() != 2 {
-		t.Errorf("%d files, %s", files(), a.Body)
-	}
+	a = one.Do(t, "GET", "/v1/sessions/"+a.Text(t, "id"), nil).Want(t, 200)
+	assert.Equal(t, "erased", a.Text(t, "state"), "state: %s", a.Body)
+	a = other.Do(t, "GET", "/v1/gallery", nil).Want(t, 200)
+	assert.Equal(t, "0", a.Text(t, "subjects.templates"), "subjects.templates")
+	assert.Equal(t, 2, files(), "files")
 	archive := one.Do(t, "GET", "/v1/subjects/"+witness+"/export", nil, "Purpose: subject_request").Want(t, 200)
 	z, err := zip.NewReader(bytes.NewReader(archive.Body), int64(len(archive.Body)))
-	if err != nil || len(z.File) != 4 || z.File[0].Name != "person.json" || !slices.ContainsFunc(z.File, func(f *zip.File) bool {
+	require.NoError(t, err)
+	require.Len(t, z.File, 4, "File")
+	assert.Equal(t, "person.json", z.File[0].Name, "File[0].Name")
+	assert.True(t, slices.ContainsFunc(z.File, func(f *zip.File) bool {
 		return strings.HasPrefix(f.Name, kept+"/") && f.UncompressedSize64 == uint64(len(p.Document))
-	}) {
-		t.Errorf("%v, %v", z, err)
-	}
+	}), "want a match in File: %v", z)
 	one.Do(t, "DELETE", "/v1/subjects/"+witness+"?reason=subject_request", nil).Refused(t, "on-hold")
 	one.Do(t, "DELETE", "/v1/holds/"+witness, nil).Want(t, 200)
 	if pass(time.Minute); files() != 0 {

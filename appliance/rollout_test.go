@@ -4,10 +4,11 @@ import (
 	"crypto/rand"
 	"math"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance"
@@ -44,18 +45,15 @@ func startTrial(t *testing.T, change func(*pack.MatchCalibration)) *trialNode {
 			return
 		}
 		var err error
-		if next, err = pack.Open(enginetest.Asset(t, "default.pack")); err != nil {
-			t.Fatal(err)
-		}
+		next, err = pack.Open(enginetest.Asset(t, "default.pack"))
+		require.NoError(t, err)
 		next.ID, next.Calibration.Match.EmbeddingID = "changed", "changed"
 		change(&next.Calibration.Match)
 		c.Builtin = append(slices.Clone(c.Builtin), next)
 	}))}
 	n.kycConfig, n.operator = n.Appliance().KYCConfig(), n.Home.Key(t, access.Operator, access.Reviewer)
 	ref, err := n.kycConfig.Models.(*packs.Registry).Builtin(t.Context(), next.Name())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	n.propose(t, "cli_one", command.Type_IMPORT_PACK, &command.ImportPack{Pack: ref})
 	testwait.For(t, "the next pack", func() bool { return n.packs(t).Other != nil })
 	return n
@@ -64,18 +62,15 @@ func startTrial(t *testing.T, change func(*pack.MatchCalibration)) *trialNode {
 func (n *trialNode) packs(t *testing.T) *packs.Set {
 	t.Helper()
 	set, err := n.kycConfig.Models.Current()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return set
 }
 
 func (n *trialNode) propose(t *testing.T, who string, typ command.Type, p proto.Message) {
 	t.Helper()
 	c := access.Caller{Client: who, Authn: access.ByKey}
-	if _, err := n.kycConfig.Store.Propose(t.Context(), c, typ, p, nil, proposal.Event(c, audit.ModelPropose, "", "")); err != nil {
-		t.Fatal(err)
-	}
+	_, err := n.kycConfig.Store.Propose(t.Context(), c, typ, p, nil, proposal.Event(c, audit.ModelPropose, "", ""))
+	require.NoError(t, err)
 }
 
 // enterStage takes a step as two administrators. The budget is out of reach, so that a busy machine causes no rollback.
@@ -112,9 +107,7 @@ func (n *trialNode) waitForStatistics(t *testing.T, sessions int64) (s *models.S
 		if err == nil {
 			s, err = n.kycConfig.Rollout.Statistics()
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return s.Shadow.Compared+s.Shadow.Skipped+s.Shadow.Errors+s.Canary.Compared+s.Canary.Skipped+s.Canary.Errors == sessions
 	})
 	return s
@@ -123,9 +116,8 @@ func (n *trialNode) waitForStatistics(t *testing.T, sessions int64) (s *models.S
 func (n *trialNode) dryRun(t *testing.T) models.TenantDryRun {
 	t.Helper()
 	all, err := n.kycConfig.Rollout.DryRun(t.Context())
-	if err != nil || len(all) != 1 {
-		t.Fatal(all, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, all, 1, "DryRun")
 	return all[0]
 }
 
@@ -135,9 +127,9 @@ func TestShadowAndCanaryOfTheNewestPack(t *testing.T) {
 	testtier.Sequential(t)
 	t.Parallel()
 	n, pictures := startTrial(t, nil), appliancetest.Evidence(t)
-	if d := n.dryRun(t); len(d.Warnings) != 1 || !strings.Contains(d.Warnings[0], "no evidence") {
-		t.Errorf("%+v", d)
-	}
+	d := n.dryRun(t)
+	require.Len(t, d.Warnings, 1, "Warnings")
+	assert.Contains(t, d.Warnings[0], "no evidence")
 	n.enterStage(t, state.StepShadow)
 	for i, selfie := range [][]byte{pictures.Selfie, pictures.Selfie, pictures.Stranger} {
 		n.verify(t, selfie)
@@ -148,13 +140,18 @@ func TestShadowAndCanaryOfTheNewestPack(t *testing.T) {
 		t.Errorf("the canary's outcome for an impostor: %s", got)
 	}
 	s, d := n.waitForStatistics(t, 4), n.dryRun(t)
-	if e := d.Evidence; e.Compared != 4 || e.Different+e.Errors+e.DuplicateOnlyActive+e.DuplicateOnlyNext+e.MatchOnlyActive+e.MatchOnlyNext != 0 ||
-		len(e.Outcomes) != 3 || s.Canary.Decided != 1 || len(d.Warnings) != 0 || d.Faces != 1 {
-		t.Errorf("%+v\n%+v", s, d)
-	}
-	if before, after := d.Before.Match, d.After.Match; before.Score >= after.Score || math.Abs(after.Rate-1e-3) > 1e-4 || d.After.Search.Score <= 0 {
-		t.Errorf("%+v", d)
-	}
+	e := d.Evidence
+	assert.EqualValues(t, 4, e.Compared, "Compared")
+	assert.Zero(t, e.Different+e.Errors+e.DuplicateOnlyActive+e.DuplicateOnlyNext+e.MatchOnlyActive+e.MatchOnlyNext,
+		"Different + Errors + DuplicateOnlyActive + DuplicateOnlyNext + MatchOnlyActive + MatchOnlyNext")
+	assert.Len(t, e.Outcomes, 3, "Outcomes")
+	assert.EqualValues(t, 1, s.Canary.Decided, "Canary.Decided")
+	assert.Empty(t, d.Warnings, "Warnings")
+	assert.EqualValues(t, 1, d.Faces, "Faces")
+	before, after := d.Before.Match, d.After.Match
+	assert.Less(t, before.Score, after.Score, "before.Score")
+	assert.InDelta(t, 1e-3, after.Rate, 1e-4, "after.Rate")
+	assert.Positive(t, d.After.Search.Score, "After.Search.Score")
 	if counts := appliancetest.Counts(n.Home.Leaves(t)); counts["decision.make"] != 4 {
 		t.Errorf("a repeat has left traces: %v", counts)
 	}
@@ -163,9 +160,8 @@ func TestShadowAndCanaryOfTheNewestPack(t *testing.T) {
 func (n *trialNode) waitForRollback(t *testing.T, says string) {
 	t.Helper()
 	testwait.For(t, "the rollback", func() bool { return n.packs(t).Row.Stage == state.StageShadow })
-	if r := n.packs(t).Row.Rollback; !strings.Contains(r.GetReason(), says) {
-		t.Errorf("%v", r)
-	}
+	r := n.packs(t).Row.Rollback
+	assert.Contains(t, r.GetReason(), says)
 }
 
 func TestCanaryThatMatchesEverybody(t *testing.T) {

@@ -3,6 +3,9 @@ package appliance_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 )
@@ -19,7 +22,8 @@ func TestChangedSettingsShowInTheLog(t *testing.T) {
 			digests = append(digests, digest)
 		}
 	}
-	if len(digests) != 3 || len(digests[0]) != 64 || digests[1] != digests[0] || digests[2] == digests[1] {
-		t.Errorf("the starts have the digests %q", digests)
-	}
+	require.Len(t, digests, 3, "the starts have the digests %q: digests", digests)
+	require.Len(t, digests[0], 64, "the starts have the digests %q: digests[0]", digests)
+	assert.Equal(t, digests[0], digests[1], "the starts have the digests %q: digests[1]", digests)
+	assert.NotEqual(t, digests[1], digests[2], "the starts have the digests %q: digests[2]", digests)
 }

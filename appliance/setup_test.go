@@ -3,9 +3,11 @@ package appliance_test
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -30,9 +32,8 @@ func TestSetup(t *testing.T) {
 	a := try(first).Want(t, 429)
 	assertRetryAfter(t, a)
 	n.Restart(t, nil) // prints a new code and invalidates the first
-	if n.SetupCode() == first || n.SetupCode() == "" {
-		t.Fatalf("code %q after %q", n.SetupCode(), first)
-	}
+	require.NotEqual(t, first, n.SetupCode(), "SetupCode")
+	require.NotEmpty(t, n.SetupCode(), "SetupCode")
 	try(first).Refused(t, "wrong-setup-code")
 	n.Clock.Advance(2 * time.Minute)
 	code := n.SetupCode()
@@ -40,9 +41,9 @@ func TestSetup(t *testing.T) {
 	try(code).Want(t, 409).Refused(t, "set-up-already")
 	admin := n.As(made.Text(t, "key"))
 	counts := appliancetest.Counts(admin.Leaves(t, "system"))
-	if counts["setup.complete"] != 1 || counts["cluster.found"] != 1 || counts["setup.deny"]+counts["command.refused"] < 2 {
-		t.Errorf("%v", counts)
-	}
+	assert.Equal(t, 1, counts["setup.complete"], "counts[setup.complete]")
+	assert.Equal(t, 1, counts["cluster.found"], "counts[cluster.found]")
+	assert.GreaterOrEqual(t, counts["setup.deny"]+counts["command.refused"], 2, "counts[setup.deny] + counts[command.refused]")
 	n.Restart(t, nil)
 	if n.SetupCode() != "" {
 		t.Error("a node that was set up has a code")
@@ -61,9 +62,7 @@ func TestShares(t *testing.T) {
 		Shares []string
 	}
 	admin.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(`{"kind":"shamir","threshold":2,"shares":3}`)).Want(t, 201).JSON(t, &slot)
-	if len(slot.Shares) != 3 {
-		t.Fatalf("%+v", slot)
-	}
+	require.Len(t, slot.Shares, 3, "slot.Shares")
 	id := n.Home.Key(t, access.Operator).Filled(t)
 	admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
 	open := func(share string) *appliancetest.Response {
@@ -80,26 +79,25 @@ func TestShares(t *testing.T) {
 		})
 		return a.Want(t, 200)
 	}
-	if a := afterDelay(slot.Shares[2]); a.Text(t, "sealed") != "true" || a.Text(t, "shares_given") != "1" || a.Text(t, "shares_needed") != "2" {
-		t.Errorf("%s", a.Body)
-	}
+	a := afterDelay(slot.Shares[2])
+	assert.Equal(t, "true", a.Text(t, "sealed"), "sealed")
+	assert.Equal(t, "1", a.Text(t, "shares_given"), "shares_given")
+	assert.Equal(t, "2", a.Text(t, "shares_needed"), "shares_needed")
 	open(slot.Shares[2]).Refused(t, "wrong-secret") // the same again
-	if a := afterDelay(slot.Shares[0]); a.Text(t, "sealed") != "false" {
-		t.Errorf("%s", a.Body)
-	}
+	a = afterDelay(slot.Shares[0])
+	assert.Equal(t, "false", a.Text(t, "sealed"), "sealed: %s", a.Body)
 	if s := n.Home.Key(t, access.Operator).Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200); s.Text(t, "state") != "approved" {
 		t.Errorf("after the seal was opened: %s", s.Body)
 	}
 	counts := appliancetest.Counts(admin.Leaves(t, "system"))
-	if counts["seal.seal"] != 1 || counts["seal.unseal"] != 2 || counts["seal.unseal.failed"] != 2 || counts["seal.slot.add"] != 2 {
-		t.Errorf("%v", counts)
-	}
+	assert.Equal(t, 1, counts["seal.seal"], "counts[seal.seal]")
+	assert.Equal(t, 2, counts["seal.unseal"], "counts[seal.unseal]")
+	assert.Equal(t, 2, counts["seal.unseal.failed"], "counts[seal.unseal.failed]")
+	assert.Equal(t, 2, counts["seal.slot.add"], "counts[seal.slot.add]")
 	admin.Do(t, "DELETE", "/v1/seal/slots/"+slot.Slot.ID, nil).Want(t, 200)
 	var seal struct{ Slots []struct{ ID string } }
 	admin.Do(t, "GET", "/v1/seal", nil).Want(t, 200).JSON(t, &seal)
-	if len(seal.Slots) != 1 {
-		t.Fatalf("%+v", seal)
-	}
+	require.Len(t, seal.Slots, 1, "seal.Slots")
 	admin.Do(t, "DELETE", "/v1/seal/slots/"+seal.Slots[0].ID, nil).Want(t, 409).Refused(t, "last-one")
 }
 
@@ -120,9 +118,8 @@ func TestStartsSealed(t *testing.T) {
 	for _, share := range slot.Shares {
 		admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(map[string]string{"share": share})).Want(t, 200)
 	}
-	if s := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200); s.Text(t, "state") != "approved" {
-		t.Errorf("%s", s.Body)
-	}
+	s := op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200)
+	assert.Equal(t, "approved", s.Text(t, "state"), "state: %s", s.Body)
 }
 
 // A missing key file is reported as a wrong secret, not as a node failure.
@@ -132,9 +129,7 @@ func TestUnsealWithoutKeyFile(t *testing.T) {
 	admin := n.Home.Admin
 	admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
 	keyFile := n.Data + ".seal"
-	if err := os.Rename(keyFile, keyFile+".away"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Rename(keyFile, keyFile+".away"))
 	open := func() *appliancetest.Response {
 		t.Helper()
 		return admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`))
@@ -142,14 +137,11 @@ func TestUnsealWithoutKeyFile(t *testing.T) {
 	for range 2 { // not a guess, so there is no backoff
 		open().Want(t, 422).Refused(t, "wrong-secret")
 	}
-	if err := os.Rename(keyFile+".away", keyFile); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Rename(keyFile+".away", keyFile))
 	open().Want(t, 200)
 	counts := appliancetest.Counts(admin.Leaves(t, "system"))
-	if counts["seal.unseal.failed"] != 2 || counts["seal.unseal"] != 1 {
-		t.Errorf("%v", counts)
-	}
+	assert.Equal(t, 2, counts["seal.unseal.failed"], "counts[seal.unseal.failed]")
+	assert.Equal(t, 1, counts["seal.unseal"], "counts[seal.unseal]")
 }
 
 // A change to the seal's slots is audited beforehand, and its result afterwards.
@@ -164,9 +156,7 @@ func TestSlotsAreInTheLog(t *testing.T) {
 	dir := t.TempDir()
 	add(filepath.Join(dir, "none", "key")).Want(t, 400).Refused(t, "bad-value")
 	blocked := filepath.Join(dir, "file")
-	if err := os.WriteFile(blocked, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(blocked, nil, 0o600))
 	add(filepath.Join(blocked, "key")).Want(t, 400).Refused(t, "bad-value") // under a file
 	add(blocked).Want(t, 409).Refused(t, "exists")
 	slot := add(filepath.Join(dir, "key")).Want(t, 201).Text(t, "slot.id")
@@ -186,7 +176,5 @@ func TestSlotsAreInTheLog(t *testing.T) {
 			got = append(got, step{l.Action, text, l.Result, l.Object["id"]})
 		}
 	}
-	if !slices.Equal(got, want) {
-		t.Errorf("the log has\n%v, want\n%v", got, want)
-	}
+	assert.Equal(t, want, got, "the log has\n%v, want\n%v", got, want)
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -25,10 +27,9 @@ func TestSpecimensNeedTheWaiver(t *testing.T) {
 		t.Helper()
 		a := n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200)
 		warnings := a.Text(t, "warnings")
-		if (a.Text(t, "accept_specimens") == "true") != accepts || strings.Contains(warnings, "specimens") != accepts ||
-			strings.Contains(warnings, "starter") != enginetest.Pack(t).IsStarter() {
-			t.Errorf("status: %s", a.Body)
-		}
+		assert.Equal(t, accepts, a.Text(t, "accept_specimens") == "true", "status: accept_specimens == true: %s", a.Body)
+		assert.Equal(t, accepts, strings.Contains(warnings, "specimens"), "status: whether warnings contains specimens")
+		assert.Equal(t, enginetest.Pack(t).IsStarter(), strings.Contains(warnings, "starter"), "status: whether warnings contains starter")
 	}
 	status(false)
 	verifyExpectingRules(t, key(n.Home), appliancetest.Request("1"), passport, "document.not_specimen.failed")

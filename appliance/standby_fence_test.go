@@ -6,6 +6,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -31,16 +34,13 @@ func TestFenceInTheKeysFolderAlone(t *testing.T) {
 	replaceKeyFile(t, n.Node)
 	first.waitUntilCaughtUp(t, n)
 	second.waitUntilCaughtUp(t, n)
-	if err := n.End(); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Remove(own.Target); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.End())
+	require.NoError(t, os.Remove(own.Target))
 	first.approve(t, backup.OldSiteIsolated, people[:]...)
-	if r, err := first.Promote(t.Context(), offline.PromoteOptions{WithoutBackup: true}); err != nil || !r.Fenced || r.ReadOnly == "" {
-		t.Fatalf("%+v, %v", r, err)
-	}
+	r, err := first.Promote(t.Context(), offline.PromoteOptions{WithoutBackup: true})
+	require.NoError(t, err)
+	require.True(t, r.Fenced, "Fenced")
+	require.NotEmpty(t, r.ReadOnly, "ReadOnly")
 	second.approve(t, backup.OldSiteIsolated, people[:]...)
 	second.requirePromotionRefused(t, offline.PromoteOptions{}, "was promoted first")
 
@@ -62,23 +62,19 @@ func TestLostWorkOfACrashedNode(t *testing.T) {
 	subject, after := subjectOf(t, op, op.Create(t)), n.internals.Applied()
 	file, earlier := filepath.Join(n.Data, "state.db"), filepath.Join(t.TempDir(), "state.db")
 	n.Restart(t, func() {
-		if err := disk.CopyFile(file, earlier, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, disk.CopyFile(file, earlier, 0o600))
 	})
 	session := op.Create(t)
 	office.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
-	if err := n.End(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.End())
 	rename(t, earlier, file)
 
 	work, err := offline.ReadLostWork(t.Context(), n.Data, after)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	listed := slices.ContainsFunc(work.Items, func(i offline.WorkItem) bool { return i.Object == session && i.Tenant == n.Home.ID && i.Unconfirmed })
-	if e := work.Erasures(); !listed || len(e) != 1 || e[0].Subject != subject || work.Incomplete != "" {
-		t.Errorf("%+v", work)
-	}
+	e := work.Erasures()
+	require.True(t, listed, "listed")
+	require.Len(t, e, 1, "Erasures")
+	assert.Equal(t, subject, e[0].Subject, "Erasures[0].Subject")
+	assert.Empty(t, work.Incomplete, "work.Incomplete")
 }

@@ -17,6 +17,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
@@ -60,9 +63,7 @@ func startStandby(t *testing.T, of *backedUpNode, changes ...func(*appliance.Con
 		change(&s.config)
 	}
 	made, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: of.source, Data: s.Data}, "second site", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	s.id = made.ID
 	s.start(t)
 	return s
@@ -84,9 +85,7 @@ func (s *testStandby) start(t *testing.T) {
 	select {
 	case s.address = <-listening:
 	case <-ended:
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 	}
 }
 
@@ -119,26 +118,24 @@ func (s *testStandby) approve(t *testing.T, oldSite string, people ...*appliance
 	t.Helper()
 	s.waitForStatus(t, func(*offline.StandbyStatus) bool { return true })
 	for _, p := range people {
-		if _, err := s.Approve(t.Context(), p.Key, oldSite); err != nil {
-			t.Fatal(err)
-		}
+		_, err := s.Approve(t.Context(), p.Key, oldSite)
+		require.NoError(t, err)
 	}
 }
 
 func (s *testStandby) requirePromotionRefused(t *testing.T, opts offline.PromoteOptions, reason string) {
 	t.Helper()
-	if _, err := s.Promote(t.Context(), opts); err == nil || !strings.Contains(err.Error(), reason) {
-		t.Fatalf("promotion: %v, want %q", err, reason)
-	}
+	_, err := s.Promote(t.Context(), opts)
+	require.ErrorContains(t, err, reason, "promotion")
 }
 
 // promote promotes the standby, and starts the node that it has become.
 func (s *testStandby) promote(t *testing.T, opts offline.PromoteOptions, old *backedUpNode) (*backedUpNode, *offline.PromotionResult) {
 	t.Helper()
 	r, err := s.Promote(t.Context(), opts)
-	if _, stopped := s.stop(); err != nil || stopped != nil {
-		t.Fatal(err, stopped)
-	}
+	_, stopped := s.stop()
+	require.NoError(t, err)
+	require.NoError(t, stopped)
 	return s.openNode(t, old), r
 }
 
@@ -157,17 +154,13 @@ func (s *testStandby) openNode(t *testing.T, old *backedUpNode) *backedUpNode {
 func (s *testStandby) get(t *testing.T, path, key string) (int, string) {
 	t.Helper()
 	pem, err := os.ReadFile(filepath.Join(s.Data, "tls", "cert.pem"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(pem)
 	r, _ := http.NewRequestWithContext(t.Context(), "GET", "https://"+s.address+path, nil)
 	r.Header.Set("Authorization", "Bearer "+key)
 	a, err := (&http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}).RoundTrip(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer a.Body.Close()
 	body, _ := io.ReadAll(a.Body)
 	return a.StatusCode, string(body)
@@ -193,9 +186,7 @@ func waitUntilFenced(t *testing.T, n *appliancetest.Node) *offline.LostWork {
 		t.Fatalf("the old node started again: %v", err)
 	}
 	work, err := offline.ReadLostWork(t.Context(), n.Data, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return work
 }
 
@@ -219,9 +210,7 @@ func symlinkBackup(t *testing.T, from offline.Source) (own offline.Source, dir s
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "mounts")
 	own = offline.Source{Target: filepath.Join(dir, "data"), Keys: filepath.Join(dir, "keys"), Secret: from.Secret}
-	if err := errors.Join(os.Mkdir(dir, 0o700), os.Symlink(from.Target, own.Target), os.Symlink(from.Keys, own.Keys)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(os.Mkdir(dir, 0o700), os.Symlink(from.Target, own.Target), os.Symlink(from.Keys, own.Keys)))
 	return own, dir
 }
 
@@ -233,9 +222,7 @@ func losePicture(t *testing.T, n *backedUpNode, s *testStandby) string {
 	if i < 0 {
 		t.Fatalf("the backup lacks %s", own)
 	}
-	if err := errors.Join(os.Remove(own), os.Truncate(archived[i], 60)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(os.Remove(own), os.Truncate(archived[i], 60)))
 	return archived[i]
 }
 
@@ -265,13 +252,11 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 		path, key string
 		status    int
 	}{{"/livez", "", 200}, {"/readyz", "", 503}, {"/v1/sessions/" + before, op.Key, 503}, {"/metrics", "", 401}, {"/metrics", op.Key, 403}} {
-		if status, body := b.get(t, r.path, r.key); status != r.status {
-			t.Errorf("%s: %d %s", r.path, status, body)
-		}
+		status, body := b.get(t, r.path, r.key)
+		assert.Equal(t, r.status, status, "%s: status: %s", r.path, body)
 	}
-	if _, body := b.get(t, "/metrics", first.Key); !strings.Contains(body, "\ngatehouse_standby_promotable 1\n") {
-		t.Error(body)
-	}
+	_, body := b.get(t, "/metrics", first.Key)
+	assert.Contains(t, body, "\ngatehouse_standby_promotable 1\n")
 
 	b.requirePromotionRefused(t, offline.PromoteOptions{}, "has 0")
 	if _, err := b.Approve(t.Context(), op.Key, backup.OldSiteStopped); !errors.Is(err, offline.ErrNotApproved) {
@@ -281,9 +266,9 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 	b.requirePromotionRefused(t, offline.PromoteOptions{}, "has 1")
 	b.approve(t, backup.OldSiteIsolated, a.Home.Admin)
 	b.requirePromotionRefused(t, offline.PromoteOptions{}, "do not count as two people") // the administrator has just issued the other key
-	if s, err := b.Status(t.Context()); err != nil || !strings.Contains(s.NotApproved, "do not count as two people") {
-		t.Errorf("the status accepts the pair: %+v, %v", s, err)
-	}
+	s, err := b.Status(t.Context())
+	require.NoError(t, err, "the status accepts the pair")
+	assert.Contains(t, s.NotApproved, "do not count as two people", "the status accepts the pair")
 	a.Home.Admin.Do(t, "DELETE", "/v1/clients/"+revoked.ID, nil).Want(t, 200)
 	b.waitUntilCaughtUp(t, a)
 	b.requirePromotionRefused(t, offline.PromoteOptions{}, "has 1")
@@ -292,15 +277,17 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 	a.waitForBackupProblem(t, "mounted")
 	lost := op.Create(t)
 	office.Do(t, "DELETE", "/v1/subjects/"+erased+"?reason=legal", nil).Want(t, 200)
-	if s := b.waitForProblem(t, "has not changed"); s.Condition != offline.Silent {
-		t.Errorf("%+v", s)
-	}
+	s = b.waitForProblem(t, "has not changed")
+	assert.Equal(t, offline.Silent, s.Condition, "Condition")
 	b.approve(t, backup.OldSiteStopped, first, second)
 	rival.approve(t, backup.OldSiteIsolated, first, second)
 	r, err := b.Promote(t.Context(), offline.PromoteOptions{})
-	if _, stopped := b.stop(); err != nil || stopped != nil || !r.Fenced || r.Epoch != 2 || r.Loss != nil {
-		t.Fatalf("%+v, %v, %v", r, err, stopped)
-	}
+	_, stopped := b.stop()
+	require.NoError(t, err)
+	require.NoError(t, stopped)
+	require.True(t, r.Fenced, "Fenced")
+	require.EqualValues(t, 2, r.Epoch, "Epoch")
+	require.Nil(t, r.Loss, "Loss")
 	rival.requirePromotionRefused(t, offline.PromoteOptions{}, "was promoted first")
 	nb := b.openNode(t, a)
 	nb.At(op).Do(t, "GET", "/v1/sessions/"+lost, nil).Refused(t, "not-found")
@@ -320,15 +307,16 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 		})
 	}
 	e := work.Erasures()
-	if work.After != r.Index || !lists(audit.SessionCreate, lost) || lists(audit.SessionCreate, after) || len(e) != 1 || e[0].Subject != erased {
-		t.Errorf("lost work after entry %d: %+v", r.Index, work)
-	}
+	assert.Equal(t, r.Index, work.After, "lost work after entry %d: work.After", r.Index)
+	assert.True(t, lists(audit.SessionCreate, lost), "lost work after entry %d: lists", r.Index)
+	assert.False(t, lists(audit.SessionCreate, after), "lost work after entry %d: lists", r.Index)
+	require.Len(t, e, 1, "lost work after entry %d: Erasures", r.Index)
+	assert.Equal(t, erased, e[0].Subject, "lost work after entry %d: Erasures[0].Subject", r.Index)
 	if err := work.KeepTenant("a typo"); err == nil {
 		t.Error("an unknown tenant was accepted")
 	}
-	if err := work.KeepTenant(work.Tenants[a.Home.ID]); err != nil || len(work.Erasures()) != 1 {
-		t.Errorf("by the tenant's name: %+v, %v", work, err)
-	}
+	require.NoError(t, work.KeepTenant(work.Tenants[a.Home.ID]), "by the tenant's name")
+	assert.Len(t, work.Erasures(), 1, "by the tenant's name: Erasures")
 	nb.At(office).Do(t, "DELETE", "/v1/subjects/"+erased+"?reason=legal", nil).Want(t, 200)
 	var k api.ErasureCertificate // the old site knew the backup under other paths
 	if nb.At(office).Do(t, "GET", "/v1/subjects/"+erased+"/certificate", nil).Want(t, 200).JSON(t, &k); k.FormerBackups != nil {
@@ -350,18 +338,14 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 	back.approve(t, backup.OldSiteIsolated, first, second)
 	na, r := back.promote(t, offline.PromoteOptions{}, nb)
 	waitUntilFenced(t, nb.Node)
-	if _, err := b.Status(t.Context()); err == nil || !strings.Contains(err.Error(), "stopped for good") {
-		t.Errorf("the status of a promoted node that was fenced: %v", err)
-	}
-	if na.At(op).Do(t, "GET", "/v1/sessions/"+latest, nil).Want(t, 200); r.Epoch != 3 {
-		t.Errorf("%+v", r)
-	}
-	if err := na.End(); err != nil {
-		t.Fatal(err)
-	}
-	if report, err := offline.Check(t.Context(), na.Data, func(string, int, int) {}); err != nil || len(report.Findings) > 0 {
-		t.Errorf("%+v, %v", report, err)
-	}
+	_, err = b.Status(t.Context())
+	assert.ErrorContains(t, err, "stopped for good", "the status of a promoted node that was fenced")
+	na.At(op).Do(t, "GET", "/v1/sessions/"+latest, nil).Want(t, 200)
+	assert.EqualValues(t, 3, r.Epoch, "Epoch")
+	require.NoError(t, na.End())
+	report, err := offline.Check(t.Context(), na.Data, func(string, int, int) {})
+	require.NoError(t, err)
+	assert.Empty(t, report.Findings, "report.Findings")
 }
 
 // An erasure reaches the standby's keys and pictures, and the certificate waits for that.
@@ -437,9 +421,7 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 
 	// A forged fence stops nobody.
 	forged := filepath.Join(n.source.Target, "fence", fmt.Sprintf("%020d", 2))
-	if err := errors.Join(os.Mkdir(filepath.Dir(forged), 0o700), os.WriteFile(forged, []byte("gatehouse fence 1\n{\"epoch\":2}\n"), 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(os.Mkdir(filepath.Dir(forged), 0o700), os.WriteFile(forged, []byte("gatehouse fence 1\n{\"epoch\":2}\n"), 0o600)))
 	testwait.For(t, "the alarm", func() bool { return strings.Contains(n.Log(), "fence_invalid") })
 
 	// The standby asks for a new copy of the state if it meets a damaged piece.
@@ -450,9 +432,7 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 	for _, path := range listFiles(t, filepath.Join(n.source.Target, "log")) {
 		var first, last uint64
 		if _, err := fmt.Sscanf(strings.Replace(filepath.Base(path), "-", " ", 1), "%d %d", &first, &last); err == nil && last > good {
-			if err := os.Truncate(path, 60); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.Truncate(path, 60))
 		}
 	}
 	kept := op.Filled(t)
@@ -474,34 +454,33 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 	s.approve(t, backup.OldSiteIsolated, people[:]...)
 	s.requirePromotionRefused(t, offline.PromoteOptions{}, "recovery secret was changed")
 	s.stop()
-	if r, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: own, Data: s.Data}, "", time.Now()); err != nil || !r.Updated {
-		t.Fatal(r, err)
-	}
+	standbyInitResult, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: own, Data: s.Data}, "", time.Now())
+	require.NoError(t, err)
+	require.True(t, standbyInitResult.Updated, "Updated")
 	s.start(t)
 	s.waitUntilCaughtUp(t, n)
 
 	// It starts, and can be promoted, with the backup lost too. The empty mount points are no place for a fence.
 	s.stop()
 	rename(t, mounts, mounts+".cut")
-	if err := errors.Join(os.MkdirAll(own.Target, 0o700), os.MkdirAll(own.Keys, 0o700)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(os.MkdirAll(own.Target, 0o700), os.MkdirAll(own.Keys, 0o700)))
 	s.start(t)
 	s.approve(t, backup.OldSiteStopped, people[:]...)
 	s.requirePromotionRefused(t, offline.PromoteOptions{}, "--without-backup")
 	promoted, r := s.promote(t, offline.PromoteOptions{WithoutBackup: true}, n)
-	if written := listFiles(t, mounts); r.Fenced || r.ReadOnly == "" || r.Pictures != 0 || !r.LastHeartbeat.IsZero() || len(written) > 0 {
-		t.Errorf("%+v, files %v", r, written)
-	}
+	written := listFiles(t, mounts)
+	assert.False(t, r.Fenced, "Fenced")
+	assert.NotEmpty(t, r.ReadOnly, "ReadOnly")
+	assert.Zero(t, r.Pictures, "Pictures")
+	assert.True(t, r.LastHeartbeat.IsZero(), "LastHeartbeat.IsZero: %+v", r)
+	assert.Empty(t, written, "written")
 	promoted.At(op).Do(t, "POST", "/v1/sessions/"+kept+"/submit?wait=30s", nil).Want(t, 200) // it has the pictures itself
 	late := op.Create(t)
-	if err := n.End(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.End())
 	work, err := offline.ReadLostWork(t.Context(), n.Data, r.Index)
-	if err != nil || work.Incomplete != "" || !slices.ContainsFunc(work.Items, func(i offline.WorkItem) bool { return i.Object == late }) {
-		t.Errorf("%+v, %v", work, err)
-	}
+	require.NoError(t, err)
+	assert.Empty(t, work.Incomplete, "work.Incomplete")
+	assert.True(t, slices.ContainsFunc(work.Items, func(i offline.WorkItem) bool { return i.Object == late }), "want a match in work.Items: %+v", work)
 }
 
 // A promotion that fails at its last step is completed by the next start. An old node that was down meanwhile
@@ -514,38 +493,30 @@ func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
 	session := n.Home.Key(t, access.Operator).Filled(t)
 	s := startStandby(t, n)
 	s.waitUntilCaughtUp(t, n)
-	if err := n.End(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.End())
 
 	// A damaged picture holds up the promotion until it is repaired.
 	s.stop()
 	intact := filepath.Join(t.TempDir(), "intact")
-	if err := os.CopyFS(intact, os.DirFS(n.source.Target)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.CopyFS(intact, os.DirFS(n.source.Target)))
 	damaged := losePicture(t, n, s)
 	s.start(t)
-	if status := s.waitForStatus(t, func(s *offline.StandbyStatus) bool { return s.PicturesLost == 1 }); status.Problem == "" {
-		t.Errorf("%+v", status)
-	}
+	status := s.waitForStatus(t, func(s *offline.StandbyStatus) bool { return s.PicturesLost == 1 })
+	assert.NotEmpty(t, status.Problem, "status.Problem")
 	s.approve(t, backup.OldSiteStopped, people[:]...)
 	s.requirePromotionRefused(t, offline.PromoteOptions{}, "1 picture is damaged or missing")
 	rename(t, filepath.Join(intact, strings.TrimPrefix(damaged, n.source.Target)), damaged)
 
 	occupied := filepath.Join(s.Data, "node.json")
-	if err := os.MkdirAll(filepath.Join(occupied, "in the way"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.MkdirAll(filepath.Join(occupied, "in the way"), 0o700))
 	s.approve(t, backup.OldSiteStopped, people[:]...)
 	s.requirePromotionRefused(t, offline.PromoteOptions{}, "continues when the standby is started again")
 	s.stop()
-	if err := os.RemoveAll(occupied); err != nil {
-		t.Fatal(err)
-	}
-	if r, err := appliance.RunStandby(t.Context(), s.config, func(string) {}); err != nil || r.Epoch != 2 || r.ReadOnly != "" {
-		t.Fatalf("%+v, %v", r, err)
-	}
+	require.NoError(t, os.RemoveAll(occupied))
+	r, err := appliance.RunStandby(t.Context(), s.config, func(string) {})
+	require.NoError(t, err)
+	require.EqualValues(t, 2, r.Epoch, "Epoch")
+	require.Empty(t, r.ReadOnly, "ReadOnly")
 	promoted := s.openNode(t, n)
 	promoted.At(n.Home.Key(t, access.Operator)).Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200)
 	promoted.waitForBackup(t)
@@ -571,9 +542,7 @@ func TestFenceStopsEveryNode(t *testing.T) {
 	s := startStandby(t, n, func(c *appliance.Config) { c.Peer, c.PeerListen = "127.0.0.1:1", "127.0.0.1:0" })
 	s.approve(t, backup.OldSiteIsolated, people...)
 	promoted, r := s.promote(t, offline.PromoteOptions{}, n)
-	if len(r.Former) != 2 {
-		t.Errorf("%+v", r)
-	}
+	assert.Len(t, r.Former, 2, "Former")
 	for _, old := range c.Nodes {
 		waitUntilFenced(t, old)
 	}

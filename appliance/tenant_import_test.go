@@ -16,6 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
@@ -65,9 +68,8 @@ func fillTenant(t *testing.T, n *appliancetest.Node, reads int) *movingTenant {
 		if slices.Contains([]string{"inviteUser", "setProvider", "changeRules", "changeTrust", "setTariff", "setHold", "noteCase", "setRetention",
 			"addConnectorSecret"}, r.Operation) {
 			path, body, headers := appliancetest.Example(t, r, m.ids)
-			if a := c.Do(t, r.Method, path, body, headers...); a.Status >= 300 {
-				t.Fatalf("%s: %s", r.Operation, a.Body)
-			}
+			a := c.Do(t, r.Method, path, body, headers...)
+			require.Less(t, a.Status, 300, "%s: Status: %s", r.Operation, a.Body)
 		}
 	}
 	m.ids["filled"] = c.FilledOf(t, "customer 3")
@@ -97,9 +99,7 @@ func (m *movingTenant) readAll(t *testing.T, c *appliancetest.Client) map[string
 // exportTenant has two administrators export a tenant, and returns the decrypted file.
 func exportTenant(t *testing.T, n *appliancetest.Node, tenant string) *appliancetest.Body {
 	identity, recipient, err := tenantfile.GenerateIdentity(false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	one, other, at := n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin), "/v1/tenants/"+tenant
 	one.Do(t, "POST", at+"/requests", appliancetest.JSON(map[string]any{"action": "export", "recipients": []string{recipient}})).Want(t, 200)
 	var all api.TenantExports
@@ -107,13 +107,9 @@ func exportTenant(t *testing.T, n *appliancetest.Node, tenant string) *appliance
 	id := all.Exports[len(all.Exports)-1].Id
 	other.Do(t, "POST", at+"/approval", appliancetest.JSON(map[string]any{"request": id, "approve": true})).Want(t, 200)
 	plain, err := tenantfile.Decrypt(bytes.NewReader(one.Do(t, "GET", at+"/exports/"+id, nil).Want(t, 200).Body), bytes.NewReader(identity))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	b, err := io.ReadAll(plain)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return &appliancetest.Body{Kind: "application/octet-stream", Bytes: b}
 }
 
@@ -162,9 +158,10 @@ func TestTenantMoves(t *testing.T) {
 	var tenants api.Tenants
 	admin.Do(t, "GET", "/v1/tenants", nil).Want(t, 200).JSON(t, &tenants)
 	admin.Do(t, "PUT", at+"?name="+strings.ReplaceAll(tenants.Tenants[0].Organisation, " ", "+"), file).Refused(t, "exists")
-	if a := admin.Do(t, "PUT", at+"?name=Moved", file).Want(t, 201); a.Text(t, "cluster") != m.cluster || a.Number(t, "sessions") != 4 || lost.Load() != 2 {
-		t.Errorf("%d answers were lost: %s", lost.Load(), a.Body)
-	}
+	a := admin.Do(t, "PUT", at+"?name=Moved", file).Want(t, 201)
+	assert.Equal(t, m.cluster, a.Text(t, "cluster"), "cluster")
+	assert.Equal(t, 4.0, a.Number(t, "sessions"), "sessions")
+	assert.EqualValues(t, 2, lost.Load(), "lost")
 	assertImportCount(t, admin, 0)
 	admin.Do(t, "PUT", at+"?name=Again", file).Refused(t, "exists")
 	if left := listFiles(t, filepath.Join(follower.Data, "import")); len(left) > 0 {
@@ -182,12 +179,11 @@ func TestTenantMoves(t *testing.T) {
 	backup.waitForBackup(t)
 	data := filepath.Join(t.TempDir(), "restored")
 	restore := offline.RestoreOptions{Source: backup.source, Data: data, Copy: true}
-	if _, err := offline.Restore(t.Context(), restore, time.Now()); err != nil {
-		t.Fatal(err)
-	}
-	if c, err := offline.Check(t.Context(), data, func(string, int, int) {}); err != nil || len(c.Findings) != 0 {
-		t.Errorf("%+v, %v", c, err)
-	}
+	_, err := offline.Restore(t.Context(), restore, time.Now())
+	require.NoError(t, err)
+	c, err := offline.Check(t.Context(), data, func(string, int, int) {})
+	require.NoError(t, err)
+	assert.Empty(t, c.Findings, "Findings")
 
 	m.relayed = staff.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(map[string]any{"cluster": m.cluster})).Want(t, 200).Body
 	third := appliancetest.Start(t)
@@ -227,17 +223,14 @@ func (m *movingTenant) assertUnchanged(t *testing.T, c *appliancetest.Client) {
 func (m *movingTenant) assertAuditTrail(t *testing.T, c *appliancetest.Client) {
 	t.Helper()
 	query := map[string]string{"cluster": m.cluster, "session": m.ids["session"], "action": "decision.make"}
-	if a := c.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(query)).Want(t, 200); a.Number(t, "total") != 1 {
-		t.Errorf("%s", a.Body)
-	}
+	a := c.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(query)).Want(t, 200)
+	assert.Equal(t, 1.0, a.Number(t, "total"), "total: %s", a.Body)
 	c.Do(t, "GET", "/v1/audit/events?cluster=clu_none", nil).Refused(t, "bad-value")
 	if first := c.Leaves(t, "tenant")[0]; first.Action != "tenant.import" {
 		t.Errorf("the log begins with %+v", first)
 	}
 	policy, err := trust.ParsePolicy(c.Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	export := func(v any) []byte {
 		return c.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(v)).Want(t, 200).Body
 	}
@@ -257,9 +250,9 @@ func (m *movingTenant) assertAuditTrail(t *testing.T, c *appliancetest.Client) {
 // continueWork does the tenant's work in its new cluster.
 func (m *movingTenant) continueWork(t *testing.T, c *appliancetest.Client) {
 	c.Do(t, "POST", "/v1/sessions/"+m.ids["filled"]+"/submit?wait=30s", nil).Want(t, 200)
-	if state, rules := waitForOutcome(t, c, m.ids["filled"]); state != "review" || !slices.Contains(rules, "face.unique.failed") {
-		t.Errorf("a known face under a new name: %s, %v", state, rules)
-	}
+	state, rules := waitForOutcome(t, c, m.ids["filled"])
+	assert.Equal(t, "review", state, "a known face under a new name: state")
+	assert.Contains(t, rules, "face.unique.failed", "a known face under a new name")
 	again := c.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 4711"))).Want(t, 201)
 	if again.Text(t, "subject") != m.ids["subject"] {
 		t.Errorf("the customer is somebody new: %s", again.Body)
@@ -298,13 +291,10 @@ func TestTenantThatARestoreHasEmptiedStaysSuspended(t *testing.T) {
 		if err == nil {
 			_, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: n.Data, Until: before, ClusterIsGone: true}, time.Now())
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 	})
-	if a := n.Home.Admin.Do(t, "DELETE", "/v1/tenants/"+tenant+"/suspension", nil).Want(t, 409); !bytes.Contains(a.Body, []byte("unscreened")) {
-		t.Errorf("%s", a.Body)
-	}
+	a := n.Home.Admin.Do(t, "DELETE", "/v1/tenants/"+tenant+"/suspension", nil).Want(t, 409)
+	assert.Contains(t, string(a.Body), "unscreened")
 }
 
 func TestBlocklistPictureGoesWhereItsEntryGoes(t *testing.T) {
@@ -323,9 +313,10 @@ func TestBlocklistPictureGoesWhereItsEntryGoes(t *testing.T) {
 		if len(all) != 1 {
 			t.Fatalf("%s has %v", dir, all)
 		}
-		if b, err := os.ReadFile(all[0]); err != nil || len(b) < len(picture) || bytes.Contains(b, picture[1000:1064]) {
-			t.Errorf("%s is not the encrypted picture: %d bytes, %v", all[0], len(b), err)
-		}
+		b, err := os.ReadFile(all[0])
+		require.NoError(t, err, "%s is not the encrypted picture", all[0])
+		require.GreaterOrEqual(t, len(b), len(picture), "%s is not the encrypted picture: length of ReadFile", all[0])
+		assert.NotContains(t, string(b), string(picture[1000:1064]), "%s is not the encrypted picture", all[0])
 	}
 	office.Do(t, "DELETE", "/v1/blocklist/"+entry+"?reason=error", nil).Want(t, 200)
 	if left := listFiles(t, filepath.Join(source.Data, "blobs")); len(left) > 0 {

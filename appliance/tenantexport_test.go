@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
@@ -75,9 +78,7 @@ func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
 	l.requireAudited(t, anna, "resumeTenant", at+"/suspension", nil, failAtEvent)
 
 	identity, recipient, err := tenantfile.GenerateIdentity(false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	exportAs := map[string]any{"action": "export", "recipients": []string{recipient}}
 	export := requestAndApprove(exportAs)
 	file := l.requireAudited(t, anna, "downloadTenantExport", at+"/exports/"+export, nil, failAtEvent, loseResponse).Body
@@ -89,9 +90,8 @@ func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
 	// A suspended tenant can still end the access of its identity provider and the deliveries to its webhooks.
 	anna.Do(t, "PUT", at+"/suspension", nil).Want(t, 200)
 	for _, path := range []string{"/v1/provider", "/v1/webhooks/" + m.ids["webhook"]} {
-		if a := m.staff.Do(t, "DELETE", path, nil); a.Status >= 300 {
-			t.Errorf("%s: %s", path, a.Body)
-		}
+		a := m.staff.Do(t, "DELETE", path, nil)
+		assert.Less(t, a.Status, 300, "%s: Status: %s", path, a.Body)
 	}
 	m.staff.Do(t, "DELETE", "/v1/subjects/"+m.ids["subject"]+"?reason=subject_request", nil).Want(t, 200)
 	if list := l.requireAudited(t, anna, "listTenantErasures", at+"/erasures", nil, failAtEvent, loseResponse); !bytes.Contains(list.Body,
@@ -115,21 +115,15 @@ func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
 func checkUnpacksWhole(t *testing.T, file, identity []byte, subject string) {
 	t.Helper()
 	plain, err := tenantfile.Decrypt(bytes.NewReader(file), bytes.NewReader(identity))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	r, err := tenantfile.NewReader(plain)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	dir := filepath.Join(t.TempDir(), "bank")
 	got, err := unpack.Unpack(r, dir, "")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if got.Unreadable > 0 || got.Files == 0 {
 		b, _ := os.ReadFile(filepath.Join(dir, unpack.UnreadableFile)) // it may not exist
-		t.Errorf("%+v\n%s", got, b)
+		t.Errorf("unpacked %+v; unreadable:\n%s", got, b)
 	}
 	if b, err := os.ReadFile(filepath.Join(dir, "subjects", subject, "subject.json")); !bytes.Contains(b, []byte("customer 4711")) {
 		t.Errorf("the subject is %s: %v", b, err)

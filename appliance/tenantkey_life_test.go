@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
@@ -98,9 +101,7 @@ func TestProtectedTenantFailsOverAndIsDeleted(t *testing.T) {
 	s.waitForStatus(t, func(s *offline.StandbyStatus) bool {
 		return s.Index >= all && s.PicturesCounted && s.PicturesMissing == 0 && strings.Contains(s.Problem, "would be locked")
 	})
-	if err := old.End(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, old.End())
 	s.approve(t, backup.OldSiteIsolated, people[:]...)
 	n, promoted := s.promote(t, offline.PromoteOptions{}, old)
 	if !strings.Contains(promoted.HSMProblem, bank.ID) {
@@ -128,7 +129,7 @@ func TestProtectedTenantFailsOverAndIsDeleted(t *testing.T) {
 	}, func() string { return string(last.Body) })
 	waitForMetric(t, admin, `gatehouse_alarm{alarm="tenant_locked"} 0`)
 	var left api.TenantKeys
-	if admin.Do(t, "GET", "/v1/tenant-keys", nil).Want(t, 200).JSON(t, &left); len(left.Tenants) > 0 || token.Keys() != 1 {
-		t.Errorf("%+v, and %d keys in the token", left, token.Keys())
-	}
+	admin.Do(t, "GET", "/v1/tenant-keys", nil).Want(t, 200).JSON(t, &left)
+	assert.Empty(t, left.Tenants, "left.Tenants")
+	assert.Equal(t, 1, token.Keys(), "Keys")
 }

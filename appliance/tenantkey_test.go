@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
@@ -112,18 +115,17 @@ func TestTenantKey(t *testing.T) {
 	}, func() string { return string(keys.Body) })
 	n.backUpNow(t)
 	n.Restart(t, func() {
-		if r, err := offline.Check(t.Context(), n.Data, func(string, int, int) {}); err != nil || len(r.Findings) > 0 {
-			t.Errorf("the check: %+v, %v", r, err)
-		}
-		if d, err := offline.Drill(t.Context(), n.source, t.TempDir(), time.Now()); err != nil || d.Pictures == 0 ||
-			len(d.TenantKeys) != 1 || d.TenantKeys[0] != (offline.TenantKey{Tenant: bank.ID, Label: "bank"}) {
-			t.Errorf("the drill: %+v, %v", d, err)
-		}
+		report, err := offline.Check(t.Context(), n.Data, func(string, int, int) {})
+		require.NoError(t, err, "the check")
+		assert.Empty(t, report.Findings, "the check: Findings")
+		d, err := offline.Drill(t.Context(), n.source, t.TempDir(), time.Now())
+		require.NoError(t, err, "the drill")
+		assert.NotZero(t, d.Pictures, "the drill: Pictures")
+		require.Len(t, d.TenantKeys, 1, "the drill: TenantKeys")
+		assert.Equal(t, offline.TenantKey{Tenant: bank.ID, Label: "bank"}, d.TenantKeys[0], "the drill: TenantKeys[0]")
 		r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true},
 			time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		n.Change(func(c *appliance.Config) { c.Data = r.Data })
 	})
 	testwait.Until(t, func() bool { return admin.Do(t, "GET", "/readyz", nil).Status == 200 }, func() string { return "readiness" })
@@ -139,14 +141,11 @@ func TestTenantKey(t *testing.T) {
 		t.Errorf("the job that waited must find the first face again: %s", a.Body)
 	}
 	testwait.Until(t, func() bool { return heard.Load() > 0 }, func() string { return "the webhook" })
-	if a := office.Do(t, "GET", hold, nil, "Purpose: compliance").Want(t, 200); a.Text(t, "reason") != "court order" {
-		t.Errorf("%s", a.Body)
-	}
+	a := office.Do(t, "GET", hold, nil, "Purpose: compliance").Want(t, 200)
+	assert.Equal(t, "court order", a.Text(t, "reason"), "reason: %s", a.Body)
 
 	admin.Do(t, "PUT", path, appliancetest.JSON(`{"hsm_key":"next","create":true}`)).Want(t, 200)
-	if err := token.Client().DestroyKey(t.Context(), "bank"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, token.Client().DestroyKey(t.Context(), "bank"))
 	admin.Do(t, "DELETE", path, nil).Want(t, 200)
 	n.Restart(t, func() { n.Change(func(c *appliance.Config) { c.HSM = hsm.Config{} }) })
 	office.Do(t, "GET", selfie, nil, "Purpose: review").Want(t, 200)
@@ -189,9 +188,7 @@ func TestTenantKeyNeedsEveryNode(t *testing.T) {
 		return a.Home.Admin.Do(t, "PUT", path, appliancetest.JSON(`{"hsm_key":"bank","create":true}`))
 	}
 	restart(hsm.Config{})
-	if detail := set().Refused(t, "cluster-state").Text(t, "detail"); !strings.Contains(detail, "node b cannot use the key") {
-		t.Error(detail)
-	}
+	assert.Contains(t, set().Refused(t, "cluster-state").Text(t, "detail"), "node b cannot use the key")
 	restart(token.Config)
 	set().Want(t, 200)
 	op.Create(t) // the probe has unlocked it

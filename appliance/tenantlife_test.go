@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -58,9 +61,8 @@ func TestTenantLife(t *testing.T) {
 
 	office.Do(t, "DELETE", "/v1/subjects/"+erased+"?reason=subject_request", nil).Want(t, 200)
 	office.Do(t, "PUT", "/v1/holds/"+kept, appliancetest.JSON(`{"reason":"court order"}`)).Want(t, 200)
-	if a := anna.Do(t, "POST", path+"/requests", deletion).Refused(t, "on-hold"); !strings.Contains(string(a.Body), "legal holds: 1") {
-		t.Errorf("%s", a.Body)
-	}
+	a := anna.Do(t, "POST", path+"/requests", deletion).Refused(t, "on-hold")
+	assert.Contains(t, string(a.Body), "legal holds: 1")
 	office.Do(t, "DELETE", "/v1/holds/"+kept, nil)
 	var requested struct{ Requests []struct{ ID string } }
 	anna.Do(t, "POST", path+"/requests", deletion).Want(t, 200).JSON(t, &requested)
@@ -71,14 +73,12 @@ func TestTenantLife(t *testing.T) {
 	store := n.Appliance().Records()
 	var row *command.Tenant
 	var session *command.Session
-	if err := store.State.View(func(v *state.View) (err error) {
+	require.NoError(t, store.State.View(func(v *state.View) (err error) {
 		if row, err = v.Tenant(bank.ID); err == nil {
 			session, err = v.Session(bank.ID, filled)
 		}
 		return err
-	}); err != nil {
-		t.Fatal(err)
-	}
+	}))
 	ownPolicy := office.Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body
 	for range 2 { // a retry gets the same answer
 		ben.Do(t, "POST", path+"/approval", approval, "Idempotency-Key: once").Want(t, 200).Text(t, "deleted_at")
@@ -120,26 +120,22 @@ func checkLinkIsSuspended(t *testing.T, n *appliancetest.Node, session *applianc
 	app := &appliancetest.Device{HTTP: n.Dial(t, nil), Origin: "https://" + n.Appliance().CaptureAddress()}
 	a := app.Do(t, "POST", session.Text(t, "capture_link.url"), appliancetest.JSON(`{"device_secret":"0123456789abcdef0123456789"}`),
 		"Accept: application/json")
-	if a.Status != 403 || !strings.Contains(string(a.Body), "tenant_suspended") {
-		t.Errorf("the capture link: %d %s", a.Status, a.Body)
-	}
+	assert.Equal(t, 403, a.Status, "the capture link: Status: %s", a.Body)
+	assert.Contains(t, string(a.Body), "tenant_suspended", "the capture link")
 }
 
 // checkTenantCertificate verifies a certificate with the policy that the tenant had.
 func checkTenantCertificate(t *testing.T, note string, trusted []byte, tenant string) {
 	t.Helper()
 	policy, err := trust.ParsePolicy(trusted)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	signed, _, _ := strings.Cut(note, "\n\n")
 	k, err := audit.ParseCertificate(signed + "\n")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := policy.VerifyNote([]byte(note), k.Log, k.Size); err != nil || !strings.Contains(note, "\ntenant "+tenant+"\n") || len(k.Nodes) != 1 {
-		t.Errorf("%s\n%v", note, err)
-	}
+	require.NoError(t, err)
+	_, _, err = policy.VerifyNote([]byte(note), k.Log, k.Size)
+	require.NoError(t, err, "%s", note)
+	assert.Contains(t, note, "\ntenant "+tenant+"\n")
+	assert.Len(t, k.Nodes, 1, "Nodes")
 }
 
 // checkLogOfDeletedTenant checks that platform administrators can export that log, and no living tenant's.
@@ -149,9 +145,8 @@ func checkLogOfDeletedTenant(t *testing.T, n *appliancetest.Node, admin *applian
 	if a := admin.Do(t, "POST", "/v1/audit/exports", request).Want(t, 200); !bytes.Contains(a.Body, []byte(tenant)) {
 		t.Error("the bundle is not the tenant's")
 	}
-	if a := admin.Do(t, "GET", "/v1/audit/trust?deleted_tenant="+tenant, nil).Want(t, 200); !bytes.Contains(a.Body, []byte(tenant)) {
-		t.Errorf("%s", a.Body)
-	}
+	a := admin.Do(t, "GET", "/v1/audit/trust?deleted_tenant="+tenant, nil).Want(t, 200)
+	assert.Contains(t, string(a.Body), tenant)
 	n.Home.Key(t, access.Auditor).Do(t, "POST", "/v1/audit/exports", request).Refused(t, "forbidden")
 	admin.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(map[string]string{"deleted_tenant": n.Tenant(t).ID})).Refused(t, "not-found")
 }

@@ -8,10 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -92,25 +94,23 @@ func (r *simulation) testRetakes(t *testing.T) {
 	id := r.app.Create(t)
 	r.app.Put(t, id, "document_front", appliancetest.Outcome(t, "document.hidden")).Want(t, 200)
 	a := r.app.Put(t, id, "selfie", appliancetest.Outcome(t, "selfie.no_face"), "Accept-Language: de").Want(t, 200)
-	if a.Text(t, "retake.code") != "selfie.no_face" || !strings.Contains(a.Text(t, "retake.text"), "Gesicht") {
-		t.Errorf("on arrival: %s", a.Body)
-	}
+	assert.Equal(t, "selfie.no_face", a.Text(t, "retake.code"), "on arrival: retake.code")
+	assert.Contains(t, a.Text(t, "retake.text"), "Gesicht", "on arrival")
 	submit := "/v1/sessions/" + id + "/submit?wait=30s"
 	r.app.Do(t, "POST", submit, nil).Refused(t, "evidence-missing")
 	approved := appliancetest.Outcome(t, "approved")
 	r.app.Put(t, id, "selfie", approved).Want(t, 200)
 	a = r.app.Do(t, "POST", submit, nil).Want(t, 200)
-	if a.Text(t, "state") != "collecting" || !strings.Contains(string(a.Body), `"code":"document.hidden"`) {
-		t.Errorf("submitted: %s", a.Body)
-	}
+	assert.Equal(t, "collecting", a.Text(t, "state"), "submitted: state")
+	assert.Contains(t, string(a.Body), `"code":"document.hidden"`, "submitted")
 	r.app.Put(t, id, "document_front", approved).Want(t, 200)
-	if a = r.app.Do(t, "POST", submit, nil).Want(t, 200); a.Text(t, "state") != "approved" || a.Text(t, "test") != "true" {
-		t.Errorf("submitted again: %s", a.Body)
-	}
+	a = r.app.Do(t, "POST", submit, nil).Want(t, 200)
+	assert.Equal(t, "approved", a.Text(t, "state"), "submitted again: state")
+	assert.Equal(t, "true", a.Text(t, "test"), "submitted again: test")
 	a = r.app.Do(t, "GET", "/v1/sessions/"+id+"/result", nil, "Purpose: review").Want(t, 200)
-	if a.Text(t, "document.mrz.fields.issuer") != "UTO" || a.Text(t, "document.trusted") != "true" || a.Text(t, "test") != "true" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "UTO", a.Text(t, "document.mrz.fields.issuer"), "document.mrz.fields.issuer")
+	assert.Equal(t, "true", a.Text(t, "document.trusted"), "document.trusted")
+	assert.Equal(t, "true", a.Text(t, "test"), "test")
 }
 
 // testRetakeSlots checks that a retake is requested for the side or frame that has the defect.
@@ -123,13 +123,13 @@ func (r *simulation) testRetakeSlots(t *testing.T) {
 		r.app.Put(t, id, slot, appliancetest.Outcome(t, fault)).Want(t, 200)
 		a := r.app.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
 		var s struct{ Retakes []struct{ Slot, Code string } }
-		if a.JSON(t, &s); len(s.Retakes) != 1 || s.Retakes[0].Slot != slot || s.Retakes[0].Code != fault {
-			t.Errorf("%s: %s", slot, a.Body)
-		}
+		a.JSON(t, &s)
+		require.Len(t, s.Retakes, 1, "%s: Retakes: %s", slot, a.Body)
+		assert.Equal(t, slot, s.Retakes[0].Slot, "Retakes[0].Slot")
+		assert.Equal(t, fault, s.Retakes[0].Code, "%s: Retakes[0].Code", slot)
 		r.app.Put(t, id, slot, appliancetest.Outcome(t, "approved")).Want(t, 200)
-		if a = r.app.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "approved" {
-			t.Errorf("%s: %s", slot, a.Body)
-		}
+		a = r.app.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
+		assert.Equal(t, "approved", a.Text(t, "state"), "%s: state: %s", slot, a.Body)
 	}
 }
 
@@ -140,10 +140,9 @@ func (r *simulation) testLastTry(t *testing.T) {
 	for _, fault := range []string{"selfie.blurred", "selfie.light", "selfie.too_small"} {
 		r.app.Put(t, id, "selfie", appliancetest.Outcome(t, fault)).Want(t, 200)
 	}
-	if a := r.app.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "review" ||
-		!strings.Contains(string(a.Body), "too small") {
-		t.Errorf("%s", a.Body)
-	}
+	a := r.app.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
+	assert.Equal(t, "review", a.Text(t, "state"), "state")
+	assert.Contains(t, string(a.Body), "too small")
 	r.assertCustomerText(t, id, "We need a little longer to look at your pictures.")
 }
 
@@ -160,9 +159,7 @@ func (r *simulation) assertCustomerText(t *testing.T, id string, want ...string)
 			told = append(told, one.Customer)
 		}
 	}
-	if !slices.Equal(told, want) {
-		t.Errorf("the customer is told %q, want %q", told, want)
-	}
+	assert.Equal(t, want, told, "the customer is told %q, want %q", told, want)
 }
 
 // testRejection checks that a rejected customer is not asked to wait or to retake a picture.
@@ -176,9 +173,8 @@ func (r *simulation) testSlowOutcome(t *testing.T) {
 	r.Clock.Stop(t) // the delay is 35 seconds
 	id := r.submit(t, "slow", "approved")
 	r.Clock.Advance(34 * time.Second)
-	if a := r.app.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); a.Text(t, "state") != "submitted" && a.Text(t, "state") != "processing" {
-		t.Errorf("%s", a.Body)
-	}
+	a := r.app.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200)
+	assert.Contains(t, []string{"submitted", "processing"}, a.Text(t, "state"), "state: %s", a.Body)
 	r.Clock.Advance(time.Minute)
 	r.waitForState(t, id, "approved")
 }
@@ -195,8 +191,8 @@ func (r *simulation) testReviewerDecision(t *testing.T) {
 				Test           bool
 			}
 		}
-		if err := json.Unmarshal(b, &m); err != nil || !m.Data.Test {
-			t.Errorf("%s, %v", b, err)
+		if assert.NoError(t, json.Unmarshal(b, &m), "%s", b) {
+			assert.True(t, m.Data.Test, "Data.Test: %s", b)
 		}
 		mu.Lock()
 		defer mu.Unlock()
@@ -207,9 +203,8 @@ func (r *simulation) testReviewerDecision(t *testing.T) {
 	for state, told := range map[string][]string{"approved": nil, "rejected": {"We cannot go on with your request. Please ask at the branch."}} {
 		id := r.submit(t, "approved", "review."+state)
 		r.waitForState(t, id, "review")
-		if a := r.app.Do(t, "GET", "/v1/cases", nil).Want(t, 200); !strings.Contains(string(a.Body), `"test":true`) {
-			t.Errorf("%s", a.Body)
-		}
+		a := r.app.Do(t, "GET", "/v1/cases", nil).Want(t, 200)
+		assert.Contains(t, string(a.Body), `"test":true`)
 		r.Clock.Advance(time.Minute)
 		r.waitForState(t, id, state)
 		r.assertCustomerText(t, id, told...)
@@ -228,9 +223,8 @@ func (r *simulation) testMatches(t *testing.T) {
 	for _, reason := range []string{"screening.hit", "duplicate.face", "blocklist.face"} {
 		id := r.submit(t, "approved", reason)
 		path := "/v1/cases/" + r.waitForState(t, id, "review").Text(t, "case")
-		if a := r.app.Do(t, "GET", path, nil, "Purpose: review").Want(t, 200); !strings.Contains(string(a.Body), `"`+reason+`"`) {
-			t.Errorf("%s: %s", reason, a.Body)
-		}
+		a := r.app.Do(t, "GET", path, nil, "Purpose: review").Want(t, 200)
+		assert.Contains(t, string(a.Body), `"`+reason+`"`, reason)
 		for i, reviewer := range reviewers {
 			if r.app.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200).Text(t, "state") != "review" {
 				break
@@ -250,21 +244,17 @@ func (r *simulation) testMatches(t *testing.T) {
 func (r *simulation) testOtherPictures(t *testing.T) {
 	id, p := r.app.Create(t), appliancetest.Evidence(t)
 	a := r.app.Put(t, id, "selfie", p.Selfie).Want(t, 422).Refused(t, "not-a-specimen")
-	if a.Text(t, "field") != "selfie" || !strings.Contains(a.Text(t, "next"), "gatehouse specimen test") {
-		t.Errorf("%s", a.Body)
-	}
-	if a = r.app.Put(t, id, "document_front", appliancetest.Outcome(t, "selfie.blurred")).Refused(t,
-		"not-a-specimen"); !strings.Contains(a.Text(t, "detail"), "the selfie") {
-		t.Errorf("%s", a.Body)
-	}
-	if a = r.app.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); !strings.Contains(string(a.Body), `"evidence":[]`) {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "selfie", a.Text(t, "field"), "field")
+	assert.Contains(t, a.Text(t, "next"), "gatehouse specimen test")
+	a = r.app.Put(t, id, "document_front", appliancetest.Outcome(t, "selfie.blurred")).Refused(t,
+		"not-a-specimen")
+	assert.Contains(t, a.Text(t, "detail"), "the selfie")
+	a = r.app.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200)
+	assert.Contains(t, string(a.Body), `"evidence":[]`)
 	// A corrupt upload fails as in any other tenant.
 	whole := appliancetest.Outcome(t, "approved")
-	if a = r.app.Put(t, id, "selfie", whole[:len(whole)/2]).Want(t, 200); a.Text(t, "retake.code") != "picture_cut_off" {
-		t.Errorf("%s", a.Body)
-	}
+	a = r.app.Put(t, id, "selfie", whole[:len(whole)/2]).Want(t, 200)
+	assert.Equal(t, "picture_cut_off", a.Text(t, "retake.code"), "retake.code: %s", a.Body)
 }
 
 func (r *simulation) testSingleCapabilities(t *testing.T) {
@@ -272,23 +262,20 @@ func (r *simulation) testSingleCapabilities(t *testing.T) {
 		return appliancetest.Part{Name: name, Kind: "image/jpeg", Bytes: appliancetest.Outcome(t, outcome)}
 	}
 	for _, c := range []struct{ a, b, match string }{{"approved", "approved", "true"}, {"approved", "rejected", "false"}, {"review", "approved", "false"}} {
-		if a := r.app.Do(t, "POST", "/v1/faces/compare", appliancetest.Form(t, part("a", c.a), part("b", c.b))).Want(t, 200); a.Text(t, "match") != c.match ||
-			a.Text(t, "test") != "true" {
-			t.Errorf("%+v: %s", c, a.Body)
-		}
+		a := r.app.Do(t, "POST", "/v1/faces/compare", appliancetest.Form(t, part("a", c.a), part("b", c.b))).Want(t, 200)
+		assert.Equal(t, c.match, a.Text(t, "match"), "%+v: match", c)
+		assert.Equal(t, "true", a.Text(t, "test"), "%+v: test", c)
 	}
-	if a := r.app.Do(t, "POST", "/v1/faces/compare", appliancetest.Form(t, part("a", "approved"), part("b", "selfie.no_face"))).Refused(t,
-		"not-a-picture"); a.Text(t, "field") != "b" {
-		t.Errorf("%s", a.Body)
-	}
-	if a := r.app.Do(t, "POST", "/v1/documents/read", appliancetest.Form(t, part("document_front", "approved")),
-		"Purpose: support").Want(t, 200); a.Text(t, "document.type") != "passport" {
-		t.Errorf("%s", a.Body)
-	}
-	if a := r.app.Do(t, "POST", "/v1/faces/search", appliancetest.Form(t, part("face", "approved")), "Purpose: review").Want(t,
-		200); a.Text(t, "subjects.outcome") != "unknown" || a.Text(t, "subjects.compared") == "0" {
-		t.Errorf("%s", a.Body)
-	}
+	a := r.app.Do(t, "POST", "/v1/faces/compare", appliancetest.Form(t, part("a", "approved"), part("b", "selfie.no_face"))).Refused(t,
+		"not-a-picture")
+	assert.Equal(t, "b", a.Text(t, "field"), "field: %s", a.Body)
+	a = r.app.Do(t, "POST", "/v1/documents/read", appliancetest.Form(t, part("document_front", "approved")),
+		"Purpose: support").Want(t, 200)
+	assert.Equal(t, "passport", a.Text(t, "document.type"), "document.type: %s", a.Body)
+	a = r.app.Do(t, "POST", "/v1/faces/search", appliancetest.Form(t, part("face", "approved")), "Purpose: review").Want(t,
+		200)
+	assert.Equal(t, "unknown", a.Text(t, "subjects.outcome"), "subjects.outcome")
+	assert.NotEqual(t, "0", a.Text(t, "subjects.compared"), "subjects.compared")
 	p := appliancetest.Evidence(t)
 	r.app.Do(t, "POST", "/v1/faces/search", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Selfie}),
 		"Purpose: review").Refused(t, "not-a-specimen")
@@ -303,28 +290,26 @@ func (r *simulation) testRealTenant(t *testing.T) {
 	r.app.Put(t, theirs, "selfie", appliancetest.Outcome(t, "approved")).Want(t, 404)
 	approved := appliancetest.Outcome(t, "approved")
 	a := branch.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, approved, approved)).Want(t, 200)
-	if a.Text(t, "state") != "collecting" || !strings.Contains(string(a.Body), `"code":"picture_specimen"`) || a.Text(t, "test") != "" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "collecting", a.Text(t, "state"), "state")
+	assert.Contains(t, string(a.Body), `"code":"picture_specimen"`)
+	assert.Empty(t, a.Text(t, "test"), "test")
 }
 
 func (r *simulation) testAPIVersion1(t *testing.T) {
 	old := *r.app
 	old.Released = true
 	approved := appliancetest.Outcome(t, "approved")
-	if a := old.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, approved, approved)).Want(t,
-		200); a.Text(t, "state") != "approved" || a.Text(t, "test") != "" {
-		t.Errorf("%s", a.Body)
-	}
+	a := old.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, approved, approved)).Want(t,
+		200)
+	assert.Equal(t, "approved", a.Text(t, "state"), "state")
+	assert.Empty(t, a.Text(t, "test"), "test")
 }
 
 // testAuditLogAndMetrics checks that every audit event is marked as a test, and that the node's statistics exclude them.
 func (r *simulation) testAuditLogAndMetrics(t *testing.T) {
 	leaves := r.tenant.Leaves(t)
 	for _, l := range leaves {
-		if l.Data["test"] != true {
-			t.Errorf("%+v", l)
-		}
+		assert.Equal(t, true, l.Data["test"], "Data[test]: %+v", l)
 	}
 	counts := appliancetest.Counts(leaves)
 	for _, action := range []string{"document.process", "decision.make", "template.enrol", "review.decide", "session.return"} {
@@ -332,10 +317,9 @@ func (r *simulation) testAuditLogAndMetrics(t *testing.T) {
 			t.Errorf("no %s in %v", action, counts)
 		}
 	}
-	if a := r.Home.Admin.Do(t, "GET", "/metrics", nil).Want(t, 200); strings.Contains(string(a.Body), r.tenant.ID) ||
-		!strings.Contains(string(a.Body), "gatehouse_jobs_done 0\n") {
-		t.Errorf("the metrics know of a test: %s", a.Body)
-	}
+	a := r.Home.Admin.Do(t, "GET", "/metrics", nil).Want(t, 200)
+	assert.NotContains(t, string(a.Body), r.tenant.ID, "the metrics know of a test")
+	assert.Contains(t, string(a.Body), "gatehouse_jobs_done 0\n", "the metrics know of a test")
 }
 
 // A load test verifies as any other tenant does, and after a day there is nothing left.
@@ -346,22 +330,19 @@ func TestALoadTestTenant(t *testing.T) {
 	home := n.TestTenant(t, "load")
 	op, p := home.Key(t, access.Operator, access.Compliance), appliancetest.Evidence(t)
 	a := op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 7", p.Document, p.Selfie)).Want(t, 200)
-	if a.Text(t, "state") != "approved" || a.Text(t, "test") != "true" || a.Text(t, "priority") != "interactive" {
-		t.Fatalf("%s", a.Body)
-	}
-	if a := n.Home.Admin.Do(t, "GET", "/metrics", nil).Want(t, 200); strings.Contains(string(a.Body), home.ID) ||
-		!strings.Contains(string(a.Body), "gatehouse_jobs_done 0\n") {
-		t.Errorf("the metrics know of a test: %s", a.Body)
-	}
+	require.Equal(t, "approved", a.Text(t, "state"), "state")
+	require.Equal(t, "true", a.Text(t, "test"), "test")
+	require.Equal(t, "interactive", a.Text(t, "priority"), "priority")
+	response := n.Home.Admin.Do(t, "GET", "/metrics", nil).Want(t, 200)
+	assert.NotContains(t, string(response.Body), home.ID, "the metrics know of a test")
+	assert.Contains(t, string(response.Body), "gatehouse_jobs_done 0\n", "the metrics know of a test")
 	pictures := func() (count int) {
-		if err := filepath.WalkDir(filepath.Join(n.Data, "blobs"), func(_ string, d os.DirEntry, err error) error {
+		require.NoError(t, filepath.WalkDir(filepath.Join(n.Data, "blobs"), func(_ string, d os.DirEntry, err error) error {
 			if err == nil && d.Type().IsRegular() {
 				count++
 			}
 			return err
-		}); err != nil {
-			t.Fatal(err)
-		}
+		}))
 		return count
 	}
 	if pictures() != 2 {
@@ -384,15 +365,12 @@ func TestDiscardedSelfie(t *testing.T) {
 	r.app.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\ndiscard: {selfie: true}\n"})).Want(t, 200)
 	id := r.submit(t, "approved", "approved")
 	r.waitForState(t, id, "approved")
-	if err := r.Appliance().AdvanceClock(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, r.Appliance().AdvanceClock(t.Context()))
 	evidence := "/v1/sessions/" + id + "/evidence/"
 	subject := "/v1/subjects/" + r.app.Do(t, "GET", "/v1/sessions/"+id, nil).Text(t, "subject")
 	for _, path := range []string{evidence + "selfie", subject + "/report?format=html"} {
-		if a := r.app.Do(t, "GET", path, nil, "Purpose: review"); !strings.Contains(string(a.Body), "discarded after the decision") {
-			t.Errorf("%s: %.300s", path, a.Body)
-		}
+		a := r.app.Do(t, "GET", path, nil, "Purpose: review")
+		assert.Contains(t, string(a.Body), "discarded after the decision", path)
 	}
 	r.app.Do(t, "GET", evidence+"selfie", nil, "Purpose: review").Want(t, 404)
 	r.app.Do(t, "GET", evidence+"document_front", nil, "Purpose: review").Want(t, 200)

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -66,16 +69,14 @@ func TestTierInACluster(t *testing.T) {
 	follower := c.Nodes[2]
 	follower.Restart(t, func() {
 		r, err := offline.Check(t.Context(), follower.Data, func(string, int, int) {})
-		if err != nil || len(r.Findings) > 0 || !strings.Contains(strings.Join(r.Notes, " "), "1 pictures are in the storage tier") {
-			t.Errorf("%+v, %v", r, err)
-		}
+		require.NoError(t, err)
+		assert.Empty(t, r.Findings, "Findings")
+		assert.Contains(t, strings.Join(r.Notes, " "), "1 pictures are in the storage tier")
 	})
 	follower.Serving(t)
 	c.Steady(t, 3)
 
-	if err := os.RemoveAll(filepath.Join(dir, "pictures")); err != nil { // it then comes back from the backup
-		t.Fatal(err)
-	}
+	require.NoError(t, os.RemoveAll(filepath.Join(dir, "pictures"))) // it then comes back from the backup
 	home.Admin.Do(t, "DELETE", "/v1/tier", nil).Want(t, 200)
 	onNodes(1)
 	testwait.For(t, "the target is given up", func() bool { return len(*tierStatus(t, home.Admin).Targets) == 0 })

@@ -25,6 +25,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
@@ -44,16 +47,12 @@ import (
 func newCertificate(t *testing.T, name string, until time.Time) (tls.Certificate, string) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name},
 		NotBefore: time.Now().Add(-48 * time.Hour), NotAfter: until,
 		DNSNames: []string{name}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 }
 
@@ -63,23 +62,16 @@ func TestNodeIsKnownByItsCertificatesName(t *testing.T) {
 	n := appliancetest.NodeOf(t)
 	files := membership.APIFiles{Data: n.Data}
 	own, err := tls.LoadX509KeyPair(files.Own(), files.Key())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	chain, err := pki.IssueServer(nil, own.PrivateKey.(crypto.Signer), []string{"*.bank.test", "idv-1.bank.test"}, time.Now(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	trust := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "idv-1.bank.test"}
 	trust.RootCAs.AppendCertsFromPEM(membership.EncodeCertificates(chain...))
 	admin := n.At(n.Home.Admin)
 	admin.HTTP = &http.Client{Transport: &http.Transport{TLSClientConfig: trust, DisableKeepAlives: true}}
-	if err := disk.WriteFile(files.Bank(), membership.EncodeCertificates(chain...), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	if nodes := admin.Do(t, "GET", "/v1/cluster/ca", nil).Want(t, 200).Body; !strings.Contains(string(nodes), "https://idv-1.bank.test:") {
-		t.Errorf("%s", nodes)
-	}
+	require.NoError(t, disk.WriteFile(files.Bank(), membership.EncodeCertificates(chain...), 0o644))
+	nodes := admin.Do(t, "GET", "/v1/cluster/ca", nil).Want(t, 200).Body
+	assert.Contains(t, string(nodes), "https://idv-1.bank.test:")
 }
 
 func TestOnlyTLS13(t *testing.T) {
@@ -93,28 +85,21 @@ func TestOnlyTLS13(t *testing.T) {
 		}
 	}
 	plain, err := net.Dial("tcp", n.Address())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer plain.Close()
-	if _, err := io.WriteString(plain, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n"); err != nil {
-		t.Fatal(err)
-	}
-	if b, _ := io.ReadAll(plain); strings.Contains(string(b), " 200 ") || strings.Contains(string(b), "ok\n") {
-		t.Errorf("without TLS: %q", b)
-	}
+	_, err = io.WriteString(plain, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n")
+	require.NoError(t, err)
+	b, _ := io.ReadAll(plain)
+	assert.NotContains(t, string(b), " 200 ", "without TLS")
+	assert.NotContains(t, string(b), "ok\n", "without TLS")
 	r, err := http.NewRequestWithContext(t.Context(), "GET", "https://"+n.Address()+"/livez", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	res, err := n.Dial(t, nil).Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	res.Body.Close()
-	if res.TLS.Version != tls.VersionTLS13 || res.ProtoMajor != 2 || res.Header.Get("Strict-Transport-Security") == "" {
-		t.Errorf("%x %s %v", res.TLS.Version, res.Proto, res.Header)
-	}
+	assert.EqualValues(t, tls.VersionTLS13, res.TLS.Version, "res.TLS.Version")
+	assert.Equal(t, 2, res.ProtoMajor, "res.ProtoMajor")
+	assert.NotEmpty(t, res.Header.Get("Strict-Transport-Security"), "Strict-Transport-Security")
 }
 
 func TestClientCertificate(t *testing.T) {
@@ -128,17 +113,16 @@ func TestClientCertificate(t *testing.T) {
 	for _, pem := range []string{text, oldText} {
 		a := home.Admin.Do(t, "POST", "/v1/clients",
 			appliancetest.JSON(map[string]any{"name": "branch", "roles": []string{"operator"}, "certificate": pem})).Want(t, 201)
-		if a.Text(t, "key") != "" || a.Text(t, "client.credential") != "certificate" {
-			t.Errorf("%s", a.Body)
-		}
+		assert.Empty(t, a.Text(t, "key"), "key")
+		assert.Equal(t, "certificate", a.Text(t, "client.credential"), "client.credential")
 		if pem == text {
 			id = a.Text(t, "client.id")
 		}
 	}
-	if a := home.Admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(map[string]any{"name": "again", "roles": []string{"operator"},
-		"certificate": text})); a.Status != 409 || !strings.Contains(string(a.Body), "another client has a certificate with this key") {
-		t.Errorf("a certificate was registered twice: %d %s", a.Status, a.Body)
-	}
+	a := home.Admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(map[string]any{"name": "again", "roles": []string{"operator"},
+		"certificate": text}))
+	assert.Equal(t, 409, a.Status, "a certificate was registered twice: Status: %s", a.Body)
+	assert.Contains(t, string(a.Body), "another client has a certificate with this key", "a certificate was registered twice")
 	with := func(c tls.Certificate) *appliancetest.Client {
 		who := n.Anonymous()
 		who.HTTP = n.Dial(t, &c)
@@ -170,25 +154,17 @@ func TestCertificateIsReadAgain(t *testing.T) {
 	write := func(c tls.Certificate, text string) {
 		t.Helper()
 		der, err := x509.MarshalPKCS8PrivateKey(c.PrivateKey)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		at = at.Add(time.Minute)
 		for path, b := range map[string][]byte{certFile: []byte(text), keyFile: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})} {
-			if err := os.WriteFile(path, b, 0o600); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.Chtimes(path, at, at); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.WriteFile(path, b, 0o600))
+			require.NoError(t, os.Chtimes(path, at, at))
 		}
 	}
 	served := func(n *appliancetest.Node) string {
 		t.Helper()
 		c, err := tls.Dial("tcp", n.Address(), &tls.Config{InsecureSkipVerify: true}) // the test looks at it
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		defer c.Close()
 		return c.ConnectionState().PeerCertificates[0].Subject.CommonName
 	}
@@ -212,17 +188,15 @@ func TestCertificateIsReadAgain(t *testing.T) {
 	waitForLog(t, n, `"alarm":"certificate_expiring","measured"`)
 	var status api.Status
 	n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).JSON(t, &status)
-	if status.Alarms == nil || !slices.ContainsFunc(*status.Alarms, func(a api.StatusAlarm) bool { return a.Alarm == "certificate_expiring" }) {
-		t.Errorf("the status has the alarms %v", status.Alarms)
-	}
+	require.NotNil(t, status.Alarms, "the status has the alarms %v: status.Alarms", status.Alarms)
+	assert.True(t, slices.ContainsFunc(*status.Alarms, func(a api.StatusAlarm) bool { return a.Alarm == "certificate_expiring" }),
+		"the status has the alarms %v: want a match in status.Alarms", status.Alarms)
 	write(newCertificate(t, "second", time.Now().Add(time.Hour)))
 	if got := served(n); got != "second" {
 		t.Errorf("served %q after the change", got)
 	}
 	at = at.Add(time.Minute)
-	if err := os.WriteFile(certFile, []byte("damaged"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(certFile, []byte("damaged"), 0o600))
 	if got := served(n); got != "second" {
 		t.Errorf("served %q while the new one is damaged", got)
 	}
@@ -234,9 +208,9 @@ func TestCertificateIsReadAgain(t *testing.T) {
 		t.Errorf("served %q", got)
 	}
 	waitForLog(t, n, `"an alarm has ended","alarm":"certificate_expiring"`)
-	if got := certificateAlarms(t, n); !slices.Equal(got, []string{"certificate_expiring", "certificate_expiring ended"}) || !lost.Load() {
-		t.Errorf("the audit log has %q", got)
-	}
+	got := certificateAlarms(t, n)
+	assert.Equal(t, []string{"certificate_expiring", "certificate_expiring ended"}, got, "the audit log has %q: certificateAlarms", got)
+	assert.True(t, lost.Load(), "the audit log has %q: lost", got)
 }
 
 // certificateAlarms returns the certificate's alarms in the system's log, once one has ended. A slow disk may raise others.
@@ -271,9 +245,7 @@ func TestCertificateThatCannotBeUsed(t *testing.T) {
 	own, first := newCertificate(t, "own", time.Now().Add(time.Hour))
 	_, issuer := newCertificate(t, "issuer", time.Now().Add(time.Hour))
 	der, err := x509.MarshalPKCS8PrivateKey(own.PrivateKey)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	key := string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 	for _, c := range []struct{ name, cert, key, says string }{
 		{"a passphrase", first, string(pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: der[1:]})), "the key has a passphrase"},
@@ -286,16 +258,12 @@ func TestCertificateThatCannotBeUsed(t *testing.T) {
 			dir := t.TempDir()
 			config := appliance.Config{Data: filepath.Join(dir, "data"), Listen: "127.0.0.1:0", Certificate: filepath.Join(dir, "cert.pem"),
 				Key: filepath.Join(dir, "key.pem"), Log: slog.New(slog.DiscardHandler)}
-			if err := errors.Join(os.WriteFile(config.Certificate, []byte(c.cert), 0o600), os.WriteFile(config.Key, []byte(c.key), 0o600)); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, errors.Join(os.WriteFile(config.Certificate, []byte(c.cert), 0o600), os.WriteFile(config.Key, []byte(c.key), 0o600)))
 			n, err := appliance.New(config)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := n.Open(t.Context()); !errors.Is(err, https.ErrCertificate) || !strings.Contains(err.Error(), c.says) {
-				t.Errorf("%v; wanted: %s", err, c.says)
-			}
+			require.NoError(t, err)
+			err = n.Open(t.Context())
+			assert.ErrorIs(t, err, https.ErrCertificate, "%v; wanted", err)
+			assert.ErrorContains(t, err, c.says, "%v; wanted", err)
 		})
 	}
 }

@@ -7,10 +7,12 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/account/admin"
@@ -73,9 +75,8 @@ func TestTrustBelongsToTheCluster(t *testing.T) {
 
 	second := c.Join(t, "b")
 	before := verifiedCertificate(ca, second.Address())
-	if before == nil || verifiedCertificate(ca, first.Address()) == nil {
-		t.Fatal("the CA does not verify the nodes")
-	}
+	require.NotNil(t, before, "the CA does not verify the nodes: before")
+	require.NotNil(t, verifiedCertificate(ca, first.Address()), "the CA does not verify the nodes: verifiedCertificate")
 	unsealWith(t, second, (*added.Shares)[2], (*added.Shares)[0])
 
 	root.Do(t, "POST", "/v1/cluster/ca", appliancetest.JSON(`{"step":"switch"}`)).Refused(t, "cluster-state")
@@ -87,16 +88,13 @@ func TestTrustBelongsToTheCluster(t *testing.T) {
 	first.waitForBackup(t)
 	site := startStandby(t, first, func(c *appliance.Config) { c.Peer = testport.Reserve(t) })
 	site.waitUntilCaughtUp(t, first)
-	if verifiedCertificate(ca, site.address) == nil || verifiedCertificate(ca, first.Address()) == nil {
-		t.Fatal("the CA does not verify the standby, or the node has switched too early")
-	}
+	require.NotNil(t, verifiedCertificate(ca, site.address), "the CA does not verify the standby, or the node has switched too early: verifiedCertificate")
+	require.NotNil(t, verifiedCertificate(ca, first.Address()), "the CA does not verify the standby, or the node has switched too early: verifiedCertificate")
 	root.Do(t, "POST", "/v1/cluster/ca", appliancetest.JSON(`{"step":"switch"}`)).Want(t, 200)
 	for _, address := range []string{first.Address(), second.Address(), site.address} {
 		testwait.For(t, "a certificate from the next CA", func() bool { return verifiedCertificate(next, address) != nil })
 	}
-	if !slices.Equal(verifiedCertificate(next, second.Address()).RawSubjectPublicKeyInfo, before.RawSubjectPublicKeyInfo) {
-		t.Error("the node has another key")
-	}
+	assert.Equal(t, before.RawSubjectPublicKeyInfo, verifiedCertificate(next, second.Address()).RawSubjectPublicKeyInfo, "the node has another key")
 
 	c.Stop(t, second)
 	c.Stop(t, first.Node)
@@ -129,9 +127,7 @@ func TestHSMIsRequired(t *testing.T) {
 	}
 	refused := func(err error, why string) {
 		t.Helper()
-		if err == nil || !strings.Contains(err.Error(), why) {
-			t.Errorf("%v, want %q", err, why)
-		}
+		assert.ErrorContains(t, err, why)
 	}
 	protectTenant(t, root, bank.ID)
 	refused(join(offline.HSMOptions{}), "tenant "+bank.ID+" has a key in the HSM")
@@ -155,9 +151,7 @@ func TestHSMIsRequired(t *testing.T) {
 	site.waitForProblem(t, "the cluster requires an HSM")
 	_, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: n.source, Data: filepath.Join(t.TempDir(), "standby")}, "", time.Now())
 	refused(err, "the cluster requires an HSM")
-	if err := join(offline.HSMOptions{Config: token.Config}); err != nil {
-		t.Error(err)
-	}
+	assert.NoError(t, join(offline.HSMOptions{Config: token.Config}))
 }
 
 func TestEmergencyAccess(t *testing.T) {
@@ -166,16 +160,15 @@ func TestEmergencyAccess(t *testing.T) {
 	n := startWithBackup(t)
 	bank, shares := n.Tenant(t), *addClusterShares(t, n.Home.Admin).Shares
 	node, err := offline.FindEmergencyNode(n.Data)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	issue := func(in admin.Emergency, refusal string) *appliancetest.Client {
 		t.Helper()
 		var made *offline.EmergencyKey
 		in.Name = "emergency"
 		testwait.For(t, "the socket", func() bool { made, err = node.Issue(t.Context(), in); return !errors.Is(err, offline.ErrNodeStopped) })
-		if (err == nil) != (refusal == "") || err != nil && !strings.Contains(err.Error(), refusal) {
-			t.Fatalf("%v, want %q", err, refusal)
+		require.Equal(t, refusal == "", err == nil, "whether Issue succeeds: %v, %q", err, refusal)
+		if err != nil {
+			require.ErrorContains(t, err, refusal)
 		}
 		if err != nil {
 			return nil
@@ -259,13 +252,9 @@ func TestGoLive(t *testing.T) {
 func TestRenewalOfTheAPICertificate(t *testing.T) {
 	t.Parallel()
 	k, err := keys.Create(t.TempDir(), "clu_a", rand.Reader, func(s *keys.Store) error { _, _, err := s.AddShamir(2, 2); return err })
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	ca, err := membership.NewAPIAuthority(k, "clu_a")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	files, now := membership.APIFiles{Data: t.TempDir(), Names: []string{"a.test"}}, time.Now()
 	var last *x509.Certificate
 	step := func(what string, ca *command.Authority, days int, changes bool) {
@@ -273,15 +262,16 @@ func TestRenewalOfTheAPICertificate(t *testing.T) {
 		now = now.AddDate(0, 0, days)
 		err := files.Renew(ca, k, now)
 		pair, failed := tls.LoadX509KeyPair(files.Own(), files.Key())
-		if err = errors.Join(err, failed); err != nil {
-			t.Fatal(err)
-		}
+		err = errors.Join(err, failed)
+		require.NoError(t, err)
 		text, _ := os.ReadFile(files.Own())
 		roots := x509.NewCertPool()
 		roots.AppendCertsFromPEM(text)
 		_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, DNSName: "a.test"})
-		if err != nil || pair.Leaf.Equal(last) == changes || last != nil && !slices.Equal(last.RawSubjectPublicKeyInfo, pair.Leaf.RawSubjectPublicKeyInfo) {
-			t.Fatalf("%s: %v, from %s", what, err, pair.Leaf.Issuer)
+		require.NoError(t, err, what)
+		require.NotEqual(t, changes, pair.Leaf.Equal(last), "%s: pair.Leaf.Equal: %s", what, pair.Leaf.Issuer)
+		if last != nil {
+			require.Equal(t, pair.Leaf.RawSubjectPublicKeyInfo, last.RawSubjectPublicKeyInfo, what)
 		}
 		last = pair.Leaf
 	}

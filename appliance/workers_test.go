@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -27,18 +29,14 @@ func TestNoWorkersWithoutTheKeys(t *testing.T) {
 	}
 	workers("at first", true)
 	var ring *command.Ring
-	if err := in.State().View(func(v *state.View) (err error) { ring, err = v.KeyRing(); return err }); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, in.State().View(func(v *state.View) (err error) { ring, err = v.KeyRing(); return err }))
 	other := sha256.Sum256([]byte("another key-ring"))
 	set := func(serial uint64, before, sum []byte) {
 		t.Helper()
 		_, err := in.Records().Propose(t.Context(), access.Caller{}, command.Type_SET_RING,
 			&command.SetRing{Ring: &command.Ring{Serial: serial, Sum: sum}, Before: before}, nil,
 			&command.Event{Action: string(audit.KeyRotate), ObjectType: "keyring", Result: string(audit.OK)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 	}
 	set(ring.Serial+1, ring.Sum, other[:])
 	workers("without the key-ring that is active", false)

@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testtier"
 )
@@ -25,9 +28,7 @@ func newRootOwnedNode(t *testing.T) (p process.Program, log *lockedBuffer) {
 		t.Skip("only root can give a directory to another user")
 	}
 	dir, err := publicDir()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	log = &lockedBuffer{}
 	return process.Program{Binary: binary, Data: filepath.Join(dir, "data"), Log: log}, log
@@ -37,15 +38,11 @@ func newRootOwnedNode(t *testing.T) (p process.Program, log *lockedBuffer) {
 func requireStartsUnsealed(t *testing.T, p process.Program, log *lockedBuffer) {
 	t.Helper()
 	n, err := p.Start(t.Context())
-	if err != nil {
-		t.Fatalf("%v\n%s", err, log)
-	}
+	require.NoError(t, err, "%s", log)
 	if n.Sealed {
 		t.Errorf("the node is sealed:\n%s", log)
 	}
-	if err := n.Stop(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.Stop())
 }
 
 // assertStartFails runs a node that must fail with advice.
@@ -66,9 +63,8 @@ func TestNodeIsHandedOverToAServiceUser(t *testing.T) {
 	root := p
 	p.User = &syscall.Credential{Uid: serviceUser, Gid: serviceUser}
 	assertStartFails(t, p, 1, "chown -R 65534 "+p.Data)
-	if out, err := exec.Command("chown", "-R", "65534", p.Data, p.Data+".seal").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := exec.Command("chown", "-R", "65534", p.Data, p.Data+".seal").CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	requireStartsUnsealed(t, p, log)
 	// The service user could not read files that root created there.
 	assertStartFails(t, root, 12, "belongs to user id 65534", "run gatehouse as that user")
@@ -81,12 +77,8 @@ func TestFirstStartAsAServiceUser(t *testing.T) {
 	p, log := newRootOwnedNode(t)
 	keys := filepath.Join(filepath.Dir(p.Data), "keys")
 	for _, dir := range []string{p.Data, keys} {
-		if err := os.Mkdir(dir, 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.Chown(dir, serviceUser, serviceUser); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.Mkdir(dir, 0o700))
+		require.NoError(t, os.Chown(dir, serviceUser, serviceUser))
 	}
 	p.User = &syscall.Credential{Uid: serviceUser, Gid: serviceUser}
 	assertStartFails(t, p, 1, p.Data+".seal cannot be created", "--seal-file")
@@ -111,9 +103,9 @@ func TestKeyFileIsMoved(t *testing.T) {
 	s.stop(t)
 	s.Flags = nil
 	s.start(t)
-	if slots := runJSON[sealJSON](t, s, "admin", "seal", "status"); slots.Sealed || slots.Slots[0].Path != stick {
-		t.Errorf("the node does not remember the key file's place: %+v", slots)
-	}
+	slots := runJSON[sealJSON](t, s, "admin", "seal", "status")
+	assert.False(t, slots.Sealed, "the node does not remember the key file's place: slots.Sealed")
+	assert.Equal(t, stick, slots.Slots[0].Path, "the node does not remember the key file's place: slots.Slots[0].Path")
 	s.stop(t)
 }
 
@@ -122,9 +114,7 @@ func TestHangup(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	s := startNode(t)
-	if err := s.Signal(syscall.SIGHUP); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, s.Signal(syscall.SIGHUP))
 	for !strings.Contains(s.log.String(), "SIGHUP is ignored") {
 		if code, _ := s.get(t, "/livez", ""); code != 200 {
 			t.Fatalf("livez: %d", code)
@@ -150,9 +140,7 @@ func TestNameGivenLater(t *testing.T) {
 	if err == nil {
 		_, err = c.Verify(x509.VerifyOptions{Roots: roots, DNSName: name})
 	}
-	if err != nil {
-		t.Error(err)
-	}
+	assert.NoError(t, err)
 	s.stop(t)
 }
 

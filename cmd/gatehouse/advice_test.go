@@ -1,8 +1,9 @@
 package main_test
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	apiproblem "gatehouse/appliance/base/problem"
 )
@@ -22,9 +23,8 @@ func TestAdviceIsForTheCommandLine(t *testing.T) {
 		p := apiproblem.New(kind, "the detail")
 		stderr, next := runRefusedCommand(t, p)
 		for _, term := range []string{"/v1/", "/readyz", "Retry-After", "Authorization"} {
-			if strings.Contains(stderr, term) || !strings.Contains(stderr, p.Detail) {
-				t.Errorf("%s: %s", kind, stderr)
-			}
+			assert.NotContains(t, stderr, term, "%s", kind)
+			assert.Contains(t, stderr, p.Detail, "%s", kind)
 		}
 		if next != p.Advice() && kind != apiproblem.Unauthorized {
 			t.Errorf("%s: the JSON has the advice %q", kind, next)
@@ -44,8 +44,7 @@ func TestAdviceIsGivenOnce(t *testing.T) {
 		{apiproblem.Sealed, "server-2 is sealed: run 'gatehouse unseal' there", see},
 		{apiproblem.Sealed, "the node is sealed", "; run 'gatehouse unseal' with --file, --hsm, --passphrase-file FILE or --share-file FILE" + see},
 	} {
-		if got, _ := runRefusedCommand(t, apiproblem.New(c.kind, "%s", c.detail)); got != "gatehouse: "+c.detail+c.more+"\n" {
-			t.Errorf("%s", got)
-		}
+		got, _ := runRefusedCommand(t, apiproblem.New(c.kind, "%s", c.detail))
+		assert.Equal(t, "gatehouse: "+c.detail+c.more+"\n", got, "runRefusedCommand")
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/testtier"
 )
 
@@ -35,9 +37,8 @@ func TestAPIVersion1(t *testing.T) {
 		t.Setenv("GATEHOUSE_API_VERSION", c.variable)
 		o := s.runAs(t, "app", slices.Concat([]string{"session", "verify", "--document", specimen("approved"), "--selfie", specimen(c.selfie),
 			"--wait", "30s", "--json", "--api-version=" + c.flag}, consentFlags)...)
-		if o.code != c.code || !strings.Contains(o.stdout+o.stderr, c.want) {
-			t.Errorf("%+v: %+v", c, o)
-		}
+		assert.Equal(t, c.code, o.code, "%+v: exit code: %+v", c, o)
+		assert.Contains(t, o.stdout+o.stderr, c.want, "%+v", c)
 	}
 	t.Setenv("GATEHOUSE_API_VERSION", "1")
 	id := runJSON[sessionJSON](t, s, "app", append([]string{"session", "create"}, consentFlags...)...).ID
@@ -55,14 +56,13 @@ func TestUntilFlag(t *testing.T) {
 	for _, args := range [][]string{words("session get ses_1 --wait 1s"), words("session submit ses_1 --wait 1s"), words("session events ses_1"),
 		append([]string{"session", "verify", "--document", picture, "--selfie", picture}, consentFlags...)} {
 		for until, sent := range map[string]bool{"final": true, "decided": false} {
-			if o := n.run(t, slices.Concat(args, []string{"--until", until})...); o.code != 0 || strings.Contains(n.lastRequest(t).request, "until=") != sent {
-				t.Errorf("%q until %s: %+v, sent %s", args, until, o, n.lastRequest(t).request)
-			}
+			o := n.run(t, slices.Concat(args, []string{"--until", until})...)
+			assert.Zero(t, o.code, "exit code: %q, %s, %+v", args, until, o)
+			assert.Equal(t, sent, strings.Contains(n.lastRequest(t).request, "until="), "whether lastRequest.request contains until=: %q, %s", args, until)
 		}
 	}
 	for _, line := range []string{"session get ses_1 --until final", "session get ses_1 --wait 1s --until never"} {
-		if o := n.run(t, words(line)...); o.code != 2 {
-			t.Errorf("%s: %+v", line, o)
-		}
+		o := n.run(t, words(line)...)
+		assert.Equal(t, 2, o.code, "%s: exit code: %+v", line, o)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/store/testtier"
 )
 
@@ -14,10 +16,9 @@ func TestVerifyComparesTheExpectedIdentity(t *testing.T) {
 	surname, given, _ := strings.Cut(strings.TrimRight(passportMRZ[0][5:], "<"), "<<")
 	name := strings.ToLower(strings.ReplaceAll(given+" "+surname, "<", " "))
 	out := mustRun(t, "verify", "--document", passport, "--selfie", obama2, "--expected-file", saveFile(t, "expected", []byte(name+"\n1901-01-01\n")))
-	if !strings.Contains(out, "Decision: REVIEW") || !strings.Contains(out, "date of birth on the document is not the expected") ||
-		strings.Contains(out, "name on the document is not") {
-		t.Errorf("%s", out)
-	}
+	assert.Contains(t, out, "Decision: REVIEW")
+	assert.Contains(t, out, "date of birth on the document is not the expected")
+	assert.NotContains(t, out, "name on the document is not")
 	for _, want := range []string{"document checked visually, presence from an uploaded photograph", "Printed text:\n  surname"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("it lacks %q: %s", want, out)
@@ -35,14 +36,15 @@ func TestExpectedIdentityIsSent(t *testing.T) {
 		"like 1974-08-12":    {"--expected-birth-date", "12.08.1974"},
 		"either":             {"--expected-name", "Anna", "--expected-file", "-"},
 	} {
-		if o := n.run(t, append(create, flags...)...); o.code != 2 || !strings.Contains(o.stderr, says) || n.requestCount() != 0 {
-			t.Errorf("%q: %+v", flags, o)
-		}
+		o := n.run(t, append(create, flags...)...)
+		assert.Equal(t, 2, o.code, "%q: exit code: %+v", flags, o)
+		assert.Contains(t, o.stderr, says, "%q", flags)
+		assert.Zero(t, n.requestCount(), "%q: requestCount", flags)
 	}
 	o := n.run(t, append(create, "--expected-name", "Anna Eriksson", "--expected-birth-date", "1974-08-12")...)
-	if sent := n.lastRequest(t).body; o.code != 0 || !strings.Contains(sent, `"expected":{"birth_date":"1974-08-12","name":"Anna Eriksson"}`) {
-		t.Errorf("%+v, sent %s", o, sent)
-	}
+	sent := n.lastRequest(t).body
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, sent, `"expected":{"birth_date":"1974-08-12","name":"Anna Eriksson"}`)
 }
 
 func TestSpecimenIsAcceptedOnlyOnRequest(t *testing.T) {
@@ -61,8 +63,8 @@ func TestSpecimenIsAcceptedOnlyOnRequest(t *testing.T) {
 	} {
 		cmd := command(t, append([]string{"verify", "--document", passport, "--selfie", obama2}, words(c.flag)...)...)
 		cmd.Env = append(os.Environ(), "GATEHOUSE_ACCEPT_SPECIMENS="+c.variable)
-		if o := run(t, cmd); o.code != c.code || !strings.Contains(o.stdout+o.stderr, c.says) {
-			t.Errorf("variable %q, flag %q: %+v", c.variable, c.flag, o)
-		}
+		o := run(t, cmd)
+		assert.Equal(t, c.code, o.code, "variable %q, flag %q: exit code: %+v", c.variable, c.flag, o)
+		assert.Contains(t, o.stdout+o.stderr, c.says, "variable %q, flag %q", c.variable, c.flag)
 	}
 }

@@ -3,12 +3,14 @@ package main_test
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/keys"
@@ -158,9 +160,7 @@ func newAuditor(t testing.TB, policy string) *auditor {
 
 func (a *auditor) save(t testing.TB, path string, b []byte) string {
 	t.Helper()
-	if err := os.WriteFile(path, b, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(path, b, 0o600))
 	return path
 }
 
@@ -210,9 +210,13 @@ func (a *auditor) requireValid(t *testing.T, b []byte, flags ...string) verdict 
 	t.Helper()
 	o := a.verify(t, b, append(flags, "--json")...)
 	v := decodeOne[verdict](t, o.stdout)
-	if o.code != 0 || o.stderr != "" || !v.Good || v.Code != 0 || v.Finding != nil || v.End == nil || v.State != a.state {
-		t.Fatalf("exit code %d: %s%s", o.code, o.stdout, o.stderr)
-	}
+	require.Zero(t, o.code, "exit code %d: exit code: %s, %s", o.code, o.stdout, o.stderr)
+	require.Empty(t, o.stderr, "exit code %d: stderr", o.code)
+	require.True(t, v.Good, "exit code %d: Good", o.code)
+	require.Zero(t, v.Code, "exit code %d: Code", o.code)
+	require.Nil(t, v.Finding, "exit code %d: Finding", o.code)
+	require.NotNil(t, v.End, "exit code %d: End", o.code)
+	require.Equal(t, a.state, v.State, "exit code %d: State", o.code)
 	return v
 }
 
@@ -222,13 +226,18 @@ func (a *auditor) requireInvalid(t *testing.T, c badCase) {
 	before, _ := os.ReadFile(a.state)
 	o := a.verify(t, c.bundle, append(c.flags, "--json")...)
 	v := decodeOne[verdict](t, o.stdout)
-	if o.code != c.code || v.Good || v.Code != c.code || v.Finding == nil || o.stderr != "" {
-		t.Fatalf("exit code %d instead of %d: %s%s", o.code, c.code, o.stdout, o.stderr)
-	}
+	require.Equal(t, c.code, o.code, "exit code %d instead of %d: exit code: %s, %s", o.code, c.code, o.stdout, o.stderr)
+	require.False(t, v.Good, "exit code %d instead of %d: Good", o.code, c.code)
+	require.Equal(t, c.code, v.Code, "exit code %d instead of %d: Code", o.code, c.code)
+	require.NotNil(t, v.Finding, "exit code %d instead of %d: Finding", o.code, c.code)
+	require.Empty(t, o.stderr, "exit code %d instead of %d: stderr", o.code, c.code)
 	f := v.Finding
-	if f.Code != c.code || f.Step == "" || f.Detail == "" || f.Meaning == "" || v.Next == "" || v.State != "" {
-		t.Errorf("the verdict is not told whole: %s", o.stdout)
-	}
+	assert.Equal(t, c.code, f.Code, "the verdict is not told whole: Code: %s", o.stdout)
+	assert.NotEmpty(t, f.Step, "the verdict is not told whole: Step")
+	assert.NotEmpty(t, f.Detail, "the verdict is not told whole: Detail")
+	assert.NotEmpty(t, f.Meaning, "the verdict is not told whole: Meaning")
+	assert.NotEmpty(t, v.Next, "the verdict is not told whole: Next")
+	assert.Empty(t, v.State, "the verdict is not told whole: State")
 	if c.leaf != 0 && (f.Leaf == nil || *f.Leaf != c.leaf) {
 		t.Errorf("the finding is not about record %d: %s", c.leaf, o.stdout)
 	}
@@ -237,15 +246,15 @@ func (a *auditor) requireInvalid(t *testing.T, c badCase) {
 	}
 	evidence := filepath.Join(a.dir, "bundle.ekab.fork.json")
 	if !c.fork {
-		if _, err := os.Stat(evidence); !errors.Is(err, fs.ErrNotExist) || v.File != "" || v.Evidence != nil {
-			t.Errorf("there is evidence: %v, %s", err, o.stdout)
-		}
+		_, err := os.Stat(evidence)
+		assert.ErrorIs(t, err, fs.ErrNotExist, "there is evidence: %s", o.stdout)
+		assert.Empty(t, v.File, "there is evidence: File")
+		assert.Nil(t, v.Evidence, "there is evidence: Evidence")
 		return
 	}
-	if v.File != evidence || v.Evidence == nil {
-		t.Fatalf("no evidence was written: %s", o.stdout)
-	}
-	if o := gatehouse(t, "audit", "fork", evidence, "--trust", a.policy, "--json"); o.code != 0 || !decodeOne[struct{ Fork bool }](t, o.stdout).Fork {
-		t.Errorf("the evidence does not convince: %+v", o)
-	}
+	require.Equal(t, evidence, v.File, "no evidence was written: File: %s", o.stdout)
+	require.NotNil(t, v.Evidence, "no evidence was written: Evidence")
+	o = gatehouse(t, "audit", "fork", evidence, "--trust", a.policy, "--json")
+	assert.Zero(t, o.code, "the evidence does not convince: exit code: %+v", o)
+	assert.True(t, decodeOne[struct{ Fork bool }](t, o.stdout).Fork, "the evidence does not convince: decodeOne.Fork")
 }

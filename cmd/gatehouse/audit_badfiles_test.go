@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/stretchr/testify/require"
 )
 
 // archiveCases returns cases with malformed archives and inconsistent manifests.
@@ -19,9 +20,7 @@ func (l *forger) archiveCases() []badCase {
 	z.Write(honest)
 	z.Close()
 	squeezed, err := zstd.NewWriter(nil)
-	if err != nil {
-		l.t.Fatal(err)
-	}
+	require.NoError(l.t, err)
 	all := []badCase{
 		{name: "an empty file", bundle: nil},
 		{name: "not a tar", bundle: bytes.Repeat([]byte("gatehouse"), 1000)},
@@ -113,9 +112,7 @@ func (l *forger) archiveCases() []badCase {
 func (l *forger) tarHeader(name string, size int64) []byte {
 	l.t.Helper()
 	var b bytes.Buffer
-	if err := tar.NewWriter(&b).WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: size, Format: tar.FormatUSTAR}); err != nil {
-		l.t.Fatal(err)
-	}
+	require.NoError(l.t, tar.NewWriter(&b).WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: size, Format: tar.FormatUSTAR}))
 	return b.Bytes()
 }
 

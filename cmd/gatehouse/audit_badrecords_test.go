@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/audit"
 )
 
@@ -14,9 +16,7 @@ func (l *forger) orderCases() []badCase {
 	// renumbered sets a record's sequence number.
 	renumbered := func(b []byte, seq int64) []byte {
 		leaf, err := audit.DecodeLeaf(b)
-		if err != nil {
-			l.t.Fatal(err)
-		}
+		require.NoError(l.t, err)
 		leaf.Seq = seq
 		return l.bank.encode(leaf)
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/trust"
 )
@@ -27,17 +29,14 @@ func (l *forger) signatureCases() []badCase {
 	rotated := newBank(l.t, newKeys(l.t), 60, 12, 29, 45, 60)
 	before := rotated.policy()
 	old, fresh, err := rotated.keys.RotateSigningKey(logStart)
-	if err != nil {
-		l.t.Fatal(err)
-	}
+	require.NoError(l.t, err)
 	overlapping := rotated.write(rotated.forge(12, 29))
 	both := rotated.policy()
-	if err := rotated.keys.RetireSigningKey(old.ID); err != nil {
-		l.t.Fatal(err)
-	}
-	if after := rotated.policy(); strings.Count(both, "\nlog ")+1 != 4 || strings.Contains(before, systemKeyLine(after)) || fresh.ID == old.ID {
-		l.t.Fatalf("the key was not rotated: %s", both)
-	}
+	require.NoError(l.t, rotated.keys.RetireSigningKey(old.ID))
+	after := rotated.policy()
+	require.Equal(l.t, 4, strings.Count(both, "\nlog ")+1, "the key was not rotated: count of \\nlog  + 1")
+	require.NotContains(l.t, before, systemKeyLine(after), "the key was not rotated")
+	require.NotEqual(l.t, old.ID, fresh.ID, "the key was not rotated: fresh.ID")
 	// The old key is valid only below 20 leaves of the tenant's log, and for all of the system's.
 	limited := strings.Replace(before, "quorum", fmt.Sprintf("valid %s - 20\nquorum", firstKeyID(before)), 1)
 
@@ -121,9 +120,7 @@ func withKeyHashOf(t testing.TB, forged, honest []byte) []byte {
 	t.Helper()
 	raw := func(lines string) []byte {
 		b, err := base64.StdEncoding.DecodeString(strings.Fields(lines)[2])
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return b
 	}
 	text, lines := cutNote(t, forged)
@@ -136,13 +133,9 @@ func withKeyHashOf(t testing.TB, forged, honest []byte) []byte {
 func newWitness(t testing.TB, name string) (*trust.Witness, string) {
 	t.Helper()
 	skey, vkey, err := trust.NewWitness(name, rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	w, err := trust.ParseWitness(skey)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return w, vkey
 }
 
@@ -152,9 +145,8 @@ func (f *forgery) cosign(t testing.TB, at time.Time, all ...*trust.Witness) *for
 	for _, head := range []*[]byte{&f.start, &f.end, &f.sysStart, &f.sysEnd} {
 		for _, w := range all {
 			var err error
-			if *head, err = w.Cosign(*head, at); err != nil {
-				t.Fatal(err)
-			}
+			*head, err = w.Cosign(*head, at)
+			require.NoError(t, err)
 		}
 	}
 	return f
@@ -201,9 +193,7 @@ func (l *forger) witnessCases() []badCase {
 		}, a)},
 		{name: "a cosignature that claims to be of the witness", code: 20, policy: one, bundle: by(func(f *forgery) {
 			honest, err := a.Cosign(l.bank.checkpoint(l.bank.log, 29), at)
-			if err != nil {
-				l.t.Fatal(err)
-			}
+			require.NoError(l.t, err)
 			keep := func(head []byte) []byte { // the witness's line alone
 				text, _ := cutNote(l.t, head)
 				return []byte(text + "\n" + line(head))

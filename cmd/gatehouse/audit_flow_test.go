@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -24,17 +27,13 @@ func TestAuditorsYear(t *testing.T) {
 	at := func(name string) string { return filepath.Join(dir, name) }
 	ok := func(o commandResult) string {
 		t.Helper()
-		if o.code != 0 {
-			t.Fatalf("%+v", o)
-		}
+		require.Zero(t, o.code, "exit code: %+v", o)
 		return o.stdout
 	}
 	policy := ok(s.runAs(t, "audit", "audit", "trust"))
 	write := func(name, text string) string {
 		t.Helper()
-		if err := os.WriteFile(at(name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(at(name), []byte(text), 0o600))
 		return at(name)
 	}
 	write("policy", policy)
@@ -58,9 +57,9 @@ func TestAuditorsYear(t *testing.T) {
 	v := s.verify(t, "branch", "--subject-ref-file", person)
 	first := export("first.ekab", "--nonce", "2026-q1-nonce")
 	got := verify(0, first, append(trusting, "--nonce", "2026-q1-nonce")...)
-	if got.From != 0 || got.Leaves != got.To || got.To < 10 {
-		t.Errorf("%+v", got)
-	}
+	assert.Zero(t, got.From, "From")
+	assert.Equal(t, got.To, got.Leaves, "Leaves")
+	assert.GreaterOrEqual(t, got.To, int64(10), "To")
 	if out := mustRun(t, "audit", "verify", first, "--trust", at("policy")); strings.Contains(out, "your state file") {
 		t.Errorf("without --state: %s", out)
 	}
@@ -83,9 +82,9 @@ func TestAuditorsYear(t *testing.T) {
 	for _, read := range []string{"witness", "policy", "witness.state", "first.ekab"} { // input files are never overwritten
 		held := readFile(t, at(read))
 		o := gatehouse(t, "audit", "witness", first, "--key", at("witness"), "--trust", at("policy"), "--state", at("witness.state"), "--out", at(read))
-		if o.code == 0 || !strings.Contains(o.stderr, "overwrite") || !bytes.Equal(readFile(t, at(read)), held) {
-			t.Errorf("--out %s: %+v", read, o)
-		}
+		assert.NotZero(t, o.code, "--out %s: exit code: %+v", read, o)
+		assert.Contains(t, o.stderr, "overwrite", "--out %s", read)
+		assert.Equal(t, held, readFile(t, at(read)), "--out %s: readFile", read)
 	}
 	if o := gatehouse(t, "audit", "witness", at("cosigned"), "--key", at("witness"), "--trust", at("policy"),
 		"--state", at("witness.state"), "--out", at("twice"), "--nonce", "2026-q1-nonce"); o.code != 2 {
@@ -96,9 +95,9 @@ func TestAuditorsYear(t *testing.T) {
 	}
 	ok(s.runAs(t, "audit", "audit", "cosign", at("cosigned"), "--witness", at("witness.pub")))
 	ok(s.runAs(t, "admin", "audit", "cosign", at("cosigned.system"), "--witness", at("witness.pub")))
-	if o := s.runAs(t, "audit", "audit", "cosign", at("cosigned"), "--witness", at("witness.pub")); o.code != 3 || !strings.Contains(o.stderr, "exists") {
-		t.Errorf("the same again: %+v", o)
-	}
+	o := s.runAs(t, "audit", "audit", "cosign", at("cosigned"), "--witness", at("witness.pub"))
+	assert.Equal(t, 3, o.code, "the same again: exit code: %+v", o)
+	assert.Contains(t, o.stderr, "exists", "the same again")
 	verify(0, export("cosigned.ekab", "--to", fmt.Sprint(got.To)), "--trust", at("quorum"))
 
 	// A person is erased. Earlier exports still verify.
@@ -106,27 +105,25 @@ func TestAuditorsYear(t *testing.T) {
 	before := export("before.ekab", "--disclose-to", at("reader.pub"), "--purpose", "audit")
 	opened := verify(0, before, "--trust", at("policy"), "--secret", at("reader"), "--disclosed", at("opened"))
 	text := string(readFile(t, at("opened")))
-	if opened.Disclosed == 0 || !strings.Contains(text, `"surname"`) || strings.Count(text, "\n") != opened.Disclosed {
-		t.Errorf("%d disclosed: %s", opened.Disclosed, text)
-	}
+	assert.NotZero(t, opened.Disclosed, "%d disclosed: opened.Disclosed", opened.Disclosed)
+	assert.Contains(t, text, `"surname"`, "%d disclosed", opened.Disclosed)
+	assert.Equal(t, opened.Disclosed, strings.Count(text, "\n"), "%d disclosed: count of \\n", opened.Disclosed)
 	found := func(flags ...string) int {
 		t.Helper()
 		return len(runJSON[struct{ Events []any }](t, s, "audit", append([]string{"audit", "search"}, flags...)...).Events)
 	}
-	if found("--reference", "customer 1") == 0 || found("--session", v.ID) < 8 || found("--action", "session.create", "--session", v.ID) != 1 ||
-		found("--reference", "customer 2") != 0 {
-		t.Error("the search finds another number of events")
-	}
+	assert.NotZero(t, found("--reference", "customer 1"), "the search finds another number of events: found")
+	assert.GreaterOrEqual(t, found("--session", v.ID), 8, "the search finds another number of events: found")
+	assert.Equal(t, 1, found("--action", "session.create", "--session", v.ID), "the search finds another number of events: found")
+	assert.Zero(t, found("--reference", "customer 2"), "the search finds another number of events: found")
 	ok(s.runAs(t, "audit", "subject", "erase", v.Subject, "--yes", "--reason", "subject_request"))
 	after := export("after.ekab", "--disclose-to", at("reader.pub"), "--purpose", "audit")
 	closed := verify(0, after, "--trust", at("policy"), "--secret", at("reader"))
-	if closed.Disclosed != 0 || closed.Erasures != 1 {
-		t.Errorf("after the erasure: %+v", closed)
-	}
+	assert.Zero(t, closed.Disclosed, "after the erasure: closed.Disclosed")
+	assert.EqualValues(t, 1, closed.Erasures, "after the erasure: closed.Erasures")
 	verify(0, before, "--trust", at("policy"), "--secret", at("reader"))
-	if found("--reference", "customer 1") != 0 || found("--subject", v.Subject) == 0 {
-		t.Error("a reference is found after its person was erased, or the log has forgotten")
-	}
+	assert.Zero(t, found("--reference", "customer 1"), "a reference is found after its person was erased, or the log has forgotten: found")
+	assert.NotZero(t, found("--subject", v.Subject), "a reference is found after its person was erased, or the log has forgotten: found")
 
 	// A key is rotated. Pinning either key verifies.
 	ok(s.runAs(t, "audit", "audit", "checkpoint", "--out", at("earlier"), "--trust", at("policy")))
@@ -135,9 +132,7 @@ func TestAuditorsYear(t *testing.T) {
 	second := export("second.ekab", "--from", fmt.Sprint(got.To))
 	verify(0, second, "--trust", at("new"), "--first-use")
 	next := verify(0, second, trusting...)
-	if next.From != got.To {
-		t.Errorf("%+v", next)
-	}
+	assert.Equal(t, got.To, next.From, "next.From")
 	ok(s.runAs(t, "admin", "audit", "retire-key", "--early"))
 	write("retired", ok(s.runAs(t, "audit", "audit", "trust"))) // has the earlier key too, bounded
 	s.stop(t)
@@ -147,9 +142,9 @@ func TestAuditorsYear(t *testing.T) {
 	verify(0, third, "--trust", at("retired"), "--state", at("state"))
 	verify(0, first, "--trust", at("retired"))
 	ok(s.runAs(t, "audit", "audit", "consistency", at("earlier"), "--trust", at("retired")))
-	if o := s.runAs(t, "audit", "audit", "consistency", at("earlier")); o.code != 1 || !strings.Contains(o.stderr, "was replaced") {
-		t.Errorf("a head under a key that is gone: %+v", o)
-	}
+	o = s.runAs(t, "audit", "audit", "consistency", at("earlier"))
+	assert.Equal(t, 1, o.code, "a head under a key that is gone: exit code: %+v", o)
+	assert.Contains(t, o.stderr, "was replaced", "a head under a key that is gone")
 	ok(s.runAs(t, "audit", "audit", "prove", "3", "--trust", at("retired")))
 
 	// Another bank's log is not this one's.
@@ -170,36 +165,23 @@ func TestARewrittenLogIsFoundOut(t *testing.T) {
 	s.createClient(t, "audit", "auditor")
 	dir := t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
-	if err := os.WriteFile(at("policy"), []byte(s.runAs(t, "audit", "audit", "trust").stdout), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(at("policy"), []byte(s.runAs(t, "audit", "audit", "trust").stdout), 0o600))
 	n := s.Node
 	s.Node = nil
-	if err := n.Stop(); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.CopyFS(at("copy"), os.DirFS(filepath.Join(s.dir, "data"))); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.Stop())
+	require.NoError(t, os.CopyFS(at("copy"), os.DirFS(filepath.Join(s.dir, "data"))))
 	s.start(t)
 	for range 5 {
 		s.runAs(t, "audit", "audit", "tail")
 	}
-	if o := s.runAs(t, "audit", "audit", "export", "--out", at("a.ekab")); o.code != 0 {
-		t.Fatalf("%+v", o)
-	}
+	o := s.runAs(t, "audit", "audit", "export", "--out", at("a.ekab"))
+	require.Zero(t, o.code, "exit code: %+v", o)
 	seen := decodeOne[verdict](t, mustRun(t, "audit", "verify", at("a.ekab"), "--trust", at("policy"), "--state", at("state"), "--json"))
 	n = s.Node
 	s.Node = nil
-	if err := n.Stop(); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.RemoveAll(filepath.Join(s.dir, "data")); err != nil {
-		t.Fatal(err)
-	}
-	if err := restoreCopy(at("copy"), filepath.Join(s.dir, "data")); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.Stop())
+	require.NoError(t, os.RemoveAll(filepath.Join(s.dir, "data")))
+	require.NoError(t, restoreCopy(at("copy"), filepath.Join(s.dir, "data")))
 	s.start(t)
 	for range 12 {
 		s.runAs(t, "audit", "audit", "tail", "--from", "0")
@@ -238,8 +220,9 @@ func restoreCopy(from, to string) error {
 func TestAuditVerifyWithoutBundle(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"audit", "verify"}, {"audit", "verify", "--trust", "policy"}, {"audit", "verify", "a", "b", "--trust", "policy"}} {
-		if o := gatehouse(t, args...); o.code != 2 || !strings.Contains(o.stderr, "BUNDLE") || strings.Contains(o.stderr, "panic") {
-			t.Errorf("%q: %+v", args, o)
-		}
+		o := gatehouse(t, args...)
+		assert.Equal(t, 2, o.code, "%q: exit code: %+v", args, o)
+		assert.Contains(t, o.stderr, "BUNDLE", "%q", args)
+		assert.NotContains(t, o.stderr, "panic", "%q", args)
 	}
 }

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 )
 
@@ -21,9 +24,7 @@ func TestAuditorsGuide(t *testing.T) {
 	s.createClient(t, "officer", "compliance")
 	s.createClient(t, "audit", "auditor")
 	write := func(name string, content []byte) string {
-		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
 		return filepath.Join(dir, name)
 	}
 	sample := func(name string) []byte { return readFile(t, "../../appliance/kyc/screening/list/testdata/"+name) }
@@ -49,9 +50,7 @@ func TestAuditorsGuide(t *testing.T) {
 		c.Dir = dir
 		c.Env = append(append(os.Environ(), "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"), "GATEHOUSE_PROFILE="+profile), env...)
 		o := run(t, c)
-		if o.code != 0 {
-			t.Fatalf("%s: %+v", script, o)
-		}
+		require.Zero(t, o.code, "%s: exit code: %+v", script, o)
 		return o.stdout
 	}
 	guide := string(readFile(t, "../../docs/audit/guide.md"))
@@ -76,9 +75,9 @@ func TestAuditorsGuide(t *testing.T) {
 		t.Fatalf("the guide's commands print %q", hashes)
 	}
 	for i, hash := range hashes {
-		if !strings.Contains(events, facts[i]+hash) || !strings.Contains(reports[0], hash) || !strings.Contains(reports[1], hash) {
-			t.Errorf("%s%s is missing from a report, or from\n%s", facts[i], hash, events)
-		}
+		assert.Contains(t, events, facts[i]+hash)
+		assert.Contains(t, reports[0], hash)
+		assert.Contains(t, reports[1], hash)
 	}
 	for action, hash := range map[string]string{"rules.activate": hashes[0], "config.activate": hashes[4], "list.import": hashes[8]} {
 		shell(fmt.Sprintf(`tar -xOf q3.ekab --wildcards 'entries/*' | grep '"action":"%s"' | grep %s`, action, hash))

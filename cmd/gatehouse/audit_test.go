@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -28,13 +30,9 @@ type testLog struct {
 func newLog(t *testing.T, events int, mark string) *testLog {
 	t.Helper()
 	secret, public, err := note.GenerateKey(rand.Reader, logOrigin)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	key, err := note.NewSigner(secret)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	l := &testLog{t: t, key: key, vkey: public}
 	for i := range int64(events) {
 		l.add(i, mark)
@@ -48,13 +46,9 @@ func (l *testLog) add(seq int64, mark string) {
 		TSMono: 1_764_000_000_000_000_000, Node: "nod_1",
 		Actor: audit.Actor{Type: "client", ID: mark}, Action: audit.SessionCreate, Object: audit.Object{Type: "session", ID: "ses_1"}, Result: audit.OK}
 	b, err := leaf.Encode()
-	if err != nil {
-		l.t.Fatal(err)
-	}
+	require.NoError(l.t, err)
 	more, _, err := audit.Append(seq, b, l)
-	if err != nil {
-		l.t.Fatal(err)
-	}
+	require.NoError(l.t, err)
 	l.leaves, l.hashes = append(l.leaves, string(b)), append(l.hashes, more...)
 }
 
@@ -65,23 +59,17 @@ func (l *testLog) size() int64 { return int64(len(l.leaves)) }
 func (l *testLog) checkpoint() string {
 	l.t.Helper()
 	root, err := audit.Root(l.size(), l)
-	if err != nil {
-		l.t.Fatal(err)
-	}
+	require.NoError(l.t, err)
 	c := audit.Checkpoint{Origin: logOrigin, Size: l.size(), Root: root}
 	b, err := note.Sign(&note.Note{Text: c.Text()}, l.key)
-	if err != nil {
-		l.t.Fatal(err)
-	}
+	require.NoError(l.t, err)
 	return string(b)
 }
 
 func (l *testLog) proof(seq int64) string {
 	l.t.Helper()
 	hashes, err := audit.InclusionProof(l.size(), seq, l)
-	if err != nil {
-		l.t.Fatal(err)
-	}
+	require.NoError(l.t, err)
 	p := audit.Proof{Index: seq, Hashes: hashes, Checkpoint: []byte(l.checkpoint())}
 	return string(p.Encode())
 }
@@ -129,14 +117,19 @@ func TestAuditProve(t *testing.T) {
 				Seq, Size    int64
 				Leaf, Origin string
 			}](t, o.stdout)
-			if o.code != 0 || !p.Proved || p.Pinned != (c.trust != "") || p.Seq != 4 || p.Size != 7 || p.Leaf != l.leaves[4] || p.Origin != logOrigin {
-				t.Errorf("%d: %+v", o.code, p)
-			}
+			assert.Zero(t, o.code, "exit code")
+			assert.True(t, p.Proved, "%d: Proved", o.code)
+			assert.Equal(t, c.trust != "", p.Pinned, "%d: Pinned", o.code)
+			assert.EqualValues(t, 4, p.Seq, "%d: Seq", o.code)
+			assert.EqualValues(t, 7, p.Size, "%d: Size", o.code)
+			assert.Equal(t, l.leaves[4], p.Leaf, "%d: Leaf", o.code)
+			assert.Equal(t, logOrigin, p.Origin, "%d: Origin", o.code)
 			human := n.run(t, args...)
-			if doubted := strings.Contains(human.stdout, "came from this node itself"); human.code != 0 ||
-				doubted != (c.trust == "") || !strings.Contains(human.stdout, "Proved: event 4") || !strings.Contains(human.stdout, "session.create") {
-				t.Errorf("%+v", human)
-			}
+			doubted := strings.Contains(human.stdout, "came from this node itself")
+			assert.Zero(t, human.code, "exit code: %+v", human)
+			assert.Equal(t, c.trust == "", doubted, "doubted")
+			assert.Contains(t, human.stdout, "Proved: event 4")
+			assert.Contains(t, human.stdout, "session.create")
 		})
 	}
 	n := newFakeNode(t, nil)
@@ -150,9 +143,7 @@ func (l *testLog) replies(from int64) map[string]reply {
 	hashes := []string{}
 	if from <= l.size() {
 		proof, err := audit.ConsistencyProof(from, l.size(), l)
-		if err != nil {
-			l.t.Fatal(err)
-		}
+		require.NoError(l.t, err)
 		for _, h := range proof {
 			hashes = append(hashes, h.String())
 		}
@@ -169,16 +160,14 @@ func TestAuditConsistency(t *testing.T) {
 	l := newLog(t, 5, "cli_1")
 	n := newFakeNode(t, l.replies(5))
 	kept := n.path("kept")
-	if o := n.run(t, "audit", "checkpoint", "--out", kept); o.code != 0 || !strings.Contains(o.stdout, "5 events") {
-		t.Fatalf("%+v", o)
-	}
+	o := n.run(t, "audit", "checkpoint", "--out", kept)
+	require.Zero(t, o.code, "exit code: %+v", o)
+	require.Contains(t, o.stdout, "5 events")
 	b, err := os.ReadFile(kept)
-	if err != nil || string(b) != l.checkpoint() {
-		t.Fatalf("%q, %v", b, err)
-	}
-	if o := n.run(t, "audit", "checkpoint"); o.stdout != l.checkpoint() {
-		t.Errorf("%+v", o)
-	}
+	require.NoError(t, err)
+	require.Equal(t, l.checkpoint(), string(b), "ReadFile")
+	o = n.run(t, "audit", "checkpoint")
+	assert.Equal(t, l.checkpoint(), o.stdout, "stdout")
 	for seq := int64(5); seq < 12; seq++ {
 		l.add(seq, "cli_1")
 	}
@@ -205,12 +194,14 @@ func TestAuditConsistency(t *testing.T) {
 			o.assertProblem(t, 1, "", "not proved", c.says)
 			continue
 		}
-		if p := decodeOne[struct {
+		p := decodeOne[struct {
 			Consistent bool
 			From, To   int64
-		}](t, o.stdout); o.code != 0 || !p.Consistent || p.From != 5 || p.To != 12 {
-			t.Errorf("%s: %d %+v", c.name, o.code, p)
-		}
+		}](t, o.stdout)
+		assert.Zero(t, o.code, "%s: exit code", c.name)
+		assert.True(t, p.Consistent, "%s: Consistent", c.name)
+		assert.EqualValues(t, 5, p.From, "%s: From", c.name)
+		assert.EqualValues(t, 12, p.To, "%s: To", c.name)
 	}
 	n.replies = l.replies(5)
 	n.save(t, "changed", strings.Replace(string(b), "\n5\n", "\n6\n", 1))
@@ -227,17 +218,17 @@ func TestAuditTail(t *testing.T) {
 	}
 	n := newFakeNode(t, map[string]reply{"GET /v1/audit/events": {200, map[string]any{"origin": logOrigin, "size": 3, "events": []any{event(1), event(2)}}}})
 	o := n.run(t, "audit", "tail", "--from", "-2", "--log", "system")
-	if o.code != 0 || strings.Count(o.stdout, "session.create") != 2 || strings.Contains(o.stdout, "\x1b") ||
-		n.lastRequest(t).request != "GET /v1/audit/events?from=-2&log=system" {
-		t.Errorf("%+v, %s", o, n.lastRequest(t).request)
-	}
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Equal(t, 2, strings.Count(o.stdout, "session.create"), "count of session.create")
+	assert.NotContains(t, o.stdout, "\x1b")
+	assert.Equal(t, "GET /v1/audit/events?from=-2&log=system", n.lastRequest(t).request, "lastRequest.request")
 	page := decodeOne[struct {
 		Size   int64
 		Events []jsonObject
 	}](t, n.run(t, "audit", "tail", "--json").stdout)
-	if page.Size != 3 || len(page.Events) != 2 || string(page.Events[1]["seq"]) != "2" {
-		t.Errorf("%+v", page)
-	}
+	assert.EqualValues(t, 3, page.Size, "page.Size")
+	require.Len(t, page.Events, 2, "page.Events")
+	assert.Equal(t, "2", string(page.Events[1]["seq"]), "page.Events[1][seq]")
 }
 
 // --follow is ended by an interrupt, and that is no failure.
@@ -247,19 +238,12 @@ func TestAuditFollow(t *testing.T) {
 	n := newFakeNode(t, map[string]reply{"GET /v1/audit/events": {200, map[string]any{"origin": logOrigin, "size": 2, "events": []any{event}}}})
 	cmd := command(t, "audit", "tail", "--follow", "--json", "--profile", n.path("profile.json"))
 	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
 	line, err := bufio.NewReader(out).ReadString('\n')
-	if err != nil || !strings.Contains(line, `"seq":1`) {
-		t.Errorf("%q, %v", line, err)
-	}
-	if err := cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	assert.Contains(t, line, `"seq":1`)
+	require.NoError(t, cmd.Process.Signal(os.Interrupt))
 	if err := cmd.Wait(); err != nil {
 		t.Errorf("interrupted: %v", err)
 	}

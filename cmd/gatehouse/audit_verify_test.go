@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
@@ -47,22 +49,16 @@ func TestTheForgerKnowsTheFormat(t *testing.T) {
 				Seq    int64
 				Hashes []tlog.Hash
 			}
-			if err := json.Unmarshal(line, &a); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, json.Unmarshal(line, &a))
 			e.System.Anchors = append(e.System.Anchors, bundle.Anchor{Leaf: []byte(a.Leaf), Seq: a.Seq, Hashes: a.Hashes})
 		}
 		if f.beyond != nil {
 			e.System.Beyond = b.log.consistency(to, 45)
 		}
 		p, err := e.Prepare(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		var written bytes.Buffer
-		if err := p.Write(t.Context(), &written); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, p.Write(t.Context(), &written))
 		if !bytes.Equal(written.Bytes(), b.write(f)) {
 			t.Errorf("%d to %d: the forger's bundle differs", from, to)
 		}
@@ -79,15 +75,16 @@ func TestBundlesOfAllShapes(t *testing.T) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()
 			a := newAuditor(t, b.policy())
-			if v := a.requireValid(t, b.write(b.forge(0, n))); v.Leaves != n || v.To != n || v.End.Size != n {
-				t.Errorf("%+v", v)
-			}
+			v := a.requireValid(t, b.write(b.forge(0, n)))
+			assert.Equal(t, n, v.Leaves, "Leaves")
+			assert.Equal(t, n, v.To, "To")
+			assert.Equal(t, n, v.End.Size, "End.Size")
 			if v := a.requireValid(t, b.write(b.forge(n, n))); v.Leaves != 0 {
 				t.Errorf("an empty range: %+v", v)
 			}
-			if v := a.requireValid(t, b.write(b.forge(n, 70))); v.From != n || v.Leaves != 70-n {
-				t.Errorf("%+v", v)
-			}
+			v = a.requireValid(t, b.write(b.forge(n, 70)))
+			assert.Equal(t, n, v.From, "From")
+			assert.Equal(t, 70-n, v.Leaves, "Leaves")
 		})
 	}
 	a := newAuditor(t, b.policy())
@@ -123,9 +120,10 @@ func TestABundleBeyond32Bits(t *testing.T) {
 	f.listErasures()
 	a := newAuditor(t, b.policy())
 	v := a.requireValid(t, b.write(f), "--first-use")
-	if v.From != from || v.To != to || v.Leaves != 3 || !slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "first use") }) {
-		t.Errorf("%+v", v)
-	}
+	assert.EqualValues(t, from, v.From, "From")
+	assert.EqualValues(t, to, v.To, "To")
+	assert.EqualValues(t, 3, v.Leaves, "Leaves")
+	assert.True(t, slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "first use") }), "want a match in Notes: %+v", v)
 	f.leaves[1], f.leaves[2] = f.leaves[2], f.leaves[1]
 	a.state += "2"
 	a.requireInvalid(t, badCase{code: 40, leaf: from + 1, bundle: b.write(f), flags: []string{"--first-use"}})
@@ -137,9 +135,8 @@ func TestBundlesOfTwoKeys(t *testing.T) {
 	k := newKeys(t)
 	b := newBank(t, k, 60, 12, 29, 45, 60)
 	before := b.policy()
-	if _, _, err := k.RotateSigningKey(logStart); err != nil {
-		t.Fatal(err)
-	}
+	_, _, err := k.RotateSigningKey(logStart)
+	require.NoError(t, err)
 	bundle := b.write(b.forge(0, 29))
 	both := strings.SplitAfter(b.policy(), "\n") // new and old of the tenant's, new and old of the system's
 	fresh := both[0] + both[2] + both[4]
@@ -149,9 +146,9 @@ func TestBundlesOfTwoKeys(t *testing.T) {
 		"the new one within its bounds":     strings.Replace(fresh, "quorum", "valid "+firstKeyID(fresh)+" 29 -\nquorum", 1),
 	} {
 		a := newAuditor(t, policy)
-		if v := a.requireValid(t, bundle); len(v.End.Keys) != strings.Count(policy, "\nlog ")/2+1 || len(v.End.Keys)+len(v.End.UnknownKeys) != 2 {
-			t.Errorf("%s: %+v", name, v.End)
-		}
+		v := a.requireValid(t, bundle)
+		assert.Len(t, v.End.Keys, strings.Count(policy, "\nlog ")/2+1, "%s: End.Keys", name)
+		assert.Equal(t, 2, len(v.End.Keys)+len(v.End.UnknownKeys), "%s: length of End.Keys + length of End.UnknownKeys", name)
 	}
 }
 
@@ -167,12 +164,11 @@ func TestBundlesThatAreCosigned(t *testing.T) {
 	f.start, f.sysStart = f.end, f.sysEnd // are not written
 	f.cosign(t, logStart.Add(time.Hour), one, unknown, two)
 	v := a.requireValid(t, b.write(f))
-	if len(v.End.Cosigned) != 2 || v.End.Cosigned[0].Name != "a" || len(v.SystemEnd.Cosigned) != 2 || len(v.End.UnknownKeys) != 1 {
-		t.Errorf("%+v %+v", v.End, v.SystemEnd)
-	}
-	if slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "no witness") }) {
-		t.Errorf("%q", v.Notes)
-	}
+	require.Len(t, v.End.Cosigned, 2, "End.Cosigned")
+	assert.Equal(t, "a", v.End.Cosigned[0].Name, "End.Cosigned[0].Name")
+	assert.Len(t, v.SystemEnd.Cosigned, 2, "SystemEnd.Cosigned")
+	assert.Len(t, v.End.UnknownKeys, 1, "End.UnknownKeys")
+	assert.False(t, slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "no witness") }), "want no match in Notes: %q", v.Notes)
 }
 
 func TestDisclosures(t *testing.T) {
@@ -191,25 +187,24 @@ func TestDisclosures(t *testing.T) {
 	a.requireValid(t, l.firstBundle)
 	remembered := readFile(t, a.state)
 	out := filepath.Join(a.dir, "opened")
-	if v := a.requireValid(t, bundle, "--secret", mine[0], "--disclosed", out); v.Disclosed != 6 {
-		t.Errorf("%+v", v)
-	}
+	v := a.requireValid(t, bundle, "--secret", mine[0], "--disclosed", out)
+	assert.Equal(t, 6, v.Disclosed, "Disclosed")
 	st, err := os.Stat(out)
-	if err != nil || st.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v", st, err)
-	}
+	require.NoError(t, err)
+	assert.EqualValues(t, 0o600, st.Mode().Perm(), "Perm")
 	type line struct {
 		Seq                           int64
 		Action, Subject, Field, Value string
 	}
 	all := decodeAll[line](t, string(readFile(t, out)))
-	if len(all) != 6 || all[1] != (line{13, "document.process", "sub_3", "document.number", "P0000013"}) || all[4].Seq != 25 {
-		t.Errorf("%+v", all)
-	}
+	require.Len(t, all, 6, "decodeAll")
+	assert.Equal(t, line{13, "document.process", "sub_3", "document.number", "P0000013"}, all[1], "decodeAll[1]")
+	assert.EqualValues(t, 25, all[4].Seq, "decodeAll[4].Seq")
 	a.save(t, a.state, remembered)
-	if v := a.requireValid(t, bundle); v.Disclosed != 0 || !slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "not decrypted") }) {
-		t.Errorf("without a key: %+v", v)
-	}
+	v = a.requireValid(t, bundle)
+	assert.Zero(t, v.Disclosed, "without a key: Disclosed")
+	assert.True(t, slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "not decrypted") }),
+		"without a key: want a match in Notes: %+v", v)
 	a.save(t, a.state, remembered)
 	a.verify(t, bundle, "--secret", mine[0], "--disclosed", out, "--json").assertProblem(t, 3, out, "already")
 	if !bytes.Equal(readFile(t, a.state), remembered) {
@@ -221,15 +216,14 @@ func TestDisclosures(t *testing.T) {
 		f.erasures = nil
 	})
 	none := filepath.Join(a.dir, "none")
-	if o := a.verify(t, bad, "--secret", mine[0], "--disclosed", none); o.code != 40 {
-		t.Errorf("%+v", o)
-	}
-	if left, err := filepath.Glob(filepath.Join(a.dir, "*none*")); err != nil || len(left) != 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
-	if left, err := filepath.Glob(filepath.Join(a.dir, ".gatehouse-*")); err != nil || len(left) != 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
+	o := a.verify(t, bad, "--secret", mine[0], "--disclosed", none)
+	assert.Equal(t, 40, o.code, "exit code: %+v", o)
+	left, err := filepath.Glob(filepath.Join(a.dir, "*none*"))
+	require.NoError(t, err, "left behind")
+	assert.Empty(t, left, "left behind: left")
+	left, err = filepath.Glob(filepath.Join(a.dir, ".gatehouse-*"))
+	require.NoError(t, err, "left behind")
+	assert.Empty(t, left, "left behind: left")
 }
 
 func TestNonce(t *testing.T) {
@@ -237,10 +231,9 @@ func TestNonce(t *testing.T) {
 	l := newForger(t)
 	a := newAuditor(t, l.bank.policy())
 	a.requireValid(t, l.firstBundle)
-	if v := a.requireValid(t, l.bundleWithNonce(nonce, l.editLeaf(20, withNonce(nonce))), "--nonce", nonce); v.Nonce != nonce ||
-		slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "old") }) {
-		t.Errorf("%+v", v)
-	}
+	v := a.requireValid(t, l.bundleWithNonce(nonce, l.editLeaf(20, withNonce(nonce))), "--nonce", nonce)
+	assert.Equal(t, nonce, v.Nonce, "Nonce")
+	assert.False(t, slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, "old") }), "want no match in Notes: %+v", v)
 }
 
 func TestClocksThatAreALittleBehind(t *testing.T) {
@@ -266,9 +259,8 @@ func TestVerdictsForPeople(t *testing.T) {
 	a := newAuditor(t, l.bank.policy())
 	read := func(o commandResult, code int, says ...string) {
 		t.Helper()
-		if o.code != code || o.stderr != "" {
-			t.Errorf("%+v", o)
-		}
+		assert.Equal(t, code, o.code, "exit code: %+v", o)
+		assert.Empty(t, o.stderr, "stderr")
 		for _, w := range says {
 			if !strings.Contains(o.stdout, w) {
 				t.Errorf("it lacks %q: %s", w, o.stdout)
@@ -306,15 +298,17 @@ func TestEvidenceIsKept(t *testing.T) {
 	file := a.save(t, filepath.Join(a.dir, "evidence"), []byte("of last year"))
 	o := a.verify(t, forged, "--evidence", file, "--json")
 	v := decodeOne[verdict](t, o.stdout)
-	if o.code != 31 || v.File != "" || v.Evidence == nil || string(readFile(t, file)) != "of last year" {
-		t.Errorf("%+v", o)
-	}
+	assert.Equal(t, 31, o.code, "exit code: %+v", o)
+	assert.Empty(t, v.File, "File")
+	require.NotNil(t, v.Evidence, "Evidence")
+	assert.Equal(t, "of last year", string(readFile(t, file)), "readFile")
 	o.assertErrorLine(t, "not overwritten", "--evidence")
 	for range 2 { // the second finds its own
 		o := a.verify(t, forged, "--evidence", file+"2", "--json")
-		if v := decodeOne[verdict](t, o.stdout); o.code != 31 || v.File != file+"2" || o.stderr != "" {
-			t.Errorf("%+v", o)
-		}
+		v := decodeOne[verdict](t, o.stdout)
+		assert.Equal(t, 31, o.code, "exit code: %+v", o)
+		assert.Equal(t, file+"2", v.File, "File")
+		assert.Empty(t, o.stderr, "stderr")
 	}
 }
 
@@ -327,9 +321,7 @@ func TestVerifyRefuses(t *testing.T) {
 	garbage := a.save(t, filepath.Join(a.dir, "garbage"), []byte("garbage"))
 	missing, secret := filepath.Join(a.dir, "missing"), l.disclosureKey("mine")[0]
 	open := a.save(t, filepath.Join(a.dir, "open.key"), readFile(t, secret))
-	if err := os.Chmod(open, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Chmod(open, 0o644))
 	for _, c := range []struct {
 		args string
 		code int
@@ -359,9 +351,7 @@ func TestVerifyRefuses(t *testing.T) {
 		o.assertProblem(t, c.code, c.file, c.says)
 	}
 	held, err := disk.Lock(a.state + ".lock")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer held.Close()
 	gatehouse(t, "audit", "verify", good, "--trust", a.policy, "--state", a.state, "--json").assertProblem(t, 1, "", "another process")
 }
@@ -374,9 +364,8 @@ func TestEventsThatWereSeenAreGone(t *testing.T) {
 	verify := func(code int, says, name, policy string, more ...string) {
 		t.Helper()
 		o := gatehouse(t, append([]string{"audit", "verify", recovered + name, "--trust", recovered + policy, "--state", state}, more...)...)
-		if o.code != code || !strings.Contains(o.stdout, says) {
-			t.Errorf("%s: it should end with %d and say %q: %+v", name, code, says, o)
-		}
+		assert.Equal(t, code, o.code, "%s: it should end with %d and say %q: exit code: %+v", name, code, says, o)
+		assert.Contains(t, o.stdout, says, "%s: it should end with %d and say %q", name, code, says)
 	}
 	verify(0, "7 records", "seen.ekab", "policy")
 	const says = "had 7 events when you verified it on "
@@ -386,9 +375,7 @@ func TestEventsThatWereSeenAreGone(t *testing.T) {
 	if !strings.Contains(string(readFile(t, state)), `"kept": 1`) {
 		t.Error("the state does not have the loss")
 	}
-	if err := os.Remove(state); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(state))
 	verify(0, "2 records", "next.ekab", "policy-after")
 	verify(0, "1 record ", "closed.ekab", "policy-after")
 }
@@ -410,8 +397,7 @@ func TestAuditorsHelp(t *testing.T) {
 				t.Errorf("%s lacks %q: %s", name, w, page)
 			}
 		}
-		if !strings.Contains(overview, "\n  "+name+" ") || strings.Contains(page, "--profile") {
-			t.Errorf("%s: it is not in the overview, or calls a node", name)
-		}
+		assert.Contains(t, overview, "\n  "+name+" ", "%s: it is not in the overview, or calls a node", name)
+		assert.NotContains(t, page, "--profile", "%s: it is not in the overview, or calls a node", name)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
@@ -44,24 +46,21 @@ func (w *testWitness) cosign(t *testing.T, b []byte, flags ...string) commandRes
 // requireCosigned checks that a head of this size was cosigned, and that the state has it.
 func (w *testWitness) requireCosigned(t *testing.T, origin string, size int64, o commandResult) {
 	t.Helper()
-	if o.code != 0 || o.stderr != "" {
-		t.Fatalf("%+v", o)
-	}
+	require.Zero(t, o.code, "exit code: %+v", o)
+	require.Empty(t, o.stderr, "stderr")
 	signed := readFile(t, w.out)
 	c, err := audit.ParseCheckpoint(signed)
-	if err != nil || c.Origin != origin || c.Size != size {
-		t.Fatalf("%+v, %v", c, err)
-	}
-	if _, err := trust.VerifyCosignature(w.vkey, signed); err != nil {
-		t.Error(err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, origin, c.Origin, "Origin")
+	require.Equal(t, size, c.Size, "Size")
+	_, err = trust.VerifyCosignature(w.vkey, signed)
+	assert.NoError(t, err)
 	m, err := trust.ReadState(w.state)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if last, ok := m.LastHead(origin); !ok || last.Size != size || last.Root != c.Root {
-		t.Errorf("the state has %+v", last)
-	}
+	require.NoError(t, err)
+	last, ok := m.LastHead(origin)
+	require.True(t, ok, "the state has %+v: LastHead", last)
+	assert.Equal(t, size, last.Size, "the state has %+v: last.Size", last)
+	assert.Equal(t, c.Root, last.Root, "the state has %+v: last.Root", last)
 }
 
 // requireRefused checks that nothing was cosigned and the state is unchanged.
@@ -70,9 +69,10 @@ func (w *testWitness) requireRefused(t *testing.T, code int, b []byte, flags ...
 	before, _ := os.ReadFile(w.state)
 	o := w.cosign(t, b, flags...)
 	v := decodeOne[verdict](t, o.stdout)
-	if o.code != code || v.Code != code || v.Finding == nil || v.Finding.Meaning == "" {
-		t.Errorf("exit code %d instead of %d: %s%s", o.code, code, o.stdout, o.stderr)
-	}
+	assert.Equal(t, code, o.code, "exit code %d instead of %d: exit code: %s, %s", o.code, code, o.stdout, o.stderr)
+	assert.Equal(t, code, v.Code, "exit code %d instead of %d: Code", o.code, code)
+	require.NotNil(t, v.Finding, "exit code %d instead of %d: Finding", o.code, code)
+	assert.NotEmpty(t, v.Finding.Meaning, "exit code %d instead of %d: Finding.Meaning", o.code, code)
 	for _, file := range []string{w.out, w.out + ".system"} {
 		if _, err := os.Lstat(file); err == nil {
 			t.Errorf("%s was written", file)
@@ -100,9 +100,9 @@ func TestWitness(t *testing.T) {
 
 	w.requireRefused(t, 30, second)
 	w.requireCosigned(t, b.log.origin, 12, w.cosign(t, l.firstBundle))
-	if c, err := audit.ParseCheckpoint(readFile(t, w.out+".system")); err != nil || c.Origin != b.system.origin {
-		t.Errorf("%+v, %v", c, err)
-	}
+	c, err := audit.ParseCheckpoint(readFile(t, w.out+".system"))
+	require.NoError(t, err)
+	assert.Equal(t, b.system.origin, c.Origin, "Origin")
 	w.requireCosigned(t, b.log.origin, 12, w.cosign(t, l.firstBundle)) // once more, as a copy got lost
 	// The state is saved before a signature is released. A signature that could not be written can be
 	// requested again, but none for a different checkpoint of that size.
@@ -150,9 +150,9 @@ func TestWitness(t *testing.T) {
 	fresh.requireCosigned(t, b.log.origin, 45, fresh.cosign(t, b.write(b.forge(29, 45)), "--first-use")) // of the system's log
 	human := gatehouse(t, "audit", "witness", filepath.Join(fresh.dir, "seen"), "--key", fresh.key, "--trust", fresh.policy,
 		"--state", fresh.state, "--out", fresh.out)
-	if human.code != 0 || !strings.Contains(human.stdout, "Cosigned: "+b.log.origin+" at size 45") || strings.Contains(human.stdout, "PRIVATE") {
-		t.Errorf("%+v", human)
-	}
+	assert.Zero(t, human.code, "exit code: %+v", human)
+	assert.Contains(t, human.stdout, "Cosigned: "+b.log.origin+" at size 45")
+	assert.NotContains(t, human.stdout, "PRIVATE")
 }
 
 func TestWitnessRefuses(t *testing.T) {
@@ -165,9 +165,7 @@ func TestWitnessRefuses(t *testing.T) {
 		args := append([]string{"audit", "witness", file, "--json"}, complete[:i]...)
 		gatehouse(t, append(args, complete[i+2:]...)...).assertProblem(t, 2, "", complete[i])
 	}
-	if err := os.Chmod(w.key, 0o640); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Chmod(w.key, 0o640))
 	w.cosign(t, l.firstBundle).assertProblem(t, 3, w.key, "chmod 600")
 	secret := l.disclosureKey("mine")[0]
 	w.key = secret
@@ -193,30 +191,27 @@ func TestKeygen(t *testing.T) {
 		}](t, out)
 		secret := readFile(t, file)
 		st, err := os.Stat(file)
-		if err != nil || st.Mode().Perm() != 0o600 || made.File != file || made.PublicFile != file+".pub" ||
-			string(readFile(t, file+".pub")) != made.Public+"\n" {
-			t.Errorf("%s: %v, %v, %+v", kind, st, err, made)
-		}
-		if (made.PolicyLine == "") != (kind == "disclosure") || strings.Contains(out, strings.TrimSpace(string(secret))) {
-			t.Errorf("%s: %s", kind, out)
-		}
+		require.NoError(t, err, kind)
+		assert.EqualValues(t, 0o600, st.Mode().Perm(), "%s: Perm", kind)
+		assert.Equal(t, file, made.File, "%s: made.File", kind)
+		assert.Equal(t, file+".pub", made.PublicFile, "%s: made.PublicFile", kind)
+		assert.Equal(t, made.Public+"\n", string(readFile(t, file+".pub")), "%s: readFile", kind)
+		assert.Equal(t, kind == "disclosure", made.PolicyLine == "", "%s: made.PolicyLine == ", kind)
+		assert.NotContains(t, out, strings.TrimSpace(string(secret)), kind)
 		gatehouse(t, args...).assertProblem(t, 3, file+".pub", "not overwritten")
-		if err := os.Remove(file + ".pub"); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.Remove(file+".pub"))
 		gatehouse(t, args...).assertProblem(t, 3, file, "not overwritten")
 		if !bytes.Equal(readFile(t, file), secret) {
 			t.Error("a key was overwritten")
 		}
 	}
 	for _, args := range []string{"", "--out x", "--out x --witness a --disclosure", "--witness a", "--out x --witness a+b", "--disclosure --out x y"} {
-		if o := gatehouse(t, append([]string{"audit", "keygen"}, strings.Fields(args)...)...); o.code != 2 {
-			t.Errorf("%s: %+v", args, o)
-		}
+		o := gatehouse(t, append([]string{"audit", "keygen"}, strings.Fields(args)...)...)
+		assert.Equal(t, 2, o.code, "%s: exit code: %+v", args, o)
 	}
-	if left, err := filepath.Glob("x*"); err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
+	left, err := filepath.Glob("x*")
+	require.NoError(t, err, "left behind")
+	assert.Empty(t, left, "left behind: left")
 }
 
 // Evidence that proves no fork, or uses other keys, is rejected.
@@ -230,15 +225,11 @@ func TestForkIsNotTakenOnTrust(t *testing.T) {
 	check := func(name string, code int, e *trust.Evidence, says string) {
 		t.Helper()
 		text, err := e.Encode()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		file := a.save(t, filepath.Join(a.dir, "evidence"), text)
 		o := gatehouse(t, "audit", "fork", file, "--trust", a.policy, "--json")
 		if code == 0 {
-			if o.code != 0 {
-				t.Errorf("%s: %+v", name, o)
-			}
+			assert.Zero(t, o.code, "%s: exit code: %+v", name, o)
 			return
 		}
 		o.assertProblem(t, code, "", says)
@@ -265,9 +256,8 @@ func TestForgedFromTheDataDirectory(t *testing.T) {
 	s.createClient(t, "audit", "auditor")
 	bundle := filepath.Join(s.dir, "bundle.ekab")
 	a := newAuditor(t, s.runAs(t, "audit", "audit", "trust").stdout)
-	if o := s.runAs(t, "audit", "audit", "export", "--out", bundle); o.code != 0 {
-		t.Fatalf("%+v", o)
-	}
+	o := s.runAs(t, "audit", "audit", "export", "--out", bundle)
+	require.Zero(t, o.code, "exit code: %+v", o)
 	honest := readFile(t, bundle)
 	a.requireValid(t, honest)
 	s.stop(t)
@@ -276,17 +266,13 @@ func TestForgedFromTheDataDirectory(t *testing.T) {
 	var m map[string]any
 	d := json.NewDecoder(bytes.NewReader(all[0].body))
 	d.UseNumber()
-	if err := d.Decode(&m); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, d.Decode(&m))
 	origin := m["origin"].(string)
 	k, err := keys.Open(s.Data, m["cluster"].(string))
 	if err == nil {
 		err = k.UnsealFile()
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	b := &bank{t: t, keys: k}
 	forged := func(change func(leaves *memoryLog, all []tarFile)) []byte {
 		t.Helper()

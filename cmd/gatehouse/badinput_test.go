@@ -4,10 +4,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/testtier"
@@ -19,17 +21,13 @@ func TestRefusedFiles(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	dir, err := publicDir()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	selfie, page := filepath.Join(dir, "selfie.jpg"), filepath.Join(dir, "page.png")
 	copyFile(t, obama, selfie)
 	copyFile(t, passport, page)
 	drawing, err := os.ReadFile(passport)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	photo := asset(t, "samples/obama.jpg")
 
 	for i, c := range []struct {
@@ -72,9 +70,7 @@ func TestRefusedFiles(t *testing.T) {
 		if c.make == nil {
 			c.make = func(p string) error { return os.WriteFile(p, []byte(c.content), 0o644) }
 		}
-		if err := c.make(file); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, c.make(file))
 		// The files alternate between the argument positions.
 		compare := [][]string{{file, selfie}, {selfie, file}}[i%2]
 		verify := [][]string{
@@ -119,9 +115,9 @@ func TestBatchGoesOn(t *testing.T) {
 				args = append(args, "--no-text")
 			}
 			lines := gatehouse(t, append(args, "--jsonl")...)
-			if lines.code != 3 || !strings.HasSuffix(lines.stderr, "\ngatehouse: 1 of 3 files failed\n") || !strings.Contains(lines.stderr, bad) {
-				t.Errorf("exit code %d, stderr %q", lines.code, lines.stderr)
-			}
+			assert.Equal(t, 3, lines.code, "exit code: %q", lines.stderr)
+			assert.Regexp(t, `\ngatehouse: 1 of 3 files failed\n$`, lines.stderr)
+			assert.Contains(t, lines.stderr, bad)
 			if n := strings.Count(lines.stdout, "\n"); n != 3 {
 				t.Errorf("%d lines", n)
 			}
@@ -132,9 +128,10 @@ func TestBatchGoesOn(t *testing.T) {
 			}
 			assertBatchResults(t, decodeOne[[]jsonObject](t, list.stdout), files, bad)
 			human := gatehouse(t, args...)
-			if human.code != 3 || human.stderr != lines.stderr || !strings.Contains(human.stdout, obama) || !strings.Contains(human.stdout, biden) {
-				t.Errorf("without --json: exit code %d, stderr %q, stdout %q", human.code, human.stderr, human.stdout)
-			}
+			assert.Equal(t, 3, human.code, "without --json: exit code: %q, %q", human.stderr, human.stdout)
+			assert.Equal(t, lines.stderr, human.stderr, "without --json: human.stderr")
+			assert.Contains(t, human.stdout, obama, "without --json")
+			assert.Contains(t, human.stdout, biden, "without --json")
 		})
 	}
 }
@@ -147,14 +144,14 @@ func assertBatchResults(t *testing.T, results []jsonObject, files []string, bad 
 		names = append(names, name)
 		if _, ok := r["error"]; ok {
 			failed = append(failed, name)
-			if p := decodeField[problem](t, r, "error"); p.Exit != 3 || p.File != name || !strings.Contains(p.Detail, name) {
-				t.Errorf("%s: problem %+v", name, p)
-			}
+			p := decodeField[problem](t, r, "error")
+			assert.Equal(t, 3, p.Exit, "%s: Exit", name)
+			assert.Equal(t, name, p.File, "%s: File", name)
+			assert.Contains(t, p.Detail, name, name)
 		}
 	}
-	if !slices.Equal(names, files) || !slices.Equal(failed, []string{bad}) {
-		t.Errorf("results of %q, failed %q", names, failed)
-	}
+	assert.Equal(t, files, names, "names")
+	assert.Equal(t, []string{bad}, failed, "failed")
 }
 
 // If the output cannot be written because the disk is full, the exit code reports it.
@@ -170,9 +167,7 @@ func TestFullDisk(t *testing.T) {
 		t.Run(strings.Join(args, " "), func(t *testing.T) {
 			t.Parallel()
 			full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			defer full.Close()
 			c := command(t, args...)
 			c.Stdout = full

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -50,18 +51,14 @@ func (h *memoryLog) add(leaf []byte) {
 		}
 		return all, nil
 	}))
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	require.NoError(h.t, err)
 	h.leaves, h.hashes = append(h.leaves, leaf), append(h.hashes, more...)
 }
 
 func (h *memoryLog) root(size int64) tlog.Hash {
 	h.t.Helper()
 	r, err := audit.Root(size, h)
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	require.NoError(h.t, err)
 	return r
 }
 
@@ -71,9 +68,7 @@ func (h *memoryLog) consistency(from, to int64) []tlog.Hash {
 		return nil
 	}
 	p, err := audit.ConsistencyProof(from, to, h)
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	require.NoError(h.t, err)
 	return p
 }
 
@@ -107,9 +102,7 @@ func newKeys(t testing.TB) *keys.Store {
 		_, err := s.AddKeyFile(filepath.Join(dir, "stick"))
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return k
 }
 
@@ -160,9 +153,7 @@ func (b *bank) rewritten(change func(*audit.Leaf) []byte) *bank {
 func (b *bank) encode(l *audit.Leaf) []byte {
 	b.t.Helper()
 	raw, err := l.Encode()
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	return raw
 }
 
@@ -201,13 +192,9 @@ func openings(seq int64) []audit.Opening {
 func (b *bank) sign(origin, text string) []byte {
 	b.t.Helper()
 	signers, err := b.keys.Signers(origin)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	signed, err := note.Sign(&note.Note{Text: text}, signers...)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	return signed
 }
 
@@ -227,9 +214,7 @@ func (b *bank) policy(more ...string) string {
 	var w strings.Builder
 	for _, h := range []*memoryLog{b.log, b.system} {
 		all, err := b.keys.Verifiers(h.origin)
-		if err != nil {
-			b.t.Fatal(err)
-		}
+		require.NoError(b.t, err)
 		for _, v := range all {
 			fmt.Fprintf(&w, "log %s\n", v)
 		}

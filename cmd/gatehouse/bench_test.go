@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -35,15 +38,11 @@ type benchResult struct {
 func readVectors(t *testing.T, file string) [][]uint32 {
 	t.Helper()
 	b, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var rows [][]uint32
 	for len(b) > 0 {
 		row := make([]uint32, encoding.LittleEndian.Uint32(b))
-		if err := encoding.Read(bytes.NewReader(b[4:]), encoding.LittleEndian, row); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, encoding.Read(bytes.NewReader(b[4:]), encoding.LittleEndian, row))
 		rows, b = append(rows, row), b[4+4*len(row):]
 	}
 	return rows
@@ -131,12 +130,20 @@ func TestBenchGalleryFindsTheNearest(t *testing.T) {
 		if found := readVectors(t, out); !slices.EqualFunc(found, want, slices.Equal[[]uint32]) {
 			t.Errorf("%q: found %v, want %v", args, found[0], want[0])
 		}
-		if r.Engine != "exact" || r.Rows != 3000 || r.Dimension != 48 || r.Queries != 60 || r.BuildS <= 0 || r.QPS <= 0 ||
-			r.P50 <= 0 || r.P99 < r.P50 || r.VectorBytes < 48 {
-			t.Errorf("%q: %+v", args, r)
-		}
-		if judged := slices.Contains(args, "--truth"); judged != (r.RecallAt1 != nil) || judged && (*r.RecallAt1 != 1 || *r.RecallAtK != 1) {
-			t.Errorf("%q: recall %v, %v", args, r.RecallAt1, r.RecallAtK)
+		assert.Equal(t, "exact", r.Engine, "%q: Engine", args)
+		assert.Equal(t, 3000, r.Rows, "%q: Rows", args)
+		assert.Equal(t, 48, r.Dimension, "%q: Dimension", args)
+		assert.Equal(t, 60, r.Queries, "%q: Queries", args)
+		assert.Positive(t, r.BuildS, "%q: BuildS", args)
+		assert.Positive(t, r.QPS, "%q: QPS", args)
+		assert.Positive(t, r.P50, "%q: P50", args)
+		assert.GreaterOrEqual(t, r.P99, r.P50, "%q: P99", args)
+		assert.GreaterOrEqual(t, r.VectorBytes, 48.0, "%q: VectorBytes", args)
+		judged := slices.Contains(args, "--truth")
+		assert.Equal(t, r.RecallAt1 != nil, judged, "%q: judged: %v, %v", args, r.RecallAt1, r.RecallAtK)
+		if judged {
+			assert.Equal(t, 1.0, *r.RecallAt1, "%q: RecallAt1", args)
+			assert.Equal(t, 1.0, *r.RecallAtK, "%q: RecallAtK", args)
 		}
 		if i := slices.Index(args, "--kernel"); i >= 0 && (r.Kernel != args[i+1] || r.Threads != 1) {
 			t.Errorf("kernel %s, %d threads", r.Kernel, r.Threads)
@@ -154,12 +161,10 @@ func TestBenchGalleryGraph(t *testing.T) {
 	for flag, says := range map[string]string{"--m": "links", "--construction": "candidates", "--effort": "effort"} {
 		gatehouse(t, "bench", "gallery", "--json", "--base", query, "--query", query, "--engine", "graph", flag, "1").assertProblem(t, 2, "", says)
 	}
-	if r.Engine != "graph" || r.RecallAt1 == nil {
-		t.Fatalf("%+v", r)
-	}
-	if *r.RecallAt1 < 0.95 || *r.RecallAtK < 0.9 {
-		t.Errorf("recall %g, %g", *r.RecallAt1, *r.RecallAtK)
-	}
+	require.Equal(t, "graph", r.Engine, "Engine")
+	require.NotNil(t, r.RecallAt1, "RecallAt1")
+	assert.GreaterOrEqual(t, *r.RecallAt1, 0.95, "RecallAt1")
+	assert.GreaterOrEqual(t, *r.RecallAtK, 0.9, "RecallAtK")
 }
 
 // Vector length does not matter, and there may be fewer rows than k.
@@ -181,9 +186,9 @@ func TestBenchGalleryFewRowsOfAnyLength(t *testing.T) {
 	// Half of this ground truth is found, and every second top result.
 	truth := ivecs(t, "truth.ivecs", []int32{1, 0}, []int32{2, 1})
 	r := decodeOne[benchResult](t, mustRun(t, "bench", "gallery", "--json", "--base", base, "--query", query, "--k", "2", "--truth", truth))
-	if r.RecallAt1 == nil || *r.RecallAt1 != 0.5 || *r.RecallAtK != 0.5 {
-		t.Errorf("recall %v, %v", r.RecallAt1, r.RecallAtK)
-	}
+	require.NotNil(t, r.RecallAt1, "RecallAt1")
+	assert.Equal(t, 0.5, *r.RecallAt1, "RecallAt1")
+	assert.Equal(t, 0.5, *r.RecallAtK, "RecallAtK")
 }
 
 func TestBenchGalleryRefuses(t *testing.T) {
@@ -191,9 +196,7 @@ func TestBenchGalleryRefuses(t *testing.T) {
 	t.Parallel()
 	good := fvecs(t, "good.fvecs", []float32{1, 0}, []float32{0, 1})
 	whole, err := os.ReadFile(good)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	nan := float32(math.NaN())
 	for _, c := range []struct {
 		flag, file string // the bad input
@@ -218,9 +221,9 @@ func TestBenchGalleryRefuses(t *testing.T) {
 			args := []string{"bench", "gallery", "--json", "--k", "2", "--out", filepath.Join(dir, "out.ivecs"), "--base",
 				good, "--query", good, c.flag, c.file}
 			gatehouse(t, args...).assertProblem(t, 3, c.file, c.says...)
-			if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-				t.Errorf("left behind: %v, %v", left, err)
-			}
+			left, err := os.ReadDir(dir)
+			require.NoError(t, err, "left behind")
+			assert.Empty(t, left, "left behind: left")
 		})
 	}
 }
@@ -229,14 +232,14 @@ func TestBenchVectors(t *testing.T) {
 	t.Parallel()
 	a, b, other := generateVectors(t, 1500, 0), generateVectors(t, 1500, 0), generateVectors(t, 1500, 1)
 	rows, again, next := readVectors(t, a), readVectors(t, b), readVectors(t, other)
-	if len(rows) != 1500 || !slices.EqualFunc(rows, again, slices.Equal[[]uint32]) || slices.Equal(rows[0], next[0]) {
-		t.Error("the same flags do not give the same vectors, or another picture does")
-	}
+	require.Len(t, rows, 1500, "the same flags do not give the same vectors, or another picture does: rows")
+	assert.True(t, slices.EqualFunc(rows, again, slices.Equal[[]uint32]), "the same flags do not give the same vectors, or another picture does: rows")
+	assert.NotEqual(t, next[0], rows[0], "the same flags do not give the same vectors, or another picture does: rows[0]")
 	later := filepath.Join(t.TempDir(), "later.fvecs")
 	mustRun(t, "bench", "vectors", "--dimension", "48", "--seed", "7", "--count", "2", "--first", "1400", "--out", later)
-	if l := readVectors(t, later); len(l) != 2 || !slices.EqualFunc(l, rows[1400:1402], slices.Equal[[]uint32]) {
-		t.Error("--first does not begin with that person")
-	}
+	l := readVectors(t, later)
+	require.Len(t, l, 2, "--first does not begin with that person: readVectors")
+	assert.True(t, slices.EqualFunc(l, rows[1400:1402], slices.Equal[[]uint32]), "--first does not begin with that person: readVectors")
 }
 
 func TestBenchUsage(t *testing.T) {
@@ -255,16 +258,15 @@ func TestBenchUsage(t *testing.T) {
 		{"bench vectors --count 5 --dimension 1025 --out x.fvecs", "not 1025"},
 	} {
 		o := gatehouse(t, strings.Fields(c.args)...)
-		if o.code != 2 || o.stdout != "" {
-			t.Errorf("%s: exit code %d, stdout %q", c.args, o.code, o.stdout)
-		}
+		assert.Equal(t, 2, o.code, "%s: exit code: %q", c.args, o.stdout)
+		assert.Empty(t, o.stdout, "%s: stdout", c.args)
 		o.assertErrorLine(t, c.says, "gatehouse help")
 	}
 	dir := t.TempDir()
 	gatehouse(t, "bench", "vectors", "--json", "--count", "5", "--out", filepath.Join(dir, "missing", "x.fvecs")).assertProblem(t,
 		1, "", "missing/x.fvecs", "an existing directory")
 	gatehouse(t, "bench", "vectors", "--json", "--count", "5", "--out", dir).assertProblem(t, 1, "", dir, "an existing directory")
-	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
+	left, err := os.ReadDir(dir)
+	require.NoError(t, err, "left behind")
+	assert.Empty(t, left, "left behind: left")
 }

@@ -3,8 +3,10 @@ package main_test
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/testtier"
 )
@@ -27,10 +29,13 @@ func TestBenchVerify(t *testing.T) {
 	for _, n := range r.Decisions {
 		decided += n
 	}
-	if r.PerMinute <= 0 || r.Verifications < 2 || decided != r.Verifications || r.Workers != 1 || r.Latency.P50 <= 0 || r.Latency.P99 < r.Latency.P50 ||
-		r.Machine.Cores < 1 {
-		t.Errorf("%+v", r)
-	}
+	assert.Positive(t, r.PerMinute, "PerMinute")
+	assert.GreaterOrEqual(t, r.Verifications, 2, "Verifications")
+	assert.Equal(t, r.Verifications, decided, "decided")
+	assert.Equal(t, 1, r.Workers, "Workers")
+	assert.Positive(t, r.Latency.P50, "Latency.P50")
+	assert.GreaterOrEqual(t, r.Latency.P99, r.Latency.P50, "Latency.P99")
+	assert.GreaterOrEqual(t, r.Machine.Cores, 1, "Machine.Cores")
 }
 
 func TestBenchVerifyRefuses(t *testing.T) {
@@ -41,14 +46,12 @@ func TestBenchVerifyRefuses(t *testing.T) {
 	dir := t.TempDir()
 	gatehouse(t, "bench", "verify", "--json", "--pictures", dir).assertProblem(t, 3, dir, "no pictures")
 	for _, name := range []string{"a-Document.jpg", "a-SELFIE.jpg", "zed-selfie.jpg"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte("not a picture"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("not a picture"), 0o600))
 	}
 	o := gatehouse(t, "bench", "verify", "--pictures", dir)
-	if o.code != 3 || !strings.Contains(o.stderr, filepath.Join(dir, "a-*")) || !strings.Contains(o.stderr, "not used: zed-selfie.jpg;") {
-		t.Errorf("%+v", o)
-	}
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stderr, filepath.Join(dir, "a-*"))
+	assert.Contains(t, o.stderr, "not used: zed-selfie.jpg;")
 	for name, want := range map[string]string{"none": "no such file", "zed-selfie.jpg": "not a directory"} {
 		gatehouse(t, "bench", "verify", "--json", "--pictures", filepath.Join(dir, name)).assertProblem(t, 3, filepath.Join(dir, name), want)
 	}

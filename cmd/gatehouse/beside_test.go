@@ -4,11 +4,12 @@ import (
 	"encoding/json"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
 	"gatehouse/cluster/raftlog"
@@ -58,9 +59,7 @@ func runBesideRelease(t *testing.T, commit string, released uint32) {
 	first, third := c.nodes[0], c.nodes[2]
 	third.stop(t)
 	all, err := third.Check(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	third.Binary = binary
 	third.start(t)
 	first.createClient(t, "office", "tenant_admin", "compliance", "reviewer", "operator")
@@ -70,9 +69,9 @@ func runBesideRelease(t *testing.T, commit string, released uint32) {
 		c.runAdminCommands(s[0])
 		c.assertCanJoin(s[0], s[1].Binary)
 	}
-	if o := first.runAs(t, "admin", "cluster", "rotate-authority"); o.code != 0 { // it prints progress meanwhile
-		t.Errorf("%+v", o)
-	}
+	// it prints progress meanwhile
+	o := first.runAs(t, "admin", "cluster", "rotate-authority")
+	assert.Zero(t, o.code, "exit code: %+v", o)
 	if released >= 4 {
 		c.useVersion4(third)
 	}
@@ -83,13 +82,13 @@ func runBesideRelease(t *testing.T, commit string, released uint32) {
 		// The earlier release could not compile rules that name a new signal.
 		rules := filepath.Join(t.TempDir(), "rules.yaml")
 		writeFile(t, rules, []byte(ownRules+"without: [document.ghost.failed]\n"))
-		if o := third.runAs(t, "office", "rules", "activate", rules); o.code == 0 || !strings.Contains(o.stderr, "finalise") {
-			t.Errorf("rules with a new signal: %+v", o)
-		}
+		o := third.runAs(t, "office", "rules", "activate", rules)
+		assert.NotZero(t, o.code, "rules with a new signal: exit code: %+v", o)
+		assert.Contains(t, o.stderr, "finalise", "rules with a new signal")
 		for _, line := range []string{"cluster invite --no-vote", "cluster resize server-2 --workers 1"} {
-			if o := third.runAs(t, "admin", words(line)...); o.code == 0 || !strings.Contains(o.stderr, "finalise") {
-				t.Errorf("%s: %+v", line, o)
-			}
+			o := third.runAs(t, "admin", words(line)...)
+			assert.NotZero(t, o.code, "%s: exit code: %+v", line, o)
+			assert.Contains(t, o.stderr, "finalise", line)
 		}
 	}
 
@@ -267,13 +266,9 @@ func (c *testCluster) assertAllCommandsLogged(s *testNode, behind uint64, from, 
 	c.Helper()
 	var of struct{ Cluster string }
 	err := json.Unmarshal(readFile(c.T, filepath.Join(s.Data, "node.json")), &of)
-	if err != nil {
-		c.Fatal(err)
-	}
+	require.NoError(c, err)
 	log, err := raftlog.Open(raftlog.Config{Dir: filepath.Join(s.Data, "raft", "log"), Cluster: of.Cluster})
-	if err != nil {
-		c.Fatal(err)
-	}
+	require.NoError(c, err)
 	defer log.Close()
 	last, err := log.LastIndex()
 	seen := map[any]bool{}
@@ -290,9 +285,7 @@ func (c *testCluster) assertAllCommandsLogged(s *testNode, behind uint64, from, 
 			}
 		}
 	}
-	if err != nil {
-		c.Fatal(err)
-	}
+	require.NoError(c, err)
 	types, actions := introducedIn(from, to)
 	for _, t := range types {
 		if !seen[t] {

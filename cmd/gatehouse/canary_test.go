@@ -20,6 +20,8 @@ import (
 	"gatehouse/store/testtier"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // canary is something that must never be found in the clear.
@@ -110,9 +112,8 @@ func (c canarySet) findIn(t *testing.T, dir string, least int) (found []string) 
 		found = append(found, c.find(path+", decompressed,", decompressed(t, b))...)
 		return nil
 	})
-	if err != nil || files < least {
-		t.Fatalf("%d files in %s: %v", files, dir, err)
-	}
+	require.NoError(t, err, "%d files in %s", files, dir)
+	require.GreaterOrEqual(t, files, least, "%d files in %s: files", files, dir)
 	return found
 }
 
@@ -126,9 +127,7 @@ func decompressed(t *testing.T, b []byte) []byte {
 			return out.Bytes()
 		}
 		r, err := zstd.NewReader(bytes.NewReader(b[i:]), zstd.WithDecoderConcurrency(1))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		_, _ = r.WriteTo(&out) // it ends with an error at the first bytes that are no frame
 		r.Close()
 		b = b[i+1:]
@@ -151,9 +150,12 @@ func (c *canarySet) addPersonalData(t *testing.T, document string) {
 		}
 	}](t, mustRun(t, "document", "read", "--no-text", document, "--json")).MRZ
 	f := read.Fields
-	if len(f.Surname) < 6 && len(f.GivenNames) < 6 || len(f.Number) < 6 || f.Birth.ISO == "" || f.Expiry.ISO == "" {
-		t.Fatalf("the document has no canaries: %+v", f)
+	if len(f.Surname) < 6 {
+		require.GreaterOrEqual(t, len(f.GivenNames), 6, "the document has no canaries")
 	}
+	require.GreaterOrEqual(t, len(f.Number), 6, "the document has no canaries: length of Number")
+	require.NotEmpty(t, f.Birth.ISO, "the document has no canaries: Birth.ISO")
+	require.NotEmpty(t, f.Expiry.ISO, "the document has no canaries: Expiry.ISO")
 	c.add("lines of the document", read.Lines...)
 	for _, name := range []string{f.Surname, f.GivenNames} {
 		c.add("name of the person", name, strings.ToLower(name), strings.ToUpper(name[:1])+strings.ToLower(name[1:]))
@@ -231,9 +233,9 @@ func TestNothingIsInTheClear(t *testing.T) {
 	taken := runJSON[struct{ ID, Session string }](t, s, "office", "case", "next")
 	runJSON[struct{ ID string }](t, s, "office", "case", "decide", taken.ID,
 		"--outcome", "approved", "--reason", "other_on_file", "--note-file", s.secretFile(t, "note", reviewerNote))
-	if o := s.runAs(t, "office", "case", "show", taken.ID, "--purpose", "review"); taken.Session != kept.ID || !strings.Contains(o.stdout, reviewerNote) {
-		t.Errorf("the case of %s: %+v, %+v", kept.ID, taken, o)
-	}
+	o := s.runAs(t, "office", "case", "show", taken.ID, "--purpose", "review")
+	assert.Equal(t, kept.ID, taken.Session, "the case of %s: taken.Session", kept.ID)
+	assert.Contains(t, o.stdout, reviewerNote, "the case of %s", kept.ID)
 	s.runAs(t, "admin", "backup", "now").requireSuccess(t) // before the erasure, so that the backup holds both people
 	s.sendBadRequests(t, &said, kept)
 	wrong("branch", "session", "evidence", kept.ID, "selfie", "--purpose", "review", "--out", filepath.Join(s.dir, "not"))
@@ -257,14 +259,12 @@ func TestNothingIsInTheClear(t *testing.T) {
 	runJSON[sealJSON](t, s, "admin", "unseal", "--passphrase-file", s.secretFile(t, "right", passphrase))
 
 	code, metrics := s.get(t, "/metrics", s.key(t, "admin"))
-	if code != http.StatusOK || !strings.Contains(metrics, "gatehouse_") {
-		t.Fatalf("metrics: %d %.200s", code, metrics)
-	}
+	require.Equal(t, http.StatusOK, code, "metrics: code")
+	require.Contains(t, metrics, "gatehouse_", "metrics")
 	tenant := s.runAs(t, "branch", "audit", "tail", "--from", "0", "--json")
 	system := s.runAs(t, "admin", "audit", "tail", "--from", "0", "--log", "system", "--json")
-	if !strings.Contains(tenant.stdout, "decision.make") || !strings.Contains(system.stdout, "seal.unseal.failed") {
-		t.Fatalf("audit tail: %+v %+v", tenant, system)
-	}
+	require.Contains(t, tenant.stdout, "decision.make", "audit tail")
+	require.Contains(t, system.stdout, "seal.unseal.failed", "audit tail")
 	s.stop(t)
 	if !strings.Contains(s.log.String(), `"level":"DEBUG"`) {
 		t.Error("the log is not at level debug")
@@ -284,7 +284,7 @@ func TestNothingIsInTheClear(t *testing.T) {
 		found = append(found, c.find(where, []byte(text))...)
 	}
 	for _, f := range found {
-		t.Error(f)
+		t.Errorf("personal data in plain text: %v", f)
 	}
 	c.assertPlantedAreFound(t, s.Data)
 }
@@ -296,9 +296,7 @@ func (s *testNode) sendBadRequests(t *testing.T, said *strings.Builder, kept ses
 	for _, path := range []string{"/v1/sessions/" + reference, "/v1/sessions/" + kept.ID + "/evidence/" + reference,
 		"/v1/sessions?cursor=" + reference, "/" + reference} {
 		code, body := s.get(t, path, branch)
-		if code < 400 {
-			t.Errorf("%s: %d", path, code)
-		}
+		assert.GreaterOrEqual(t, code, 400, "%s: code", path)
 		said.WriteString(body)
 	}
 	if code, body := s.get(t, "/v1/sessions", branch[:len(branch)-1]); code != http.StatusUnauthorized {
@@ -327,24 +325,20 @@ func (c canarySet) assertPlantedAreFound(t *testing.T, data string) {
 		if len(c.find("base64", []byte(text))) == 0 {
 			t.Errorf("the %s within base64 is not found", one.name)
 		}
-		if b, err := json.Marshal(map[string][]byte{"x": one.value}); err != nil || len(c.find("JSON", b)) == 0 {
-			t.Errorf("the %s within JSON is not found: %v", one.name, err)
-		}
+		b, err := json.Marshal(map[string][]byte{"x": one.value})
+		require.NoError(t, err, "the %s within JSON is not found", one.name)
+		assert.NotEmpty(t, c.find("JSON", b), "the %s within JSON is not found: find", one.name)
 	}
 	packed := zstd.EncodeTo(nil, bytes.Repeat([]byte(reference), 9))
 	if len(c.find("a frame", decompressed(t, slices.Concat(noise, packed, noise)))) == 0 {
 		t.Error("a compressed canary is not found")
 	}
 	dir := filepath.Join(t.TempDir(), "copy")
-	if err := os.CopyFS(dir, os.DirFS(data)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.CopyFS(dir, os.DirFS(data)))
 	state := readFile(t, filepath.Join(dir, "state.db"))
 	copy(state[len(state)-5000:], reference)
-	if err := os.WriteFile(filepath.Join(dir, "state.db"), state, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if found := c.findIn(t, dir, 10); len(found) != 1 || !strings.Contains(found[0], "state.db holds the subject_ref (raw)") {
-		t.Errorf("one canary in a copy: found %q", found)
-	}
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "state.db"), state, 0o600))
+	found := c.findIn(t, dir, 10)
+	require.Len(t, found, 1, "one canary in a copy: found %q: found", found)
+	assert.Contains(t, found[0], "state.db holds the subject_ref (raw)", "one canary in a copy: found %q", found)
 }

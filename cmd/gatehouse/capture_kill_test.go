@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/store/testwait"
@@ -23,9 +26,9 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 		roots.AppendCertsFromPEM(readFile(t, s.CA))
 	}
 	pins := runJSON[api.CapturePins](t, first, "branch", "session", "pins")
-	if pins.Url != first.Address+"/capture" || len(pins.Pins) != 2 { // its own and the CA's
-		t.Errorf("%+v", pins)
-	}
+	// its own and the CA's
+	assert.Equal(t, first.Address+"/capture", pins.Url, "pins.Url")
+	assert.Len(t, pins.Pins, 2, "pins.Pins")
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
 	defer transport.CloseIdleConnections()
 	device, turn := &appliancetest.Device{HTTP: &http.Client{Transport: transport}, Token: first.key(t, "admin")}, 0
@@ -39,9 +42,7 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 			a = device.Do(t, method, c.nodes[turn%3].Address+path, body, "Gatehouse-Version: 3")
 			return a.Status != 503 && a.Status != 429
 		}, func() string { return string(a.Body) })
-		if a.Status > 201 {
-			t.Fatalf("%s %s: %d %s", method, path, a.Status, a.Body)
-		}
+		require.LessOrEqual(t, a.Status, 201, "%s %s: Status: %s", method, path, a.Body)
 		return a
 	}
 	device.Token = send("POST", "/v1/tenants", appliancetest.JSON(`{"organisation":"Test","name":"Admin","test":"specimens"}`)).Text(t, "key")
@@ -78,9 +79,8 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 	send("POST", at+"/submit", nil)
 	testwait.Until(t, func() bool { a = send("GET", at, nil); return a.Text(t, "step") == "done" }, func() string { return string(a.Body) })
 	device.Token = branch
-	if a = send("GET", "/v1/sessions/"+start.Text(t, "session"), nil); a.Text(t, "state") != "approved" {
-		t.Errorf("%s", a.Body)
-	}
+	a = send("GET", "/v1/sessions/"+start.Text(t, "session"), nil)
+	assert.Equal(t, "approved", a.Text(t, "state"), "state: %s", a.Body)
 
 	c.assertServing("after the kill")
 	first.start(t)

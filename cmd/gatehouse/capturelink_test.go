@@ -3,6 +3,8 @@ package main_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestCaptureLinkCommands(t *testing.T) {
@@ -12,20 +14,19 @@ func TestCaptureLinkCommands(t *testing.T) {
 		"POST /v1/sessions/ses_1/capture-link": {201, link}, "POST /v1/sessions/ses_1/consent": {200, sessionBody("created")}})
 	for _, bad := range []string{"create", "create --capture --consent-text 1", "create --qr --consent-text 1 --consent-channel web",
 		"link", "link ses_1 --expires-in 25h", "consent ses_1"} {
-		if o := n.run(t, words("session "+bad)...); o.code != 2 || n.requestCount() != 0 {
-			t.Errorf("%s: %+v", bad, o)
-		}
+		o := n.run(t, words("session "+bad)...)
+		assert.Equal(t, 2, o.code, "%s: exit code: %+v", bad, o)
+		assert.Zero(t, n.requestCount(), "%s: requestCount", bad)
 	}
 	for command, sent := range map[string]string{"create --capture": `{"capture":{},"kind":"identity"}`,
 		"link ses_1 --qr --expires-in 2h": `{"expires_in":7200}`} {
 		o := n.run(t, words("session "+command)...)
-		if o.code != 0 || strings.TrimSpace(n.lastRequest(t).body) != sent || !strings.Contains(o.stdout, link["url"]) ||
-			strings.Contains(o.stdout, "█") != strings.Contains(command, "--qr") {
-			t.Errorf("%s: %+v, sent %s", command, o, n.lastRequest(t).body)
-		}
+		assert.Zero(t, o.code, "exit code: %+v", o)
+		assert.Equal(t, sent, strings.TrimSpace(n.lastRequest(t).body), "lastRequest.body")
+		assert.Contains(t, o.stdout, link["url"])
+		assert.Equal(t, strings.Contains(command, "--qr"), strings.Contains(o.stdout, "█"), "whether stdout contains █: %s, %+v", command, o)
 	}
-	if o := n.run(t, words("session consent ses_1 --consent-text 1 --consent-channel branch")...); o.code != 0 ||
-		!strings.Contains(n.lastRequest(t).body, `"text_version":"1"`) {
-		t.Errorf("%+v", o)
-	}
+	o := n.run(t, words("session consent ses_1 --consent-text 1 --consent-channel branch")...)
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, n.lastRequest(t).body, `"text_version":"1"`)
 }

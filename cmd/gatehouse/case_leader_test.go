@@ -1,11 +1,13 @@
 package main_test
 
 import (
-	"errors"
 	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -22,14 +24,10 @@ func TestLeaderDiesOverADecision(t *testing.T) {
 	c := startCluster(t, nextRelease(t))
 	leader := c.nodes[0]
 	for _, name := range []string{"one", "another"} { // the same face, so the second goes to review
-		if err := c.verify(t.Context(), c.branch[leader], name); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, c.verify(t.Context(), c.branch[leader], name))
 	}
 	taken, err := retry(t.Context(), func() (*api.Case, error) { return c.branch[leader].NextCase(t.Context(), "take", "") })
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 
 	c.transferLeadership(leader) // the load may have caused an election
 	decide := func(key string, d api.CaseDecision) (*api.Case, error) {
@@ -38,35 +36,34 @@ func TestLeaderDiesOverADecision(t *testing.T) {
 	approve := api.CaseDecision{Outcome: api.CaseOutcomeApproved, Reason: api.CaseReasonOtherOnFile}
 	writeFile(t, armed, []byte(killpoint.Agreed))
 	done, err := decide("decided", approve)
-	if err != nil || done.Review == nil || done.Review.Outcome != api.CaseOutcomeApproved {
-		t.Fatalf("%+v, %v", done, err)
-	}
+	require.NoError(t, err)
+	require.NotNil(t, done.Review, "done.Review")
+	require.Equal(t, api.CaseOutcomeApproved, done.Review.Outcome, "done.Review.Outcome")
 	var died *exec.ExitError
-	if err := leader.Wait(clusterTimeout); !errors.As(err, &died) || died.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
-		t.Fatalf("the leader did not die: %v", err)
-	}
+	err = leader.Wait(clusterTimeout)
+	require.ErrorAs(t, err, &died, "the leader did not die")
+	require.Equal(t, syscall.SIGKILL, died.Sys().(syscall.WaitStatus).Signal(), "the leader did not die: Signal")
 	leader.Node = nil
 	var refused *client.Problem
-	if _, err := decide("again", api.CaseDecision{Outcome: api.CaseOutcomeRejected, Reason: api.CaseReasonNotLive}); !errors.As(err, &refused) ||
-		refused.Status != 409 {
-		t.Errorf("a second decision: %v", err)
-	}
+	_, err = decide("again", api.CaseDecision{Outcome: api.CaseOutcomeRejected, Reason: api.CaseReasonNotLive})
+	require.ErrorAs(t, err, &refused, "a second decision")
+	assert.Equal(t, 409, refused.Status, "a second decision: refused.Status")
 
 	leader.start(t)
 	c.waitForEqualStates()
 	for _, s := range c.nodes {
 		a, err := retry(t.Context(), func() (*api.Session, error) { return c.branch[s].Session(t.Context(), taken.Session, 0) })
-		if err != nil || a.State != api.SessionStateApproved || a.Review == nil || len(a.Review.Votes) != 1 {
-			t.Errorf("%s: %+v, %v", filepath.Base(s.Data), a, err)
-		}
+		require.NoError(t, err)
+		assert.Equal(t, api.SessionStateApproved, a.State, "State")
+		require.NotNil(t, a.Review, "Review")
+		assert.Len(t, a.Review.Votes, 1, "Review.Votes")
 	}
 	action, object := "review.decide", taken.Id
 	found, err := retry(t.Context(), func() (*api.AuditFound, error) {
 		return c.anyNode.SearchAudit(t.Context(), api.AuditQuery{Action: &action, Object: &object})
 	})
-	if err != nil || found.Total != 1 {
-		t.Errorf("%+v, %v", found, err)
-	}
+	require.NoError(t, err)
+	assert.EqualValues(t, 1, found.Total, "found.Total")
 	for _, s := range c.nodes {
 		s.stop(t)
 	}

@@ -3,6 +3,8 @@ package main_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 const caseID, casePath = "cas_06c2t0e6o1qk5f3b2a1s9d8f7g", "/v1/cases/cas_06c2t0e6o1qk5f3b2a1s9d8f7g"
@@ -25,9 +27,8 @@ func withReview(s map[string]any) map[string]any {
 func TestCaseClosedByWithdrawal(t *testing.T) {
 	t.Parallel()
 	n := newFakeNode(t, map[string]reply{"GET " + casePath: {200, caseBody("decided")}})
-	if o := n.run(t, "case", "show", caseID, "--purpose", "review"); !strings.Contains(o.stdout, "closed without a review") {
-		t.Errorf("%+v", o)
-	}
+	o := n.run(t, "case", "show", caseID, "--purpose", "review")
+	assert.Contains(t, o.stdout, "closed without a review")
 }
 
 // What each command sends, and what it prints.
@@ -74,17 +75,21 @@ func TestCaseCommands(t *testing.T) {
 	} {
 		o := n.run(t, words(c.args)...)
 		got := n.lastRequest(t)
-		if o.code != 0 || o.stderr != "" || got.request != c.asks || c.body != "" && got.body != c.body || strings.Contains(o.stdout, "\x1b") {
-			t.Errorf("%s: %+v, asked %s %.200s", c.args, o, got.request, got.body)
+		assert.Zero(t, o.code, "%s: exit code: %+v", c.args, o)
+		assert.Empty(t, o.stderr, "%s: stderr", c.args)
+		assert.Equal(t, c.asks, got.request, "%s: request", c.args)
+		if c.body != "" {
+			assert.Equal(t, c.body, got.body, c.args)
 		}
+		assert.NotContains(t, o.stdout, "\x1b", c.args)
 		for _, w := range c.says {
 			if !strings.Contains(o.stdout, w) {
 				t.Errorf("%s lacks %q: %s", c.args, w, o.stdout)
 			}
 		}
-		if json := n.run(t, append(words(c.args), "--json")...); json.code != 0 || len(decodeAll[any](t, json.stdout)) != 1 {
-			t.Errorf("%s --json: %+v", c.args, json)
-		}
+		json := n.run(t, append(words(c.args), "--json")...)
+		assert.Zero(t, json.code, "%s --json: exit code: %+v", c.args, json)
+		assert.Len(t, decodeAll[any](t, json.stdout), 1, "%s --json: decodeAll", c.args)
 	}
 	for args, says := range map[string]string{
 		"case list --desk front": "--desk", "case next x": "no arguments", "case show " + caseID: "--purpose",

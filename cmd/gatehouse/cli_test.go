@@ -1,13 +1,14 @@
 package main_test
 
 import (
-	"bytes"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/testtier"
 )
@@ -29,21 +30,22 @@ func TestVerifyPrintsTheContract(t *testing.T) {
 		if name := decodeField[string](t, s, "name"); strings.HasPrefix(name, "face.") {
 			similarities++
 			s.assertFields(t, name, "value", "fmr", "threshold", "model")
-			if f := decodeField[float64](t, s, "fmr"); f <= 0 || f > 1 {
-				t.Errorf("%s: FMR %g", name, f)
-			}
+			f := decodeField[float64](t, s, "fmr")
+			assert.Positive(t, f, "%s: decodeField", name)
+			assert.LessOrEqual(t, f, 1.0, "%s: decodeField", name)
 		}
 	}
 	if similarities != 2 {
 		t.Errorf("%d similarities", similarities)
 	}
-	if ms := decodeField[map[string]float64](t, o, "timings_ms"); ms["total"] <= 0 || ms["document"] <= 0 || ms["face"] <= 0 {
-		t.Errorf("timings %v", ms)
-	}
+	ms := decodeField[map[string]float64](t, o, "timings_ms")
+	assert.Positive(t, ms["total"], "timings %v: decodeField[total]", ms)
+	assert.Positive(t, ms["document"], "timings %v: decodeField[document]", ms)
+	assert.Positive(t, ms["face"], "timings %v: decodeField[face]", ms)
 	models := decodeField[[]struct{ Name, SHA256 string }](t, o, "models")
-	if len(models) < 9 || slices.ContainsFunc(models, func(m struct{ Name, SHA256 string }) bool { return m.Name == "" || len(m.SHA256) != 64 }) {
-		t.Errorf("models %+v", models)
-	}
+	assert.GreaterOrEqual(t, len(models), 9, "models %+v: length of models", models)
+	assert.False(t, slices.ContainsFunc(models, func(m struct{ Name, SHA256 string }) bool { return m.Name == "" || len(m.SHA256) != 64 }),
+		"models %+v: want no match in models", models)
 }
 
 // The MRZ is read from the back of an identity card.
@@ -54,9 +56,9 @@ func TestVerifyReadsTheBack(t *testing.T) {
 		Decision string
 		Document documentJSON
 	}](t, mustRun(t, "verify", "--document", savePicture(t, "front.png", blankDocument(t)), "--document-back", passport, "--selfie", obama2, "--json"))
-	if v.Decision != "accepted" || v.Document.MRZ == nil || !slices.Equal(v.Document.MRZ.Lines, passportMRZ) {
-		t.Errorf("%+v", v)
-	}
+	assert.Equal(t, "accepted", v.Decision, "Decision")
+	require.NotNil(t, v.Document.MRZ, "Document.MRZ")
+	assert.Equal(t, passportMRZ, v.Document.MRZ.Lines, "Document.MRZ.Lines")
 }
 
 // A mismatch is not a program failure, and a frame of another person is detected.
@@ -68,9 +70,10 @@ func TestVerifyRejects(t *testing.T) {
 			Decision string
 			Reasons  []struct{ Signal, Outcome, Text string }
 		}](t, mustRun(t, append([]string{"verify", "--json", "--document", passport}, args...)...))
-		if v.Decision != "rejected" || len(v.Reasons) == 0 || v.Reasons[0].Outcome != "rejected" || v.Reasons[0].Text == "" {
-			t.Errorf("%q: %+v", args, v)
-		}
+		assert.Equal(t, "rejected", v.Decision, "%q: Decision", args)
+		require.NotEmpty(t, v.Reasons, "%q: Reasons", args)
+		assert.Equal(t, "rejected", v.Reasons[0].Outcome, "%q: Reasons[0].Outcome", args)
+		assert.NotEmpty(t, v.Reasons[0].Text, "%q: Reasons[0].Text", args)
 	}
 }
 
@@ -78,22 +81,26 @@ func TestFacePrintsTheContract(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	r := inspect(t, obama)
-	if r.File != obama || r.Width != 910 || r.Height != 1137 || len(r.Faces) != 1 {
-		t.Fatalf("face inspect: %+v", r)
-	}
+	require.Equal(t, obama, r.File, "face inspect: File")
+	require.Equal(t, 910, r.Width, "face inspect: Width")
+	require.Equal(t, 1137, r.Height, "face inspect: Height")
+	require.Len(t, r.Faces, 1, "face inspect: Faces")
 	f := r.Faces[0]
-	if f.Box[2] <= 0 || f.Box[3] <= 0 || f.Score <= 0.7 || f.Score > 1 || len(f.Quality) != 11 {
-		t.Errorf("face inspect: %+v", f)
-	}
+	assert.Positive(t, f.Box[2], "face inspect: Box[2]")
+	assert.Positive(t, f.Box[3], "face inspect: Box[3]")
+	assert.Greater(t, f.Score, 0.7, "face inspect: Score")
+	assert.LessOrEqual(t, f.Score, 1.0, "face inspect: Score")
+	assert.Len(t, f.Quality, 11, "face inspect: Quality")
 	for _, p := range f.Landmarks {
-		if p[0] < f.Box[0] || p[1] < f.Box[1] || p[0] > f.Box[0]+f.Box[2] || p[1] > f.Box[1]+f.Box[3] {
-			t.Errorf("landmark %v outside of box %v", p, f.Box)
-		}
+		assert.GreaterOrEqual(t, p[0], f.Box[0], "result[0]")
+		assert.GreaterOrEqual(t, p[1], f.Box[1], "result[1]")
+		assert.LessOrEqual(t, p[0], f.Box[0]+f.Box[2], "result[0]")
+		assert.LessOrEqual(t, p[1], f.Box[1]+f.Box[3], "result[1]")
 	}
 	for name, q := range f.Quality {
-		if q.Value == nil || q.Unit == "" || q.Passed == nil {
-			t.Errorf("quality %s: %+v", name, q)
-		}
+		require.NotNil(t, q.Value, "quality %s: Value", name)
+		assert.NotEmpty(t, q.Unit, "quality %s: Unit", name)
+		assert.NotNil(t, q.Passed, "quality %s: Passed", name)
 	}
 	for _, n := range []string{"live", "verdict", "threshold"} {
 		if f.Liveness[n] == nil {
@@ -108,9 +115,8 @@ func TestFacePrintsTheContract(t *testing.T) {
 	for _, v := range vector {
 		length += v * v
 	}
-	if len(vector) != 320 || math.Abs(length-1) > 1e-3 {
-		t.Errorf("a vector of %d dimensions, squared length %g", len(vector), length)
-	}
+	assert.Len(t, vector, 320, "vector")
+	assert.InDelta(t, 1, length, 1e-3, "length")
 
 	for file, match := range map[string]bool{obama2: true, biden: false} {
 		says := map[bool]string{true: ": match\nFMR", false: ": not the same person"}[match]
@@ -120,9 +126,9 @@ func TestFacePrintsTheContract(t *testing.T) {
 		c := decodeOne[jsonObject](t, mustRun(t, "face", "compare", obama, file, "--json"))
 		c.assertFields(t, "face compare", "similarity", "fmr", "match", "threshold", "model")
 		s, limit := decodeField[float64](t, c, "similarity"), decodeField[float64](t, c, "threshold")
-		if decodeField[bool](t, c, "match") != match || (s >= limit) != match || string(c["model"]) != string(e["model"]) {
-			t.Errorf("face compare with %s: %s", file, c)
-		}
+		assert.Equal(t, match, decodeField[bool](t, c, "match"), "face compare with %s: decodeField: %s", file, c)
+		assert.Equal(t, match, s >= limit, "face compare with %s: decodeField >= limit", file)
+		assert.Equal(t, string(e["model"]), string(c["model"]), "face compare with %s: decodeOne[model]", file)
 	}
 }
 
@@ -140,15 +146,18 @@ func TestDocumentReadPrintsTheContract(t *testing.T) {
 	mrz := decodeField[jsonObject](t, o, "mrz")
 	mrz.assertFields(t, "mrz", "format", "lines", "valid", "checks", "repairs", "fields")
 	decodeField[jsonObject](t, mrz, "fields").assertFields(t, "fields", "surname", "given_names", "number", "issuer", "nationality", "birth", "sex", "expiry")
-	if c := decodeField[map[string]bool](t, mrz, "checks"); len(c) != 5 || !c["number"] || !c["birth"] || !c["expiry"] || !c["composite"] {
-		t.Errorf("checks %v", c)
-	}
+	c := decodeField[map[string]bool](t, mrz, "checks")
+	require.Len(t, c, 5, "checks %v: decodeField", c)
+	assert.True(t, c["number"], "checks %v: decodeField[number]", c)
+	assert.True(t, c["birth"], "checks %v: decodeField[birth]", c)
+	assert.True(t, c["expiry"], "checks %v: decodeField[expiry]", c)
+	assert.True(t, c["composite"], "checks %v: decodeField[composite]", c)
 	for _, text := range decodeField[[]jsonObject](t, o, "text") {
 		text.assertFields(t, "text", "text", "score", "box")
 	}
-	if f, country := decodeField[string](t, o, "file"), decodeField[string](t, o, "country"); f != passport || country != "UTO" {
-		t.Errorf("file %q, country %q", f, country)
-	}
+	f, country := decodeField[string](t, o, "file"), decodeField[string](t, o, "country")
+	assert.Equal(t, passport, f, "decodeField")
+	assert.Equal(t, "UTO", country, "country")
 }
 
 func TestModelsTellLicenceAndOrigin(t *testing.T) {
@@ -163,9 +172,10 @@ func TestModelsTellLicenceAndOrigin(t *testing.T) {
 		m.assertFields(t, "model", "file", "sha256", "name", "task", "licence", "provenance", "limits")
 		name, licence, from := decodeField[string](t, m, "name"), decodeField[jsonObject](t, m, "licence"), decodeField[map[string]string](t, m, "provenance")
 		spdx := decodeField[string](t, licence, "spdx")
-		if spdx == "" || from["package"] == "" || from["upstream"] == "" || from["training_data"] == "" {
-			t.Errorf("%s: licence %s, provenance %v", name, licence, from)
-		}
+		assert.NotEmpty(t, spdx, "%s: spdx: %s", name, licence)
+		assert.NotEmpty(t, from["package"], "%s: from[package]", name)
+		assert.NotEmpty(t, from["upstream"], "%s: from[upstream]", name)
+		assert.NotEmpty(t, from["training_data"], "%s: from[training_data]", name)
 		for _, said := range []string{name, spdx, from["upstream"], from["training_data"]} {
 			if !strings.Contains(human, said) {
 				t.Errorf("%s: 'models list' lacks %q", name, said)
@@ -176,13 +186,12 @@ func TestModelsTellLicenceAndOrigin(t *testing.T) {
 		Models []string
 		OK     bool
 	}](t, mustRun(t, "models", "verify", "--json"))
-	if len(v.Models) != len(models) || !v.OK {
-		t.Errorf("models verify: %+v", v)
-	}
+	assert.Len(t, v.Models, len(models), "models verify: Models")
+	assert.True(t, v.OK, "models verify: OK")
 	texts := decodeOne[struct{ Licences string }](t, mustRun(t, "licences", "--json")).Licences
-	if texts != mustRun(t, "licences") || !strings.Contains(texts, "MIT License") || !strings.Contains(texts, "Apache License") {
-		t.Errorf("%d bytes of licences", len(texts))
-	}
+	assert.Equal(t, mustRun(t, "licences"), texts, "%d bytes of licences: texts", len(texts))
+	assert.Contains(t, texts, "MIT License", "%d bytes of licences", len(texts))
+	assert.Contains(t, texts, "Apache License", "%d bytes of licences", len(texts))
 }
 
 func TestSpecimens(t *testing.T) {
@@ -198,15 +207,15 @@ func TestSpecimens(t *testing.T) {
 			File, Format string
 			Lines        []string
 		}](t, mustRun(t, "specimen", "--portrait", obama, "--out", file, "--format", format, "--seed", "5", "--json"))
-		if s.File != file || strings.ToLower(strings.ReplaceAll(s.Format, "-", "")) != format {
-			t.Errorf("specimen: %+v", s)
-		}
+		assert.Equal(t, file, s.File, "specimen: File")
+		assert.Equal(t, format, strings.ToLower(strings.ReplaceAll(s.Format, "-", "")), "specimen: Format")
 		printed[file] = s.Lines
 	}
 	for _, d := range decodeAll[documentJSON](t, mustRun(t, append([]string{"document", "read", "--no-text", "--jsonl"}, files...)...)) {
-		if d.MRZ == nil || !slices.Equal(d.MRZ.Lines, printed[d.File]) || !d.MRZ.Valid || d.Country != "UTO" {
-			t.Errorf("%s: read %+v, printed %q", filepath.Base(d.File), d.MRZ, printed[d.File])
-		}
+		require.NotNil(t, d.MRZ, "MRZ")
+		assert.Equal(t, printed[d.File], d.MRZ.Lines, "MRZ.Lines")
+		assert.True(t, d.MRZ.Valid, "MRZ.Valid")
+		assert.Equal(t, "UTO", d.Country, "Country")
 	}
 }
 
@@ -217,13 +226,10 @@ func TestSpecimenFollowsItsSeed(t *testing.T) {
 		file := filepath.Join(t.TempDir(), name)
 		mustRun(t, "specimen", "--portrait", obama, "--out", file, "--seed", seed, "--camera")
 		b, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return b
 	}
 	once := draw("9", "a.jpg")
-	if !bytes.Equal(once, draw("9", "b.jpeg")) || bytes.Equal(once, draw("10", "c.jpg")) {
-		t.Error("seed 9 twice and seed 10 once: not two equal and one different")
-	}
+	assert.Equal(t, draw("9", "b.jpeg"), once, "seed 9 twice and seed 10 once: not two equal and one different: once")
+	assert.NotEqual(t, draw("10", "c.jpg"), once, "seed 9 twice and seed 10 once: not two equal and one different: once")
 }

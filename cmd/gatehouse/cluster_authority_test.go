@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // rotationStatus returns the API status of a single-node cluster in a phase of CA rotation.
@@ -29,20 +31,19 @@ func TestRotateAuthorityFollows(t *testing.T) {
 	}
 	n := newFakeNode(t, replies)
 	o := n.run(t, "cluster", "rotate-authority")
-	if o.code != 0 || o.stdout != "All nodes now have certificates from authority bbbbbbbbbbbb, and trust no other.\n" {
-		t.Errorf("%+v", o)
-	}
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Equal(t, "All nodes now have certificates from authority bbbbbbbbbbbb, and trust no other.\n", o.stdout, "stdout")
 	if want := "a new authority is being introduced; waiting: server-1 does not answer\n"; o.stderr != want {
 		t.Errorf("%q, want %q", o.stderr, want)
 	}
 	o = n.run(t, "cluster", "rotate-authority", "--json")
-	if a := decodeField[jsonObject](t, decodeOne[jsonObject](t, o.stdout), "authority"); o.code != 0 || decodeField[string](t, a, "sha256") != fresh {
-		t.Errorf("%+v", o)
-	}
+	a := decodeField[jsonObject](t, decodeOne[jsonObject](t, o.stdout), "authority")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Equal(t, fresh, decodeField[string](t, a, "sha256"), "decodeField")
 	n = newFakeNode(t, map[string]reply{"POST /v1/cluster/authority/rotate": problemReply(409)})
-	if o := n.run(t, "cluster", "rotate-authority"); o.code != 3 || n.requestCount() != 1 {
-		t.Errorf("%+v", o)
-	}
+	o = n.run(t, "cluster", "rotate-authority")
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
+	assert.Equal(t, 1, n.requestCount(), "requestCount")
 	for phase, says := range map[string]string{"settled": "the nodes have certificates from authority aaaaaaaaaaaa\n",
 		"renewing": "the nodes are getting certificates from authority aaaaaaaaaaaa; waiting: server-1 is late\n"} {
 		why := ""
@@ -50,9 +51,9 @@ func TestRotateAuthorityFollows(t *testing.T) {
 			why = "is late"
 		}
 		n := newFakeNode(t, map[string]reply{"GET /v1/cluster": {200, rotationStatus(old, phase, why)}})
-		if o := n.run(t, "cluster", "status"); o.code != 0 || !strings.Contains(o.stdout, says) {
-			t.Errorf("%s: %+v", phase, o)
-		}
+		o := n.run(t, "cluster", "status")
+		assert.Zero(t, o.code, "%s: exit code: %+v", phase, o)
+		assert.Contains(t, o.stdout, says, phase)
 	}
 }
 
@@ -75,12 +76,9 @@ func TestRotateAuthorityInterrupted(t *testing.T) {
 		}
 		return nil
 	}, func() {})
-	if o.code != 1 || out.Len() > 0 {
-		t.Errorf("%+v, stdout %q", o, out.String())
-	}
-	if !strings.Contains(o.stderr, "the rotation continues in the background; 'gatehouse cluster status'") {
-		t.Errorf("%q", o.stderr)
-	}
+	assert.Equal(t, 1, o.code, "exit code: %+v", o)
+	assert.LessOrEqual(t, out.Len(), 0, "Builder.Len")
+	assert.Contains(t, o.stderr, "the rotation continues in the background; 'gatehouse cluster status'")
 	if got := strings.Count(o.stderr, "waiting: server-1"); got != 1 { // each step is printed once
 		t.Errorf("told %d times: %s", got, o.stderr)
 	}

@@ -1,8 +1,9 @@
 package main_test
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // twoNodeStatus is the status of a cluster whose first node runs the given release.
@@ -22,12 +23,11 @@ func TestFinaliseSaysWhatItDid(t *testing.T) {
 		{4, 3, "0.3.0", "Upgrade server-1 (0.3.0), then"},
 	} {
 		n := newFakeNode(t, map[string]reply{"GET /v1/cluster": twoNodeStatus(4, c.release), "POST /v1/cluster/finalise": twoNodeStatus(c.after, c.release)})
-		if o := n.run(t, "cluster", "finalise"); o.code != c.code || !strings.Contains(o.stdout, c.says) {
-			t.Errorf("want %q: %+v", c.says, o)
-		}
+		o := n.run(t, "cluster", "finalise")
+		assert.Equal(t, c.code, o.code, "want %q: exit code: %+v", c.says, o)
+		assert.Contains(t, o.stdout, c.says, "want %q", c.says)
 		got := decodeOne[struct{ Finalised, Quorum bool }](t, n.run(t, "cluster", "finalise", "--json").stdout)
-		if got.Finalised != (c.after == 5) || !got.Quorum {
-			t.Errorf("%v", got)
-		}
+		assert.Equal(t, c.after == 5, got.Finalised, "Finalised")
+		assert.True(t, got.Quorum, "Quorum")
 	}
 }

@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/cmd/internal/process"
@@ -70,9 +73,8 @@ func TestClusterWrongUsage(t *testing.T) {
 		{"cluster rotate-authority now", "no arguments"},
 	} {
 		o := gatehouse(t, strings.Fields(c.args)...)
-		if o.code != 2 || o.stdout != "" {
-			t.Errorf("%s: exit code %d, stdout %q", c.args, o.code, o.stdout)
-		}
+		assert.Equal(t, 2, o.code, "%s: exit code: %q", c.args, o.stdout)
+		assert.Empty(t, o.stdout, "%s: stdout", c.args)
 		o.assertErrorLine(t, c.says, "gatehouse help")
 	}
 }
@@ -94,9 +96,8 @@ func TestClusterStatusExit(t *testing.T) {
 		n := newFakeNode(t, map[string]reply{"GET /v1/cluster": {200, map[string]any{"cluster": "clu_1", "leader": "",
 			"quorum": c.quorum, "active_version": 2, "newest_version": 2, "members": []any{one}, "advice": append([]string{}, c.advice...)}}})
 		o := n.run(t, "cluster", "status")
-		if o.code != c.code || o.stderr != "" {
-			t.Errorf("%+v", o)
-		}
+		assert.Equal(t, c.code, o.code, "exit code: %+v", o)
+		assert.Empty(t, o.stderr, "stderr")
 		for _, w := range c.says {
 			if !strings.Contains(o.stdout, w) {
 				t.Errorf("lacks %q: %s", w, o.stdout)
@@ -116,13 +117,13 @@ func TestALeadershipThatChanges(t *testing.T) {
 			"newest_version": 2, "members": []any{one}, "advice": []string{}}}
 	}
 	n := newFakeNode(t, map[string]reply{"GET /v1/cluster": shown(""), "POST /v1/cluster/transfer": shown("nod_1")})
-	if o := n.run(t, "cluster", "status"); o.code != 5 || !strings.Contains(o.stdout, "there is no leader at the moment") ||
-		strings.Contains(o.stdout, "MAJORITY") {
-		t.Errorf("%+v", o)
-	}
-	if o := n.run(t, "cluster", "transfer", "server-1"); o.code != 0 || o.stdout != "server-1 is the leader\n" {
-		t.Errorf("%+v", o)
-	}
+	o := n.run(t, "cluster", "status")
+	assert.Equal(t, 5, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "there is no leader at the moment")
+	assert.NotContains(t, o.stdout, "MAJORITY")
+	o = n.run(t, "cluster", "transfer", "server-1")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Equal(t, "server-1 is the leader\n", o.stdout, "stdout")
 }
 
 type clusterJSON struct {
@@ -169,9 +170,8 @@ func TestClusterOfANodeWithoutPort(t *testing.T) {
 	c := decodeOne[jsonObject](t, o.stdout)
 	c.assertFields(t, "status", "cluster", "leader", "quorum", "active_version", "newest_version", "members", "advice")
 	all := decodeField[[]jsonObject](t, c, "members")
-	if o.code != 0 || len(all) != 1 {
-		t.Fatalf("%+v", o)
-	}
+	require.Zero(t, o.code, "exit code: %+v", o)
+	require.Len(t, all, 1, "decodeField")
 	all[0].assertFields(t, "member", "node", "name", "address", "role", "up", "draining", "seen_at", "release", "applied_index", "state_hash", "lag", "sealed",
 		"jobs_waiting", "jobs_running", "disk_free_bytes", "disk_full", "missing", "clock_skew_ms", "api", "api_certificate", "sizing")
 	s.runAs(t, "admin", "cluster", "invite", "--json").assertProblem(t, 3, "", "gatehouse run --peer HOST:PORT")
@@ -205,25 +205,17 @@ func TestJoinIsRefused(t *testing.T) {
 		join(token, dir, address).assertProblem(t, 3, "", says)
 	}
 	full := filepath.Join(s.dir, "full")
-	if err := os.MkdirAll(filepath.Join(full, "x"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.MkdirAll(filepath.Join(full, "x"), 0o700))
 	join(used, full, address).assertProblem(t, 1, "", "is not empty")
 	join(used, dir, s.member(t, s.leader(t)).Address).assertProblem(t, 1, "", "address already in use")
 	for _, wrong := range []string{"127.0.0.1", ":8444", "0.0.0.0:8444", "127.0.0.1:0"} {
 		join(used, dir, wrong).assertProblem(t, 1, "", "set --peer to a HOST:PORT")
 	}
-	if err := os.WriteFile(dir+".seal", nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(dir+".seal", nil, 0o600))
 	join(used, dir, address).assertProblem(t, 1, "", dir+".seal already exists")
-	if err := os.Remove(dir + ".seal"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(dir+".seal"))
 	token, err := membership.ParseToken(used)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	other := *token // from a cluster with another CA, whose nodes have moved here
 	other.Authority = slices.Clone(token.Authority)
 	other.Authority[0] ^= 1
@@ -234,34 +226,28 @@ func TestJoinIsRefused(t *testing.T) {
 	join(guessed.String(), dir, address).assertProblem(t, 3, "", "rejected the node")
 	gatehouse(t, "cluster", "join", used, "--data", dir, "--peer", address, "--name", "server-1", "--json").assertProblem(t, 3,
 		"", "a node named server-1 exists: choose another --name")
-	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
+	left, err := os.ReadDir(dir)
+	require.NoError(t, err, "left behind")
+	assert.Empty(t, left, "left behind: left")
 
 	joined := decodeOne[jsonObject](t, mustRun(t, "cluster", "join", used, "--data", dir, "--peer", address, "--json"))
 	joined.assertFields(t, "join", "cluster", "node", "data", "members")
-	if len(decodeField[[]jsonObject](t, joined, "members")) != 2 {
-		t.Errorf("%s", joined["members"])
-	}
+	assert.Len(t, decodeField[[]jsonObject](t, joined, "members"), 2, "decodeField")
 	late := filepath.Join(s.dir, "late")
 	join(used, late, testport.Reserve(t)).assertProblem(t, 3, "", "the invitation was already used, has expired")
 	expired := s.invite(t)
-	if err := os.WriteFile(shift, []byte("11m"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(shift, []byte("11m"), 0o600))
 	time.Sleep(200 * time.Millisecond) // the clock is looked at ten times a second
 	join(expired, late, testport.Reserve(t)).assertProblem(t, 3, "", "has expired")
 	join(s.invite(t), late, testport.Reserve(t)).assertProblem(t, 3, "", "the clocks of the new node", "time server")
-	if err := os.Remove(shift); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Remove(shift))
 	valid := s.invite(t)
 	s.Kill()
 	s.Node = nil
 	join(valid, late, testport.Reserve(t)).assertProblem(t, 1, "", "no node of the cluster can be reached", "connection refused")
-	if left, err := os.ReadDir(late); err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
+	left, err = os.ReadDir(late)
+	require.NoError(t, err, "left behind")
+	assert.Empty(t, left, "left behind: left")
 	gatehouse(t, "data", "recover", "--data", dir, "--json").assertProblem(t, 12, "", "missing")
 	peers := filepath.Join(s.dir, "peers")
 	writeFile(t, peers, []byte(mustRun(t, "data", "recover", "--data", s.Data)))
@@ -283,9 +269,7 @@ func (s *testNode) authority(t *testing.T) string {
 func (s *testNode) assertRemovedNodeWaits(t *testing.T, off process.Program) {
 	t.Helper()
 	n, err := off.Start(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer n.Kill()
 	const why = "rejects this one"
 	for end := time.Now().Add(5 * time.Minute); ; {
@@ -294,9 +278,7 @@ func (s *testNode) assertRemovedNodeWaits(t *testing.T, off process.Program) {
 			o.assertProblem(t, 5, "", "removed", "wipe its directory")
 			break
 		}
-		if time.Now().After(end) {
-			t.Fatalf("%+v", o)
-		}
+		require.False(t, time.Now().After(end), "Now.After: %+v", o)
 	}
 	testwait.For(t, "its log to say why it waits", func() bool { return strings.Contains(s.log.String(), why) })
 }
@@ -312,9 +294,7 @@ func assertRemovedNodeCannotServe(t *testing.T, data string) {
 	if err == nil {
 		err = cmd.Start()
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	said, rejected := "", false
 	for lines := bufio.NewScanner(stderr); lines.Scan(); {
 		said += lines.Text() + "\n"
@@ -323,9 +303,11 @@ func assertRemovedNodeCannotServe(t *testing.T, data string) {
 			stop()
 		}
 	}
-	if err := cmd.Wait(); !rejected && cmd.ProcessState.ExitCode() != 14 || !strings.Contains(said, "wipe its directory") {
-		t.Errorf("a removed node that is started again: %v\n%s", err, said)
+	err = cmd.Wait()
+	if !rejected {
+		assert.Equal(t, 14, cmd.ProcessState.ExitCode(), "a removed node that is started again: %v", err)
 	}
+	assert.Contains(t, said, "wipe its directory", "a removed node that is started again: %v", err)
 }
 
 // A second node joins, drains, moves, and is removed.
@@ -336,9 +318,7 @@ func TestTwoNodes(t *testing.T) {
 	two := process.Program{Binary: binary, Data: filepath.Join(s.dir, "two"), Log: &s.log}
 	mustRun(t, "cluster", "join", s.invite(t), "--data", two.Data, "--peer", testport.Reserve(t), "--name", "server-2")
 	n, err := two.Start(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { n.Kill() })
 	s.waitForMember(t, "server-2", "up", func(m *memberJSON) bool { return m.Up })
 	if m := s.member(t, "server-2"); m.Role != "joining" {
@@ -363,68 +343,56 @@ func TestTwoNodes(t *testing.T) {
 			args = append(args, "--undo")
 		}
 		s.runAs(t, "admin", args...).requireSuccess(t)
-		if m := s.member(t, "server-2"); m.Draining != drained {
-			t.Errorf("%+v", m)
-		}
+		assert.Equal(t, drained, s.member(t, "server-2").Draining, "Draining")
 	}
 	before := s.authority(t)
-	if o := s.runAs(t, "admin", "cluster", "rotate-authority"); o.code != 0 || !strings.Contains(o.stdout, "trust no other") {
-		t.Errorf("%+v", o)
-	}
+	o := s.runAs(t, "admin", "cluster", "rotate-authority")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "trust no other")
 	certifies := s.authority(t)
-	if certifies == before || len(certifies) != 64 {
-		t.Errorf("%s certifies, %s did before", certifies, before)
-	}
+	assert.NotEqual(t, before, certifies, "certifies")
+	assert.Len(t, certifies, 64, "certifies")
 	moved := testport.Reserve(t)
 	s.runAs(t, "admin", "cluster", "set-address", "server-2", "no-address", "--json").assertProblem(t, 2, "", "no-address")
 	gatehouse(t, "cluster", "set-address", "server-1", moved, "--data", two.Data, "--json").assertProblem(t, 1, "", "locked")
 	gatehouse(t, "cluster", "renew", "--data", two.Data, "--json").assertProblem(t, 1, "", "locked")
-	if err := n.Stop(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.Stop())
 	off := two
 	off.Data = filepath.Join(s.dir, "off")
-	if out, err := exec.Command("cp", "-a", two.Data, off.Data).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, gotErr := exec.Command("cp", "-a", two.Data, off.Data).CombinedOutput()
+	require.NoError(t, gotErr, "%s", out)
 
 	assertRecovery(t, s, two)
 
 	// A running node announces its own address.
 	s.runAs(t, "admin", "cluster", "set-address", "server-2", moved).requireSuccess(t)
-	if m := s.member(t, "server-2"); m.Address != moved {
-		t.Errorf("%+v", m)
-	}
+	assert.Equal(t, moved, s.member(t, "server-2").Address, "Address")
 	renewed := decodeOne[struct {
 		From      time.Time `json:"not_before"`
 		Until     time.Time `json:"not_after"`
 		Authority string
 	}](t, mustRun(t, "cluster", "renew", "--data", two.Data, "--json"))
-	if now := time.Now(); renewed.From.After(now) || renewed.Until.Before(now.Add(20*24*time.Hour)) {
-		t.Errorf("%+v", renewed)
-	}
+	now := time.Now()
+	assert.False(t, renewed.From.After(now), "renewed.From.After: %+v", renewed)
+	assert.False(t, renewed.Until.Before(now.Add(20*24*time.Hour)), "renewed.Until.Before: %+v", renewed)
 	if renewed.Authority != certifies {
 		t.Errorf("certified by %s, want %s", renewed.Authority, certifies)
 	}
-	if out := mustRun(t, "cluster", "renew", "--data", two.Data); !strings.Contains(out, "It was issued by CA "+certifies[:12]) ||
-		!strings.Contains(out, "help cluster renew") {
-		t.Error(out)
-	}
+	output := mustRun(t, "cluster", "renew", "--data", two.Data)
+	assert.Contains(t, output, "It was issued by CA "+certifies[:12])
+	assert.Contains(t, output, "help cluster renew")
 	gatehouse(t, "cluster", "set-address", "server-9", moved, "--data", two.Data, "--json").assertProblem(t, 1, "", "server-9")
 	mustRun(t, "cluster", "set-address", "server-1", moved, "--data", two.Data)
 	knows := decodeField[map[string]membership.AddressOverride](t,
 		decodeOne[jsonObject](t, string(readFile(t, filepath.Join(two.Data, "peer", "members.json")))), "moved")
 	leader := s.member(t, "server-1")
-	if knows[leader.Node] != (membership.AddressOverride{From: leader.Address, To: moved}) {
-		t.Errorf("%v", knows)
-	}
+	assert.Equal(t, membership.AddressOverride{From: leader.Address, To: moved}, knows[leader.Node], "knows[leader.Node]")
 	mustRun(t, "cluster", "set-address", "server-1", leader.Address, "--data", two.Data)
 
 	fresh := testport.Reserve(t)
 	two.Flags = []string{"--peer", fresh}
-	if n, err = two.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	n, err = two.Start(t.Context())
+	require.NoError(t, err)
 	s.waitForMember(t, "server-2", "up at "+fresh, func(m *memberJSON) bool { return m.Up && m.Address == fresh })
 	// It learns of its removal from the log, which the leader sends again only after a pause.
 	s.createClient(t, "marker", "monitor")
@@ -434,16 +402,14 @@ func TestTwoNodes(t *testing.T) {
 	s.runAs(t, "admin", "cluster", "remove", "server-1", "--json").assertProblem(t, 3, "", "the only node with a vote")
 	s.runAs(t, "admin", "cluster", "transfer", "server-1", "--json").assertProblem(t, 3, "", "the node is already the leader")
 	s.runAs(t, "admin", "cluster", "remove", "server-2").requireSuccess(t)
-	if err := n.Wait(5 * time.Minute); err == nil || err.Error() != "exit status 14" {
-		t.Errorf("a node that was removed: %v", err)
-	}
+	err = n.Wait(5 * time.Minute)
+	require.Error(t, err, "a node that was removed")
+	assert.Equal(t, "exit status 14", err.Error(), "a node that was removed: Wait")
 	if !strings.Contains(s.log.String(), "removed from its cluster") {
 		t.Error("a node that was removed does not say why it ends")
 	}
 	assertRemovedNodeCannotServe(t, two.Data)
-	if m := s.member(t, "server-2"); m != nil {
-		t.Errorf("%+v", m)
-	}
+	assert.Nil(t, s.member(t, "server-2"), "member")
 	s.assertRemovedNodeWaits(t, off)
 	var actions []string
 	for _, l := range runJSON[struct {
@@ -476,7 +442,6 @@ func (s *testNode) assertProfileFailsOver(t *testing.T, other string) {
 // requireSuccess checks that a command succeeded.
 func (o commandResult) requireSuccess(t *testing.T) {
 	t.Helper()
-	if o.code != 0 || o.stderr != "" {
-		t.Errorf("%+v", o)
-	}
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Empty(t, o.stderr, "stderr")
 }

@@ -10,10 +10,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/testport"
 	"gatehouse/store/testtier"
@@ -23,17 +25,13 @@ import (
 func keyPair(t *testing.T, dir, name string) (certFile, keyFile string) {
 	t.Helper()
 	public, private, err := ed25519.GenerateKey(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour)}
 	cert, certErr := x509.CreateCertificate(rand.Reader, template, template, public, private)
 	key, keyErr := x509.MarshalPKCS8PrivateKey(private)
 	certFile, keyFile = filepath.Join(dir, name+".pem"), filepath.Join(dir, name+".key")
-	if err := errors.Join(certErr, keyErr, os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), 0o644),
-		os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(certErr, keyErr, os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), 0o644),
+		os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), 0o600)))
 	return certFile, keyFile
 }
 
@@ -44,9 +42,7 @@ func TestConfigCheckRefusesWhatRunRefuses(t *testing.T) {
 	cert, key := keyPair(t, files, "a")
 	_, otherKey := keyPair(t, files, "b")
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer taken.Close()
 	const anyPort = "listen: 127.0.0.1:0\n"
 	for _, c := range []struct{ name, text, line, says string }{
@@ -66,9 +62,9 @@ func TestConfigCheckRefusesWhatRunRefuses(t *testing.T) {
 			dir := t.TempDir()
 			file := saveFile(t, "gatehouse.yaml", []byte("data: "+dir+"/data\n"+c.text+"\n"))
 			gatehouse(t, "config", "check", file, "--json").assertProblem(t, 2, file, file+":"+c.line+":", c.says)
-			if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-				t.Errorf("the check has created %v, %v", left, err)
-			}
+			left, err := os.ReadDir(dir)
+			require.NoError(t, err)
+			assert.Empty(t, left, "left")
 			mustRun(t, "config", "check", file, "--syntax-only")
 			code := 1 // unlike 2, it lets the service manager try again
 			if c.name == "key file exists" {
@@ -85,8 +81,10 @@ func TestConfigCheckOfGPUs(t *testing.T) {
 	file := saveFile(t, "gatehouse.yaml", []byte("data: "+dir+"/data\nlisten: 127.0.0.1:0\ndevice: cuda:200\nruntime: "+dir+"/none\n"))
 	o := gatehouse(t, "config", "check", file)
 	_, notWSL := os.Stat("/dev/dxg")
-	if o.code != 2 || !strings.Contains(o.stderr, ":4:10: runtime") || notWSL != nil && !strings.Contains(o.stderr, ":3:9: device: there is no cuda:200") {
-		t.Errorf("%+v", o)
+	assert.Equal(t, 2, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stderr, ":4:10: runtime")
+	if notWSL != nil {
+		assert.Contains(t, o.stderr, ":3:9: device: there is no cuda:200")
 	}
 }
 
@@ -97,9 +95,7 @@ func TestConfigWithADamagedFont(t *testing.T) {
 	fonts := filepath.Dir(saveFile(t, "damaged.ttf", []byte("not a font")))
 	file := saveFile(t, "gatehouse.yaml", []byte("data: "+t.TempDir()+"/data\nlisten: 127.0.0.1:0\nfonts-dir: "+fonts+"\n"))
 	o := gatehouse(t, "config", "check", file)
-	if o.code != 0 {
-		t.Errorf("%+v", o)
-	}
+	assert.Zero(t, o.code, "exit code: %+v", o)
 	o.assertErrorLine(t, "warning", "gatehouse.yaml:3:", "damaged.ttf")
 	s := startNode(t, "--fonts-dir", fonts)
 	s.stop(t)
@@ -152,18 +148,16 @@ func TestConfigOfAnExistingNode(t *testing.T) {
 	s := startNode(t, "--listen", testport.Reserve(t))
 	text := fmt.Sprintf("data: %s\nlisten: %s\n", s.Data, strings.TrimPrefix(s.Address, "https://"))
 	o := gatehouse(t, "config", "check", saveFile(t, "running.yaml", []byte(text+"forward: file:///nowhere/log\n")))
-	if o.code != 0 || !strings.Contains(o.stdout, "no mistakes") {
-		t.Errorf("%+v", o)
-	}
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "no mistakes")
 	o.assertErrorLine(t, "warning", "running.yaml:3:", "nothing can be forwarded")
 	s.stop(t)
 
 	file := saveFile(t, "octal.yaml", []byte(text+"applicant-days: 030\n"))
 	gatehouse(t, "config", "check", file, "--json").assertProblem(t, 2, file, "octal")
 	shown := decodeOne[map[string]struct{ Values []string }](t, gatehouse(t, "config", "show", file, "--json").stdout)
-	if got := shown["applicant-days"].Values; !slices.Equal(got, []string{"24"}) {
-		t.Errorf("applicant-days is %q", got)
-	}
+	got := shown["applicant-days"].Values
+	assert.Equal(t, []string{"24"}, got, "applicant-days is %q", got)
 	s.Flags = []string{"--config", file}
 	s.start(t)
 	s.stop(t)
@@ -176,9 +170,7 @@ func TestConfigOfAnExistingNode(t *testing.T) {
 func TestConfigCheckUsesTheNodesPermissions(t *testing.T) {
 	t.Parallel()
 	dir, err := publicDir()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer os.RemoveAll(dir)
 	cert, key := keyPair(t, dir, "a")
 	data := filepath.Join(dir, "data")
@@ -186,9 +178,7 @@ func TestConfigCheckUsesTheNodesPermissions(t *testing.T) {
 	if os.Getuid() == 0 {
 		err = errors.Join(err, os.Chown(data, 65534, 65534))
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	text := fmt.Sprintf("data: %s\nseal-file: %[1]s/key\nlisten: 127.0.0.1:0\ncertificate: %s\nkey: %s\n", data, cert, key)
 	file := saveFile(t, "gatehouse.yaml", []byte(text))
 	gatehouse(t, "config", "check", file, "--json").assertProblem(t, 2, file, ":5:6: key", "permission denied")
@@ -201,9 +191,8 @@ func TestMistakesInWorkersAndDevices(t *testing.T) {
 	says := func(code int, want, settings string, args ...string) {
 		t.Helper()
 		o := gatehouse(t, append(args, saveFile(t, "gatehouse.yaml", []byte(common+settings)))...)
-		if o.code != code || !strings.Contains(o.stdout+o.stderr, want) {
-			t.Errorf("%s does not say %q: %+v", args, want, o)
-		}
+		assert.Equal(t, code, o.code, "%s does not say %q: exit code: %+v", args, want, o)
+		assert.Contains(t, o.stdout+o.stderr, want, "%s does not say %q", args, want)
 	}
 	says(2, ":3:10: workers must be 1 to 1024", "workers: 1025\n", "config", "check")
 	says(1, "runtime is not set", "device: cuda:0\n", "doctor", "--config")

@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -37,12 +40,14 @@ func TestConfigExample(t *testing.T) {
 		Values []string
 		From   string
 	}](t, mustRun(t, "config", "show", file, "--json"))
-	if s := shown["name"]; len(s.Values) != 1 || s.Values[0] != "idv.bank.example" || s.From != "file" {
-		t.Errorf("name: %+v", s)
-	}
-	if s := shown["listen"]; len(s.Values) != 1 || s.Values[0] != "127.0.0.1:8443" || s.From != "default" {
-		t.Errorf("listen: %+v", s)
-	}
+	s := shown["name"]
+	require.Len(t, s.Values, 1, "name: Values")
+	assert.Equal(t, "idv.bank.example", s.Values[0], "name: Values[0]")
+	assert.Equal(t, "file", s.From, "name: From")
+	s = shown["listen"]
+	require.Len(t, s.Values, 1, "listen: Values")
+	assert.Equal(t, "127.0.0.1:8443", s.Values[0], "listen: Values[0]")
+	assert.Equal(t, "default", s.From, "listen: From")
 }
 
 // All errors are reported together, each with its location.
@@ -87,15 +92,17 @@ func TestConfigMistakes(t *testing.T) {
 						Mistakes []mistake
 					}
 				}](t, o.stdout).Error
-				if o.code != 2 || got.Exit != 2 || len(got.Mistakes) != len(c.want) || strings.Count(o.stderr, "\n") != len(c.want) {
-					t.Fatalf("%q: exit code %d, %q", args, o.code, o.stderr)
-				}
+				require.Equal(t, 2, o.code, "%q: exit code: %q", args, o.stderr)
+				require.Equal(t, 2, got.Exit, "%q: Exit", args)
+				require.Len(t, got.Mistakes, len(c.want), "%q: Mistakes", args)
+				require.Equal(t, len(c.want), strings.Count(o.stderr, "\n"), "%q: count of \\n", args)
 				for i, w := range c.want {
 					m := got.Mistakes[i]
-					if m.Line != w.Line || m.Column != w.Column || m.Key != w.Key || !strings.Contains(m.Detail, w.Detail) ||
-						!strings.Contains(o.stderr, m.Detail) {
-						t.Errorf("%+v, want %+v", m, w)
-					}
+					assert.Equal(t, w.Line, m.Line, "Line")
+					assert.Equal(t, w.Column, m.Column, "Column")
+					assert.Equal(t, w.Key, m.Key, "Key")
+					assert.Contains(t, m.Detail, w.Detail)
+					assert.Contains(t, o.stderr, m.Detail)
 				}
 			}
 		})
@@ -110,37 +117,26 @@ func TestServiceOfAConfigurationFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(dir, "notify"), Net: "unixgram"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer manager.Close()
 	file := saveFile(t, "gatehouse.yaml", []byte("data: "+dir+"/data\nlisten: 203.0.113.7:8443\nlog-level: error\n"))
 	c := command(t, "run", "--config", file, "--listen", "127.0.0.1:0", "--json")
 	c.Env = append(os.Environ(), "NOTIFY_SOCKET="+manager.LocalAddr().String())
 	c.Stdout, c.Stderr = io.Discard, os.Stderr
-	if err := c.Start(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.Start())
 	said := func(words ...string) {
 		t.Helper()
 		b := make([]byte, 4096)
 		// Only a node that hangs needs so long.
-		if err := manager.SetReadDeadline(time.Now().Add(5 * time.Minute)); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, manager.SetReadDeadline(time.Now().Add(5*time.Minute)))
 		n, err := manager.Read(b)
 		for _, w := range words {
-			if err != nil || !strings.Contains(string(b[:n]), w) {
-				t.Fatalf("the manager was told %q, %v; want %q", b[:n], err, w)
-			}
+			require.NoError(t, err)
+			require.Contains(t, string(b[:n]), w)
 		}
 	}
 	said("READY=1\n", "STATUS=serves https://127.0.0.1:")
-	if err := errors.Join(c.Process.Signal(syscall.SIGHUP), c.Process.Signal(syscall.SIGTERM)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(c.Process.Signal(syscall.SIGHUP), c.Process.Signal(syscall.SIGTERM)))
 	said("STOPPING=1")
-	if err := c.Wait(); err != nil {
-		t.Error(err)
-	}
+	assert.NoError(t, c.Wait())
 }

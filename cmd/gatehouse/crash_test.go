@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/cmd/chaos/faulttest"
@@ -32,21 +33,17 @@ func TestKilledAtRandomMoments(t *testing.T) {
 		Kills: 10, Seed: uint64(time.Now().UnixNano())}
 	if text := os.Getenv(crashSeed); text != "" {
 		seed, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		c.Seed = seed
 	}
 	t.Logf("seed %d; %s=%d runs it again", c.Seed, crashSeed, c.Seed)
 	r, err := faulttest.Crashes(t.Context(), c)
-	if err != nil {
-		t.Error(err)
-	}
+	assert.NoError(t, err)
 	if r == nil {
 		t.FailNow()
 	}
 	for _, b := range r.Broken {
-		t.Error(b)
+		t.Errorf("broken guarantee: %v", b)
 	}
 	t.Logf("%d kills; acknowledged: %d sessions, %d pictures, %d decisions, %d found the face under another name, %d erasures; %d pictures read "+
 		"back, %d leaves, %d checkpoints, %d bundles; restart %v, at most %v",
@@ -68,12 +65,10 @@ func TestALossIsSeen(t *testing.T) {
 	oldAgain := writeRollbackWrapper(t, dir, 3)
 	r, err := faulttest.Crashes(t.Context(), faulttest.Config{Binary: oldAgain, Dir: filepath.Join(dir, "run"), Document: specimenJPEG(t),
 		Selfie: readFile(t, obama2), Kills: 3, Seed: 1})
-	if r == nil || r.Kills != 3 {
-		t.Fatalf("%+v, %v", r, err)
-	}
-	if r.Broken.Count(faulttest.Lost) == 0 || r.Broken.Count(faulttest.Fork) == 0 {
-		t.Errorf("lost %d, forked %d: %v, %v", r.Broken.Count(faulttest.Lost), r.Broken.Count(faulttest.Fork), r.Broken, err)
-	}
+	require.NotNil(t, r, "Crashes: %v", err)
+	require.Equal(t, 3, r.Kills, "Kills")
+	assert.NotZero(t, r.Broken.Count(faulttest.Lost), "Count: %v", err)
+	assert.NotZero(t, r.Broken.Count(faulttest.Fork), "Count")
 }
 
 // The same checker detects a cluster whose nodes all come back from a power failure with earlier copies.
@@ -97,15 +92,14 @@ func TestALossInAClusterIsSeen(t *testing.T) {
 	if errors.Is(err, testbed.ErrRoot) || errors.Is(err, testbed.ErrAbsent) {
 		t.Skip("SKIPPED:", err)
 	}
-	if err != nil || len(r.Rounds) != 2 {
-		t.Fatalf("%+v, %v", r, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, r.Rounds, 2, "Rounds")
 	if found := r.Rounds[0].Violations; len(found) > 0 {
 		t.Errorf("before the loss: %v", found)
 	}
-	if found := r.Rounds[1].Violations; found.Count(faulttest.Lost) == 0 || found.Count(faulttest.Fork) == 0 {
-		t.Errorf("lost %d, forked %d: %v", found.Count(faulttest.Lost), found.Count(faulttest.Fork), found)
-	}
+	found := r.Rounds[1].Violations
+	assert.NotZero(t, found.Count(faulttest.Lost), "Count")
+	assert.NotZero(t, found.Count(faulttest.Fork), "Count")
 }
 
 // writeRollbackWrapper returns a program in dir that copies a node's directory at one start, counted from 1, and brings
@@ -124,25 +118,18 @@ if [ "$1" = run ]; then
 fi
 exec '%s' "$@"
 `, start, start+1, binary)
-	if err := os.WriteFile(program, []byte(script), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(program, []byte(script), 0o700))
 	return program
 }
 
 // tempDirOnDisk returns a directory on the repository's disk, since /tmp may be in memory.
 func tempDirOnDisk(t *testing.T) string {
 	t.Helper()
-	if err := os.MkdirAll("../../build", 0o755); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.MkdirAll("../../build", 0o755))
 	dir, err := os.MkdirTemp("../../build", "crash-")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if dir, err = filepath.Abs(dir); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	dir, err = filepath.Abs(dir)
+	require.NoError(t, err)
 	t.Cleanup(func() {
 		if !t.Failed() {
 			os.RemoveAll(dir)
@@ -181,8 +168,6 @@ func specimenJPEG(t *testing.T) []byte {
 func readFile(t *testing.T, name string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return b
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -18,9 +20,7 @@ func TestDamagedBinaryNamesTheFile(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	whole, err := os.ReadFile(binary)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	damaged := filepath.Join(t.TempDir(), "gatehouse")
 	copyFile(t, binary, damaged)
 	models := []string{"models", "verify"}
@@ -46,14 +46,10 @@ func TestDamagedBinaryNamesTheFile(t *testing.T) {
 	corruptions = append(corruptions, corruption{"sums.json", 0, []string{"licences"}, "sums.json"})
 	packFile := asset(t, "default.pack")
 	z, err := zip.NewReader(bytes.NewReader(packFile), int64(len(packFile)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, f := range z.File {
 		start, err := f.DataOffset()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		at := int(start) + int(f.UncompressedSize64)/2
 		if strings.HasPrefix(f.Name, "pack") && strings.HasSuffix(f.Name, ".json") { // a digit: it stays good JSON
 			at = int(start) + bytes.Index(packFile[start:], []byte(`"version": "`)) + len(`"version": "`)
@@ -104,9 +100,7 @@ func asset(t *testing.T, name string) []byte {
 	if errors.Is(err, fs.ErrNotExist) {
 		b, err = os.ReadFile(assets + name)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return b
 }
 
@@ -114,11 +108,8 @@ func asset(t *testing.T, name string) []byte {
 func writeByteAt(t *testing.T, name string, at int64, b byte) {
 	t.Helper()
 	f, err := os.OpenFile(name, os.O_WRONLY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer f.Close()
-	if _, err := f.WriteAt([]byte{b}, at); err != nil {
-		t.Fatal(err)
-	}
+	_, err = f.WriteAt([]byte{b}, at)
+	require.NoError(t, err)
 }

@@ -7,12 +7,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
 	"gatehouse/cmd/internal/process"
@@ -31,9 +32,8 @@ func requireStartRefused(t *testing.T, code int, dir string, flags []string, wor
 	// The program may print several lines, and the last is the reason.
 	last := o.stderr[strings.LastIndex(strings.TrimSpace(o.stderr), "\n")+1:]
 	commandResult{o.code, o.stdout, last}.assertProblem(t, code, "", words...)
-	if after := listFiles(t, dir); !slices.Equal(before, after) {
-		t.Errorf("the directory was\n%q\nand is\n%q", before, after)
-	}
+	after := listFiles(t, dir)
+	assert.Equal(t, before, after, "the directory was\n%q\nand is\n%q", before, after)
 }
 
 // listFiles lists the files below a directory with their sizes.
@@ -55,25 +55,19 @@ func listFiles(t *testing.T, dir string) []string {
 		all = append(all, strings.TrimPrefix(path, dir)+" "+strconv.FormatInt(size, 10))
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return all
 }
 
 // whileSuspended runs do while the node holds its locks but changes none of its files.
 func (s *testNode) whileSuspended(t *testing.T, do func()) {
 	t.Helper()
-	if err := s.Signal(syscall.SIGSTOP); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, s.Signal(syscall.SIGSTOP))
 	testwait.For(t, "the node to be suspended", func() bool {
 		return unix.Waitid(unix.P_PID, s.PID(), new(unix.Siginfo), unix.WSTOPPED, nil) == nil
 	})
 	do()
-	if err := s.Signal(syscall.SIGCONT); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, s.Signal(syscall.SIGCONT))
 }
 
 func TestDirectoriesThatAreNotWhole(t *testing.T) {
@@ -82,15 +76,12 @@ func TestDirectoriesThatAreNotWhole(t *testing.T) {
 	s := startNode(t)
 	s.createClient(t, "branch", "operator", "auditor")
 	runJSON[sessionJSON](t, s, "branch", append([]string{"session", "create"}, consentFlags...)...)
-	if o := s.runAs(t, "branch", "audit", "checkpoint"); o.code != 0 {
-		t.Fatalf("%+v", o)
-	}
+	o := s.runAs(t, "branch", "audit", "checkpoint")
+	require.Zero(t, o.code, "exit code: %+v", o)
 	s.whileSuspended(t, func() { requireStartRefused(t, 1, s.Data, nil, "is locked by another process") })
 	other := filepath.Join(s.dir, "other")
 	_, port, err := net.SplitHostPort(strings.TrimPrefix(s.Address, "https://"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	taken := gatehouse(t, "run", "--data", other, "--listen", "127.0.0.1:"+port, "--json")
 	taken.assertProblem(t, 1, "", "address already in use")
 	s.stop(t)
@@ -124,20 +115,13 @@ func TestDirectoriesThatAreNotWhole(t *testing.T) {
 			if _, err := os.Stat(filepath.Join(other, "raft", "log")); err != nil {
 				second := process.Program{Binary: binary, Data: other, Log: &s.log}
 				n, err := second.Start(t.Context())
-				if err != nil {
-					t.Fatal(err)
-				}
-				if err := n.Stop(); err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, err)
+				require.NoError(t, n.Stop())
 			}
 			dir := filepath.Join(t.TempDir(), "data")
-			if out, err := exec.Command("cp", "-a", "--sparse=always", s.Data, dir).CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, out)
-			}
-			if err := c.spoil(dir); err != nil {
-				t.Fatal(err)
-			}
+			out, err := exec.Command("cp", "-a", "--sparse=always", s.Data, dir).CombinedOutput()
+			require.NoError(t, err, "%s", out)
+			require.NoError(t, c.spoil(dir))
 			requireStartRefused(t, 12, dir, nil, c.words...)
 		})
 	}

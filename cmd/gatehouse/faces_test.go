@@ -4,11 +4,11 @@ import (
 	"image"
 	"image/color"
 	"image/draw"
-	"maps"
 	"path/filepath"
-	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	xdraw "golang.org/x/image/draw"
 
 	"gatehouse/store/testtier"
@@ -58,9 +58,8 @@ func TestTwentyFaces(t *testing.T) {
 	for _, f := range r.Faces {
 		cells[image.Pt(int(f.Box[0]+f.Box[2]/2)/side, int(f.Box[1]+f.Box[3]/2)/side)] = true
 	}
-	if len(r.Faces) != columns*rows || len(cells) != columns*rows {
-		t.Errorf("%d faces in %d of %d cells", len(r.Faces), len(cells), columns*rows)
-	}
+	assert.Len(t, r.Faces, columns*rows, "Faces")
+	assert.Len(t, cells, columns*rows, "cells")
 }
 
 // In a picture rotated by quarter turns, or by its EXIF tag, the face is reported at its displayed position.
@@ -94,16 +93,17 @@ func TestTurnedFaces(t *testing.T) {
 				eye = [2]float64{height - eye[1], eye[0]}
 				width, height = height, width
 			}
-			if float64(r.Width) != width || float64(r.Height) != height {
-				t.Errorf("%d×%d, want %.0f×%.0f", r.Width, r.Height, width, height)
-			}
+			assert.Equal(t, width, float64(r.Width), "Width")
+			assert.Equal(t, height, float64(r.Height), "Height")
 			if o := overlap(r.Faces[0].Box, want); o < 0.6 {
 				t.Errorf("box %v overlaps %v by %.2f", r.Faces[0].Box, want, o)
 			}
 			near := box[2] / 4
-			if got := r.Faces[0].Landmarks[0]; got[0] < eye[0]-near || got[0] > eye[0]+near || got[1] < eye[1]-near || got[1] > eye[1]+near {
-				t.Errorf("the eye at %v, want about %v", got, eye)
-			}
+			got := r.Faces[0].Landmarks[0]
+			assert.GreaterOrEqual(t, got[0], eye[0]-near, "Faces[0].Landmarks[0][0]")
+			assert.LessOrEqual(t, got[0], eye[0]+near, "Faces[0].Landmarks[0][0]")
+			assert.GreaterOrEqual(t, got[1], eye[1]-near, "Faces[0].Landmarks[0][1]")
+			assert.LessOrEqual(t, got[1], eye[1]+near, "Faces[0].Landmarks[0][1]")
 		})
 	}
 }
@@ -138,20 +138,21 @@ func TestTurnedDocument(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	upright := decodeOne[documentJSON](t, mustRun(t, "document", "read", passport, "--json"))
-	if f := upright.Fields; f["number"].Agreement != "confirmed" || f["birth"].Agreement != "confirmed" || f["expiry"].Agreement != "confirmed" {
-		t.Fatalf("upright: %+v", f)
-	}
+	f := upright.Fields
+	require.Equal(t, "confirmed", f["number"].Agreement, "upright: upright.Fields[number].Agreement")
+	require.Equal(t, "confirmed", f["birth"].Agreement, "upright: upright.Fields[birth].Agreement")
+	require.Equal(t, "confirmed", f["expiry"].Agreement, "upright: upright.Fields[expiry].Agreement")
 	for _, turn := range []int{1, 2, 3} {
 		t.Run([]string{"", "by a quarter", "upside down", "by three quarters"}[turn], func(t *testing.T) {
 			t.Parallel()
 			file := savePicture(t, "turned.png", rotate(openPicture(t, passport), turn))
 			d := decodeOne[documentJSON](t, mustRun(t, "document", "read", file, "--json"))
-			if d.MRZ == nil || !slices.Equal(d.MRZ.Lines, passportMRZ) || !d.MRZ.Valid || d.Type != "passport" {
-				t.Fatalf("read %+v, printed %q", d.MRZ, passportMRZ)
-			}
-			if !maps.Equal(d.Fields, upright.Fields) || len(d.Conflicts) > 0 {
-				t.Errorf("compared %v, upright %v; conflicts %v, text %v", d.Fields, upright.Fields, d.Conflicts, d.Text)
-			}
+			require.NotNil(t, d.MRZ, "MRZ")
+			require.Equal(t, passportMRZ, d.MRZ.Lines, "MRZ.Lines")
+			require.True(t, d.MRZ.Valid, "MRZ.Valid")
+			require.Equal(t, "passport", d.Type, "Type")
+			assert.Equal(t, upright.Fields, d.Fields, "Fields")
+			assert.Empty(t, d.Conflicts, "Conflicts")
 		})
 	}
 }
@@ -169,9 +170,10 @@ func TestNothingToFind(t *testing.T) {
 			t.Parallel()
 			file := savePicture(t, name, m)
 			r := inspect(t, file)
-			if r.Faces == nil || len(r.Faces) > 0 || r.Width != m.Bounds().Dx() || r.Height != m.Bounds().Dy() {
-				t.Errorf("face inspect: %+v", r)
-			}
+			require.NotNil(t, r.Faces, "face inspect: Faces")
+			assert.Empty(t, r.Faces, "face inspect: Faces")
+			assert.Equal(t, m.Bounds().Dx(), r.Width, "face inspect: Width")
+			assert.Equal(t, m.Bounds().Dy(), r.Height, "face inspect: Height")
 			gatehouse(t, "face", "embed", file, "--json").assertProblem(t, 3, file, name, "no face was found", "picture that shows")
 			gatehouse(t, "face", "compare", obama, file, "--json").assertProblem(t, 3, file, name, "no face was found", "picture that shows")
 			assertNoDocument(t, file, "--no-text")
@@ -184,9 +186,11 @@ func TestNothingToFind(t *testing.T) {
 				missed[r.Signal] = r.Text != ""
 			}
 			// An even grey might as well be a blurred page.
-			if v.Decision == "accepted" || !missed["document.zone"] && !missed["document.sharp"] || !missed["selfie.face"] {
-				t.Errorf("verify: %+v", v)
+			assert.NotEqual(t, "accepted", v.Decision, "verify: Decision")
+			if !missed["document.zone"] {
+				assert.True(t, missed["document.sharp"], "verify")
 			}
+			assert.True(t, missed["selfie.face"], "verify: missed[selfie.face]")
 		})
 	}
 }
@@ -200,9 +204,10 @@ func TestDocumentWithoutText(t *testing.T) {
 func assertNoDocument(t *testing.T, file string, flags ...string) {
 	t.Helper()
 	o := decodeOne[jsonObject](t, mustRun(t, append([]string{"document", "read", file, "--json"}, flags...)...))
-	if kind := decodeField[string](t, o, "type"); kind != "unknown" || string(o["mrz"]) != "null" || string(o["conflicts"]) != "[]" {
-		t.Errorf("%s: document read: type %q, mrz %s, conflicts %s", filepath.Base(file), kind, o["mrz"], o["conflicts"])
-	}
+	kind := decodeField[string](t, o, "type")
+	assert.Equal(t, "unknown", kind, "kind")
+	assert.Equal(t, "null", string(o["mrz"]), "decodeOne[mrz]")
+	assert.Equal(t, "[]", string(o["conflicts"]), "decodeOne[conflicts]")
 	if text, ok := o["text"]; ok && string(text) != "[]" {
 		t.Errorf("%s: text %s", filepath.Base(file), text)
 	}

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit"
@@ -82,9 +83,7 @@ func (b *bank) forge(from, to int64) *forgery {
 func (b *bank) anchorLine(seq, size int64) []byte {
 	b.t.Helper()
 	p, err := audit.InclusionProof(size, seq, b.system)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	return anchorJSON(b.system.leaves[seq], seq, p)
 }
 
@@ -185,9 +184,7 @@ func (b *bank) manifest(origin string, m map[string]any, all []tarFile, change f
 		change(m)
 	}
 	raw, err := json.Marshal(m)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	return append([]tarFile{{"bundle.json", raw}, {"bundle.sig", b.signManifest(origin, raw)}}, all...)
 }
 
@@ -201,24 +198,16 @@ func (b *bank) signManifest(origin string, manifest []byte) []byte {
 func (f *forgery) disclose(t testing.TB, recipient string, change func(seq int64, o []audit.Opening) []audit.Opening) {
 	t.Helper()
 	raw, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(strings.TrimSpace(recipient), "gatehouse-hpke-public-1:"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	kem, kdf, aead := hpke.MLKEM768X25519(), hpke.HKDFSHA256(), hpke.AES256GCM()
 	key, err := kem.NewPublicKey(raw)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	info := fmt.Sprintf("gatehouse/disclosures/1 %s %d %d", f.origin, f.from, f.to)
 	enc, sender, err := hpke.NewSender(key, kdf, aead, []byte(info))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	encode := func(v any) {
 		line, err := json.Marshal(v)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		f.sealed = append(append(f.sealed, line...), '\n')
 	}
 	f.sealed = []byte{}
@@ -236,13 +225,9 @@ func (f *forgery) disclose(t testing.TB, recipient string, change func(seq int64
 			plain = append(plain, map[string]string{"field": o.Field, "r": fmt.Sprintf("%x", o.R), "value": o.Value})
 		}
 		text, err := json.Marshal(plain)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		sealed, err := sender.Seal(strconv.AppendInt(nil, seq, 10), text)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		encode(map[string]any{"sealed": sealed, "seq": seq})
 	}
 }
@@ -261,9 +246,7 @@ func buildTar(t testing.TB, do func(*tar.Writer)) []byte {
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
 	do(w)
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, w.Close())
 	return b.Bytes()
 }
 
@@ -277,12 +260,9 @@ func writeTarFile(t testing.TB, w *tar.Writer, h *tar.Header, body []byte) {
 	if h.Typeflag != 0 && h.Typeflag != tar.TypeReg {
 		h.Size, body = 0, nil
 	}
-	if err := w.WriteHeader(h); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := w.Write(body); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, w.WriteHeader(h))
+	_, err := w.Write(body)
+	require.NoError(t, err)
 }
 
 func unpackTar(t testing.TB, b []byte) []tarFile {
@@ -296,9 +276,7 @@ func unpackTar(t testing.TB, b []byte) []tarFile {
 			t.Fatal(err)
 		}
 		body, err := io.ReadAll(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		all = append(all, tarFile{h.Name, body})
 	}
 }

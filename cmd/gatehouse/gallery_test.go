@@ -12,6 +12,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -51,13 +54,9 @@ func entryReply() map[string]any {
 func (s recordedRequest) form(t *testing.T) map[string]string {
 	t.Helper()
 	_, params, err := mime.ParseMediaType(s.header.Get("Content-Type"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	f, err := multipart.NewReader(strings.NewReader(s.body), params["boundary"]).ReadForm(64 << 20)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	all := map[string]string{}
 	for name, v := range f.Value {
 		all[name] = strings.Join(v, "|")
@@ -119,9 +118,8 @@ func TestGalleryCommands(t *testing.T) {
 			continue
 		}
 		if c.form != nil {
-			if sent := got.form(t); !maps.Equal(sent, c.form) {
-				t.Errorf("%s: sent %v", c.args, sent)
-			}
+			sent := got.form(t)
+			assert.Equal(t, c.form, sent, "%s: sent %v", c.args, sent)
 		}
 		for _, w := range c.says {
 			if !strings.Contains(o.stdout, w) {
@@ -134,9 +132,10 @@ func TestGalleryCommands(t *testing.T) {
 		if _, why, named := strings.Cut(c.args, "--purpose "); named && got.header.Get("Purpose") != words(why)[0] {
 			t.Errorf("%s: purpose %q", c.args, got.header.Get("Purpose"))
 		}
-		if json := n.run(t, append(words(c.args), "--json")...); json.code != 0 || json.stderr != "" || len(decodeAll[any](t, json.stdout)) != 1 {
-			t.Errorf("%s --json: %+v", c.args, json)
-		}
+		json := n.run(t, append(words(c.args), "--json")...)
+		assert.Zero(t, json.code, "%s --json: exit code: %+v", c.args, json)
+		assert.Empty(t, json.stderr, "%s --json: json.stderr", c.args)
+		assert.Len(t, decodeAll[any](t, json.stdout), 1, "%s --json: decodeAll", c.args)
 	}
 }
 
@@ -145,17 +144,15 @@ func TestGalleryVerifyFinds(t *testing.T) {
 	n := newFakeNode(t, map[string]reply{"POST /v1/gallery/verify": {200,
 		map[string]any{"ok": false, "templates": 5, "other_models": 0, "missing": 1, "different": 2, "extra": 3, "first": sessionID}}})
 	o := n.run(t, "gallery", "verify")
-	if o.code != 12 {
-		t.Errorf("%+v", o)
-	}
+	assert.Equal(t, 12, o.code, "exit code: %+v", o)
 	for _, w := range []string{"1 are missing, 2 are different, 3 should not be there", sessionID, "gatehouse gallery rebuild"} {
 		if !strings.Contains(o.stdout, w) {
 			t.Errorf("lacks %q: %s", w, o.stdout)
 		}
 	}
-	if o := n.run(t, "gallery", "verify", "--json"); o.code != 12 || decodeOne[struct{ OK bool }](t, o.stdout).OK {
-		t.Errorf("%+v", o)
-	}
+	o = n.run(t, "gallery", "verify", "--json")
+	assert.Equal(t, 12, o.code, "exit code: %+v", o)
+	assert.False(t, decodeOne[struct{ OK bool }](t, o.stdout).OK, "decodeOne.OK")
 }
 
 // The command waits for a rebuild and prints its progress.
@@ -183,18 +180,19 @@ func TestGalleryRebuildWaits(t *testing.T) {
 			}
 			asked++
 			w.Header().Set("Content-Type", "application/json")
-			if err := json.NewEncoder(w).Encode(galleryReply(task)); err != nil {
-				t.Error(err)
-			}
+			assert.NoError(t, json.NewEncoder(w).Encode(galleryReply(task)))
 		})
 		o := n.run(t, "gallery", "rebuild")
-		if o.code != c.code || !strings.Contains(o.stderr, "rebuild: 0 of 200, ") || !strings.Contains(o.stderr, "rebuild: 100 of 200, ") ||
-			strings.Contains(o.stderr, "101 of") || !strings.Contains(o.stderr, c.says) {
-			t.Errorf("%s: %+v", c.name, o)
-		}
+		assert.Equal(t, c.code, o.code, "%s: exit code: %+v", c.name, o)
+		assert.Contains(t, o.stderr, "rebuild: 0 of 200, ", c.name)
+		assert.Contains(t, o.stderr, "rebuild: 100 of 200, ", c.name)
+		assert.NotContains(t, o.stderr, "101 of", c.name)
+		assert.Contains(t, o.stderr, c.says, c.name)
 		asked = 0
-		if o := n.run(t, "gallery", "rebuild", "--json"); o.code != c.code || c.code == 0 && o.stderr != "" {
-			t.Errorf("%s --json: %+v", c.name, o)
+		o = n.run(t, "gallery", "rebuild", "--json")
+		assert.Equal(t, c.code, o.code, "%s --json: exit code: %+v", c.name, o)
+		if c.code == 0 {
+			assert.Empty(t, o.stderr, "%s --json", c.name)
 		}
 	}
 }
@@ -242,9 +240,9 @@ func TestGalleryWrongUsage(t *testing.T) {
 			args = append(args, "--profile", n.path("profile.json"))
 		}
 		o := gatehouse(t, args...)
-		if o.code != c.code || o.stdout != "" || !strings.Contains(o.stderr, c.says) {
-			t.Errorf("%s: %+v", c.args, o)
-		}
+		assert.Equal(t, c.code, o.code, "%s: exit code: %+v", c.args, o)
+		assert.Empty(t, o.stdout, "%s: stdout", c.args)
+		assert.Contains(t, o.stderr, c.says, c.args)
 	}
 	if n.requestCount() != 0 {
 		t.Errorf("the node was asked %d times", n.requestCount())
@@ -287,9 +285,8 @@ func TestResultShowsTheSearchResult(t *testing.T) {
 		"/result": {200, map[string]any{"session": sessionID, "document": map[string]any{}, "face": map[string]any{}, "likeness": faceSearchBody()}}})
 	o := n.run(t, "session", "result", sessionID, "--purpose", "review")
 	for _, w := range []string{"Similar faces at the time of the decision:", "Subjects: FOUND, among 12345 faces", "similarity 0.9877", "Blocklist: unknown"} {
-		if o.code != 0 || !strings.Contains(o.stdout, w) {
-			t.Errorf("lacks %q: %+v", w, o)
-		}
+		assert.Zero(t, o.code, "lacks %q: exit code: %+v", w, o)
+		assert.Contains(t, o.stdout, w, "lacks %q", w)
 	}
 }
 
@@ -317,49 +314,46 @@ func TestGalleryOfANode(t *testing.T) {
 		t.Helper()
 		return runJSON[faces](t, s, "office", "gallery", "search", file, "--purpose", "compliance")
 	}
-	if f := find(obama2); f.Subjects.Outcome != "found" || len(f.Subjects.Candidates) != 1 || f.Subjects.Candidates[0].Session != made.ID {
-		t.Errorf("%+v", f)
-	}
-	if f := find(biden); f.Subjects.Outcome != "unknown" || len(f.Subjects.Candidates) != 0 {
-		t.Errorf("%+v", f)
-	}
+	f := find(obama2)
+	assert.Equal(t, "found", f.Subjects.Outcome, "Subjects.Outcome")
+	require.Len(t, f.Subjects.Candidates, 1, "Subjects.Candidates")
+	assert.Equal(t, made.ID, f.Subjects.Candidates[0].Session, "Subjects.Candidates[0].Session")
+	f = find(biden)
+	assert.Equal(t, "unknown", f.Subjects.Outcome, "Subjects.Outcome")
+	assert.Empty(t, f.Subjects.Candidates, "Subjects.Candidates")
 	type entry struct{ ID, Session, Reason string }
 	reason := s.secretFile(t, "reason", why+"\n")
 	pictured := runJSON[entry](t, s, "office", "blocklist", "add", biden, "--reason-file", reason)
 	decided := runJSON[entry](t, s, "office", "blocklist", "add", "--session", made.ID, "--reason-file", reason)
-	if decided.Session != made.ID || pictured.Session != "" {
-		t.Errorf("%+v %+v", pictured, decided)
-	}
-	if f := find(biden); f.Blocklist.Outcome != "found" || f.Blocklist.Candidates[0].Entry != pictured.ID {
-		t.Errorf("%+v", f)
-	}
-	if e := runJSON[entry](t, s, "office", "blocklist", "show", pictured.ID, "--purpose", "review"); e.Reason != why {
-		t.Errorf("%+v", e)
-	}
-	if human := s.runAs(t, "office", "blocklist", "list"); human.code != 0 || !strings.Contains(human.stdout, pictured.ID) ||
-		strings.Contains(human.stdout, "Pass") {
-		t.Errorf("%+v", human)
-	}
+	assert.Equal(t, made.ID, decided.Session, "decided.Session")
+	assert.Empty(t, pictured.Session, "pictured.Session")
+	f = find(biden)
+	assert.Equal(t, "found", f.Blocklist.Outcome, "Blocklist.Outcome")
+	assert.Equal(t, pictured.ID, f.Blocklist.Candidates[0].Entry, "Blocklist.Candidates[0].Entry")
+	e := runJSON[entry](t, s, "office", "blocklist", "show", pictured.ID, "--purpose", "review")
+	assert.Equal(t, why, e.Reason, "Reason")
+	human := s.runAs(t, "office", "blocklist", "list")
+	assert.Zero(t, human.code, "exit code: %+v", human)
+	assert.Contains(t, human.stdout, pictured.ID)
+	assert.NotContains(t, human.stdout, "Pass")
 	runJSON[any](t, s, "office", "blocklist", "remove", pictured.ID, "--reason", "error", "--yes")
-	if f := find(biden); f.Blocklist.Outcome != "unknown" || f.Blocklist.Compared != 1 {
-		t.Errorf("%+v", f)
-	}
-	if o := s.runAs(t, "office", "gallery", "rebuild", "--graph"); o.code != 0 || !strings.Contains(o.stdout, "graph: done") {
-		t.Errorf("%+v", o)
-	}
-	if o := s.runAs(t, "office", "gallery", "rebuild"); o.code != 0 || !strings.Contains(o.stdout, "rebuild: done") {
-		t.Errorf("%+v", o)
-	}
-	if v := runJSON[struct {
+	f = find(biden)
+	assert.Equal(t, "unknown", f.Blocklist.Outcome, "Blocklist.Outcome")
+	assert.Equal(t, 1, f.Blocklist.Compared, "Blocklist.Compared")
+	o := s.runAs(t, "office", "gallery", "rebuild", "--graph")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "graph: done")
+	o = s.runAs(t, "office", "gallery", "rebuild")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "rebuild: done")
+	v := runJSON[struct {
 		OK        bool
 		Templates int
-	}](t, s, "office", "gallery", "verify"); !v.OK || v.Templates != 2 {
-		t.Errorf("%+v", v)
-	}
+	}](t, s, "office", "gallery", "verify")
+	assert.True(t, v.OK, "OK")
+	assert.Equal(t, 2, v.Templates, "Templates")
 	wrong := s.runAs(t, "office", "blocklist", "add", s.secretFile(t, "note.jpg", "\xff\xd8\xff"+why), "--reason-file", reason, "--json")
-	if wrong.code != 3 {
-		t.Errorf("%+v", wrong)
-	}
+	assert.Equal(t, 3, wrong.code, "exit code: %+v", wrong)
 	log := s.runAs(t, "office", "audit", "tail", "--from", "0", "--json")
 	for _, action := range []string{"face.search", "blocklist.add", "blocklist.remove", "access.template", "gallery.rebuild", "gallery.verify"} {
 		if !strings.Contains(log.stdout, `"`+action+`"`) {
@@ -371,15 +365,14 @@ func TestGalleryOfANode(t *testing.T) {
 		t.Error("the metrics do not count the templates")
 	}
 	s.stop(t)
-	if _, err := os.Stat(filepath.Join(s.Data, "gallery")); err != nil {
-		t.Error(err)
-	}
+	_, err := os.Stat(filepath.Join(s.Data, "gallery"))
+	assert.NoError(t, err)
 	found := c.findIn(t, s.Data, 10)
 	for where, text := range map[string]string{"the log": s.log.String(), "the audit log": log.stdout, "the metrics": metrics,
 		"a problem": wrong.stdout + wrong.stderr} {
 		found = append(found, c.find(where, []byte(text))...)
 	}
 	for _, f := range found {
-		t.Error(f)
+		t.Errorf("personal data in plain text: %v", f)
 	}
 }

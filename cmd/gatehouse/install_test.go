@@ -4,9 +4,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/testtier"
 )
@@ -24,12 +26,12 @@ func TestInstallIntoAnImage(t *testing.T) {
 	root := t.TempDir()
 	install := []string{"install", "--root", root, "--json", "--name", "idv.bank.example", "--queue", "7"}
 	would := decodeOne[installed](t, mustRun(t, append(install, "--dry-run")...)).Steps
-	if left, err := os.ReadDir(root); len(would) < 8 || err != nil || len(left) > 0 {
-		t.Fatalf("a dry run would do %q, and left %v, %v", would, left, err)
-	}
-	if did := decodeOne[installed](t, mustRun(t, install...)).Steps; !slices.Equal(did, would) {
-		t.Errorf("did %q, and not %q", did, would)
-	}
+	left, err := os.ReadDir(root)
+	require.GreaterOrEqual(t, len(would), 8, "length of would")
+	require.NoError(t, err)
+	require.Empty(t, left, "left")
+	did := decodeOne[installed](t, mustRun(t, install...)).Steps
+	assert.Equal(t, would, did, "did %q, and not %q", did, would)
 	if again := decodeOne[installed](t, mustRun(t, install...)).Steps; len(again) > 0 {
 		t.Errorf("again: %q", again)
 	}
@@ -37,9 +39,8 @@ func TestInstallIntoAnImage(t *testing.T) {
 	mustRun(t, "config", "check", config)
 	b, err := os.ReadFile(config)
 	for _, line := range []string{"data: /var/lib/gatehouse", "name:\n  - idv.bank.example", "queue: 7", "listen: 0.0.0.0:8443", "#stall: TIME"} {
-		if err != nil || !strings.Contains(string(b), "\n"+line+"\n") {
-			t.Errorf("%q is not in the configuration: %v", line, err)
-		}
+		require.NoError(t, err, "%q is not in the configuration", line)
+		assert.Contains(t, string(b), "\n"+line+"\n", "%q is not in the configuration", line)
 	}
 	if same, err := exec.Command("cmp", binary, filepath.Join(root, "opt/gatehouse/current/bin/gatehouse")).CombinedOutput(); err != nil {
 		t.Errorf("the release is another file: %s", same)
@@ -47,9 +48,9 @@ func TestInstallIntoAnImage(t *testing.T) {
 	gatehouse(t, "install", "--root", root, "--json", "--queue", "8").assertProblem(t, 2, "", "already exists", "--queue")
 
 	gone := decodeOne[installed](t, mustRun(t, "uninstall", "--root", root, "--json")).Steps
-	if _, err := os.Stat(config); err != nil || len(gone) < 4 {
-		t.Errorf("removed %q; the configuration: %v", gone, err)
-	}
+	_, err = os.Stat(config)
+	require.NoError(t, err, "removed %q; the configuration", gone)
+	assert.GreaterOrEqual(t, len(gone), 4, "removed %q; the configuration: length of gone", gone)
 }
 
 func TestDoctor(t *testing.T) {
@@ -66,19 +67,18 @@ func TestDoctor(t *testing.T) {
 	for _, c := range decodeOne[checks](t, o.stdout).Checks {
 		names = append(names, c.Name)
 		failed = failed || c.Verdict == "fail"
-		if c.Found == "" || (c.Verdict == "pass") != (c.Remedy == "") {
-			t.Errorf("%+v", c)
-		}
+		assert.NotEmpty(t, c.Found, "Found")
+		assert.Equal(t, c.Remedy == "", c.Verdict == "pass", "Verdict == pass: %+v", c)
 	}
-	if failed != (o.code == 1) || !slices.Contains(names, "disk speed") || !slices.Contains(names, "port 0") {
-		t.Errorf("exit code %d, checks %q", o.code, names)
-	}
+	assert.Equal(t, o.code == 1, failed, "failed: %d", o.code)
+	assert.Contains(t, names, "disk speed")
+	assert.Contains(t, names, "port 0")
 
 	// A GPU and a pack that are not configured yet can be named.
 	o = gatehouse(t, "doctor", "--config", file, "--device", "cuda:0", "--runtime", file, "--json")
-	if o.code != 1 || !strings.Contains(o.stdout, "GPU driver") || !strings.Contains(o.stdout, "this is not a CUDA pack") {
-		t.Errorf("%+v", o)
-	}
+	assert.Equal(t, 1, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "GPU driver")
+	assert.Contains(t, o.stdout, "this is not a CUDA pack")
 	gatehouse(t, "doctor", "--device", "gpu", "--json").assertProblem(t, 2, "", "unknown device")
 
 	// For a running node, it reports the node's own information.
@@ -89,9 +89,8 @@ func TestDoctor(t *testing.T) {
 	for _, c := range decodeOne[checks](t, o.stdout).Checks {
 		found[c.Name] = c.Verdict
 	}
-	if found["node: read"] != "pass" || found["cluster"] != "pass" {
-		t.Errorf("%v, %s", found, o.stderr)
-	}
+	assert.Equal(t, "pass", found["node: read"], "found[node: read]: %s", o.stderr)
+	assert.Equal(t, "pass", found["cluster"], "found[cluster]")
 }
 
 // The flags of the restore are no settings of the node, and must reach the installer as they are.

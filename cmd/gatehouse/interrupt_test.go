@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -25,9 +27,7 @@ func TestInterruptedBatch(t *testing.T) {
 		t.Run(signal.String(), func(t *testing.T) {
 			c := command(t, append([]string{"document", "read", "--jsonl"}, slices.Repeat([]string{passport}, files)...)...)
 			stdout, err := c.StdoutPipe()
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			lines := bufio.NewReader(stdout)
 			var rest []byte
 			o := interrupt(t, c, signal, func() error {
@@ -35,9 +35,9 @@ func TestInterruptedBatch(t *testing.T) {
 				return err
 			}, func() { rest, _ = io.ReadAll(lines) })
 			// Those under way, and the last line.
-			if n := bytes.Count(rest, []byte("\n")); n == 0 || n > files/2 {
-				t.Fatalf("%d further lines, stderr %q", n, o.stderr)
-			}
+			n := bytes.Count(rest, []byte("\n"))
+			require.NotZero(t, n, "count of []byte(\\n): %q", o.stderr)
+			require.LessOrEqual(t, n, files/2, "count of []byte(\\n)")
 			o.stdout = string(rest[bytes.LastIndexByte(bytes.TrimSpace(rest), '\n')+1:])
 			o.assertProblem(t, 1, "", "interrupted")
 		})
@@ -54,9 +54,7 @@ func TestInterruptedWhileReading(t *testing.T) {
 	} {
 		t.Run(strings.Join(args[:2], " "), func(t *testing.T) {
 			pipe := filepath.Join(t.TempDir(), "pipe.jpg")
-			if err := syscall.Mkfifo(pipe, 0o600); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, syscall.Mkfifo(pipe, 0o600))
 			c := command(t, append(args, pipe)...)
 			o := interrupt(t, c, os.Interrupt, func() error {
 				w, err := os.OpenFile(pipe, os.O_WRONLY, 0) // waits for the reader
@@ -79,9 +77,7 @@ func interrupt(t *testing.T, c *exec.Cmd, signal os.Signal, begun func() error, 
 	t.Helper()
 	var errOut strings.Builder
 	c.Stderr = &errOut
-	if err := c.Start(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.Start())
 	err := begun()
 	if err == nil {
 		err = c.Process.Signal(signal)

@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -19,21 +22,18 @@ func TestKeyRotationExplainsItsPause(t *testing.T) {
 	if err == nil {
 		err = wait.Start()
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	lines := bufio.NewScanner(stderr)
 	for lines.Scan() && !strings.Contains(lines.Text(), "paused until") {
 	}
 	pause := lines.Text()
-	if err := wait.Process.Signal(os.Interrupt); err != nil {
-		t.Error(err)
-	}
+	assert.NoError(t, wait.Process.Signal(os.Interrupt))
 	for lines.Scan() { // Wait closes the pipe
 	}
-	if err := wait.Wait(); wait.ProcessState.ExitCode() != 1 || !strings.Contains(pause, "keys to replace") || !strings.Contains(pause, "pause 1 of 2") {
-		t.Errorf("%v after %q", err, pause)
-	}
+	err = wait.Wait()
+	assert.Equal(t, 1, wait.ProcessState.ExitCode(), "ExitCode: %v", err)
+	assert.Contains(t, pause, "keys to replace", "%v", err)
+	assert.Contains(t, pause, "pause 1 of 2", "%v", err)
 	if o := s.runAs(t, "admin", "keys", "status"); !strings.Contains(o.stdout, pause) {
 		t.Errorf("the status lacks %q: %+v", pause, o)
 	}

@@ -3,10 +3,12 @@ package main_test
 import (
 	"os"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
 	"gatehouse/store/testtier"
@@ -19,71 +21,67 @@ func TestListsOfANode(t *testing.T) {
 	s := startNode(t)
 	s.createClient(t, "officer", "compliance")
 	s.createClient(t, "second", "compliance")
-	if o := s.runAs(t, "officer", "screen", "Utopia Trading"); o.code != 0 || !strings.Contains(o.stdout, "compared with nothing") {
-		t.Errorf("%+v", o)
-	}
+	o := s.runAs(t, "officer", "screen", "Utopia Trading")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "compared with nothing")
 	file := filepath.Join(t.TempDir(), "Watch list.csv")
 	write := func(rows string) {
-		if err := os.WriteFile(file, []byte("id,type,name\n"+rows), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(file, []byte("id,type,name\n"+rows), 0o600))
 	}
 	write("w-1,organisation,Utopia Trading\nw-2,pet,Rex\n")
-	if o := s.runAs(t, "officer", "lists", "import", file); o.code != 3 || !strings.Contains(o.stderr, "Watch list.csv, line 3") {
-		t.Errorf("%+v", o)
-	}
+	o = s.runAs(t, "officer", "lists", "import", file)
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stderr, "Watch list.csv, line 3")
 	write("w-1,organisation,Utopia Trading\n")
-	if o := s.runAs(t, "officer", "lists", "import", file); o.code != 0 || !strings.Contains(o.stdout, "1 added, 0 changed, 0 removed") ||
-		!strings.Contains(o.stdout, "gatehouse lists activate watch-list lst_") || !strings.Contains(o.stdout, "w-1 | organisation | Utopia Trading") {
-		t.Errorf("%+v", o)
-	}
-	if l := runJSON[api.ScreeningList](t, s, "officer", "lists", "show", "watch-list"); len(*l.Changes) != 1 {
-		t.Errorf("%+v", l)
-	}
+	o = s.runAs(t, "officer", "lists", "import", file)
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "1 added, 0 changed, 0 removed")
+	assert.Contains(t, o.stdout, "gatehouse lists activate watch-list lst_")
+	assert.Contains(t, o.stdout, "w-1 | organisation | Utopia Trading")
+	l := runJSON[api.ScreeningList](t, s, "officer", "lists", "show", "watch-list")
+	assert.Len(t, *l.Changes, 1, "Changes")
 	runJSON[api.ScreeningList](t, s, "officer", "lists", "activate", "watch-list")
-	if o := s.runAs(t, "officer", "lists", "activate", "watch-list"); o.code != 3 || !strings.Contains(o.stderr, "no version is pending") {
-		t.Errorf("%+v", o)
-	}
-	if o := s.runAs(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "entries: 1, names: 1") {
-		t.Errorf("%+v", o)
-	}
-	if o := s.runAs(t, "officer", "screen", "UTOPIA  TRADING", "--kind", "company", "--born", "23.11.1962", "--nationality", "VEN"); o.code != 0 ||
-		!strings.Contains(o.stdout, "watch-list w-1") || !strings.Contains(o.stdout, "ALERT") {
-		t.Errorf("%+v", o)
-	}
-	if o := s.runAs(t, "officer", "screen", "Utopia Insurance"); o.code != 0 || !strings.Contains(o.stdout, "Weaker candidates") {
-		t.Errorf("%+v", o)
-	}
-	if o := s.runAs(t, "officer", "screen", "Utopia Insurance", "--threshold", "0.5"); o.code != 0 || !strings.Contains(o.stdout, "ALERT") {
-		t.Errorf("%+v", o)
-	}
-	if o := s.runAs(t, "officer", "screen", "--document", "C01X00T47"); o.code != 0 || !strings.Contains(o.stdout, "0 alerts") {
-		t.Errorf("%+v", o)
-	}
-	if o := s.runAs(t, "officer", "lists", "undo", "watch-list"); o.code != 3 || !strings.Contains(o.stderr, "another person") {
-		t.Errorf("%+v", o)
-	}
-	if o := s.runAs(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "confirms it with: gatehouse lists undo watch-list lst_") {
-		t.Errorf("%+v", o)
-	}
+	o = s.runAs(t, "officer", "lists", "activate", "watch-list")
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stderr, "no version is pending")
+	o = s.runAs(t, "officer", "lists", "status")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "entries: 1, names: 1")
+	o = s.runAs(t, "officer", "screen", "UTOPIA  TRADING", "--kind", "company", "--born", "23.11.1962", "--nationality", "VEN")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "watch-list w-1")
+	assert.Contains(t, o.stdout, "ALERT")
+	o = s.runAs(t, "officer", "screen", "Utopia Insurance")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "Weaker candidates")
+	o = s.runAs(t, "officer", "screen", "Utopia Insurance", "--threshold", "0.5")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "ALERT")
+	o = s.runAs(t, "officer", "screen", "--document", "C01X00T47")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "0 alerts")
+	o = s.runAs(t, "officer", "lists", "undo", "watch-list")
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stderr, "another person")
+	o = s.runAs(t, "officer", "lists", "status")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "confirms it with: gatehouse lists undo watch-list lst_")
 	runJSON[api.ScreeningList](t, s, "second", "lists", "undo", "watch-list")
 	runJSON[api.ScreeningList](t, s, "officer", "lists", "remove", "watch-list")
-	if o := s.runAs(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "no screening lists") {
-		t.Errorf("%+v", o)
-	}
+	o = s.runAs(t, "officer", "lists", "status")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "no screening lists")
 
 	file = filepath.Join(t.TempDir(), "un.xml")
 	old := `<CONSOLIDATED_LIST dateGenerated="` + time.Now().AddDate(-1, 0, 0).Format(time.RFC3339) + `"><ENTITIES><ENTITY><DATAID>1</DATAID>` +
 		`<REFERENCE_NUMBER>UTe.001</REFERENCE_NUMBER><FIRST_NAME>Utopia Trading</FIRST_NAME></ENTITY></ENTITIES></CONSOLIDATED_LIST>`
-	if err := os.WriteFile(file, []byte(old), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(file, []byte(old), 0o600))
 	runJSON[api.ScreeningList](t, s, "officer", "lists", "import", file)
 	runJSON[api.ScreeningList](t, s, "officer", "lists", "activate", "un")
-	if o := s.runAs(t, "officer", "lists", "status"); o.code != 1 || !strings.Contains(o.stdout, "OUTDATED") ||
-		!strings.Contains(o.stdout, "it was published") {
-		t.Errorf("%+v", o)
-	}
+	o = s.runAs(t, "officer", "lists", "status")
+	assert.Equal(t, 1, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "OUTDATED")
+	assert.Contains(t, o.stdout, "it was published")
 	s.stop(t)
 }
 
@@ -95,15 +93,13 @@ func TestFilesAsBanksHaveThem(t *testing.T) {
 	s.createClient(t, "officer", "compliance")
 	file := filepath.Join(t.TempDir(), "watch.csv")
 	write := func(rows string) {
-		if err := os.WriteFile(file, []byte("CUST_NAME,BIRTH_DT\n"+rows), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(file, []byte("CUST_NAME,BIRTH_DT\n"+rows), 0o600))
 	}
 	run := func(code int, says string, args ...string) {
 		t.Helper()
-		if o := s.runAs(t, "officer", args...); o.code != code || !strings.Contains(o.stdout+o.stderr, says) {
-			t.Errorf("%v: %+v; want %q", args, o, says)
-		}
+		o := s.runAs(t, "officer", args...)
+		assert.Equal(t, code, o.code, "%v: exit code: %+v", args, o)
+		assert.Contains(t, o.stdout+o.stderr, says, "%v", args)
 	}
 	mapped := []string{"lists", "import", file, "--column", "CUST_NAME=name", "--column", "BIRTH_DT=birth_date"}
 	write(strings.Repeat("Anna Berg,soon\n", 2000))
@@ -133,9 +129,7 @@ func TestNodesScreenAlike(t *testing.T) {
 	away.stop(t)
 	file := filepath.Join(t.TempDir(), "watch.csv")
 	rows := "id,type,name\nw-1,person,Anna Maria Eriksson\nw-2,person,Анна Мария Эрикссон\nw-3,person,Anna Maria Ericsson\nw-4,person,Erika Mustermann\n"
-	if err := os.WriteFile(file, []byte(rows), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(file, []byte(rows), 0o600))
 	runJSON[api.ScreeningList](t, first, "officer", "lists", "import", file)
 	runJSON[api.ScreeningList](t, first, "officer", "lists", "activate", "watch")
 	hits := func(s *testNode) []api.ScreeningHit {
@@ -143,17 +137,15 @@ func TestNodesScreenAlike(t *testing.T) {
 		found, err := retry(t.Context(), func() (*api.Screening, error) {
 			return c.branch[s].Screen(t.Context(), "", api.ScreeningRequest{Name: "Eriksson, Anna Maria"})
 		})
-		if err != nil || found.Missing != nil || len(found.Hits) < 2 {
-			t.Fatalf("%s: %+v, %v", filepath.Base(s.Data), found, err)
-		}
+		require.NoError(t, err)
+		require.Nil(t, found.Missing, "found.Missing")
+		require.GreaterOrEqual(t, len(found.Hits), 2, "length of found.Hits")
 		return found.Hits
 	}
 	want := hits(first)
 	first.stop(t)
 	away.start(t)
 	for _, s := range c.nodes[1:] {
-		if got := hits(s); !reflect.DeepEqual(got, want) {
-			t.Errorf("%s finds %+v, not %+v", filepath.Base(s.Data), got, want)
-		}
+		assert.Equal(t, want, hits(s), "hits")
 	}
 }

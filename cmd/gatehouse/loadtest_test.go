@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
@@ -29,9 +32,9 @@ func TestLoadTestNeedsItsTenant(t *testing.T) {
 	}
 	for _, line := range []string{"loadtest", "loadtest flood", "loadtest steady ramp", "loadtest steady --for 1s",
 		"loadtest hours --for 25h", "loadtest steady --rate -1", "loadtest steady --rate NaN"} {
-		if o := real.run(t, words(line)...); o.code != 2 || !strings.Contains(o.stderr, "gatehouse help loadtest") {
-			t.Errorf("%s: %+v", line, o)
-		}
+		o := real.run(t, words(line)...)
+		assert.Equal(t, 2, o.code, "%s: exit code: %+v", line, o)
+		assert.Contains(t, o.stderr, "gatehouse help loadtest", line)
 	}
 	if real.requestCount() != 1 {
 		t.Error("wrong usage was sent")
@@ -43,27 +46,22 @@ func TestLoadTest(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	s := startNode(t)
-	if o := s.runAs(t, "admin", "capacity"); o.code != 1 || !strings.Contains(o.stderr, "no verification") {
-		t.Errorf("the capacity of a node that has verified nobody: %+v", o)
-	}
-	if o := s.runAs(t, "admin", "tenant", "create", "--organisation", "Load test", "--load-test", "--out", s.profile("load")); o.code != 0 {
-		t.Fatalf("%+v", o)
-	}
-	if o := s.runAs(t, "load", "loadtest", "steady", "--monitor", s.profile("load")); o.code != 4 || !strings.Contains(o.stderr, "role monitor") {
-		t.Errorf("a monitor that sees nothing: %+v", o)
-	}
+	o := s.runAs(t, "admin", "capacity")
+	assert.Equal(t, 1, o.code, "the capacity of a node that has verified nobody: exit code: %+v", o)
+	assert.Contains(t, o.stderr, "no verification", "the capacity of a node that has verified nobody")
+	o = s.runAs(t, "admin", "tenant", "create", "--organisation", "Load test", "--load-test", "--out", s.profile("load"))
+	require.Zero(t, o.code, "exit code: %+v", o)
+	o = s.runAs(t, "load", "loadtest", "steady", "--monitor", s.profile("load"))
+	assert.Equal(t, 4, o.code, "a monitor that sees nothing: exit code: %+v", o)
+	assert.Contains(t, o.stderr, "role monitor", "a monitor that sees nothing")
 	// A cluster that an earlier release has set up has no CA, so its profiles trust each node's own certificate.
 	var p api.Profile
-	if err := json.Unmarshal(readFile(t, s.profile("load")), &p); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, json.Unmarshal(readFile(t, s.profile("load")), &p))
 	p.CA, p.Nodes = "", []api.ProfileNode{{Server: p.Server, Certificate: p.CA}}
 	old, _ := json.Marshal(p)
-	if err := os.WriteFile(s.profile("load"), old, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(s.profile("load"), old, 0o600))
 	page := filepath.Join(t.TempDir(), "page.html")
-	o := s.runAs(t, "load", "loadtest", "steady", "--rate", "12", "--for", "30s", "--monitor", s.profile("admin"), "--html", page, "--json")
+	o = s.runAs(t, "load", "loadtest", "steady", "--rate", "12", "--for", "30s", "--monitor", s.profile("admin"), "--html", page, "--json")
 	r := decodeOne[struct {
 		Due, Decided, Failed int
 		Times                []struct {
@@ -73,17 +71,18 @@ func TestLoadTest(t *testing.T) {
 		Nodes    []struct{ Node string }
 		Findings []struct{ What, Verdict string }
 	}](t, o.stdout)
-	if r.Due != 6 || r.Decided != 6 || r.Failed != 0 || len(r.Nodes) != 1 || len(r.Findings) < 3 || r.Findings[0].Verdict != "kept" {
-		t.Errorf("%+v, stderr %s", r, o.stderr)
-	}
+	assert.Equal(t, 6, r.Due, "Due: %s", o.stderr)
+	assert.Equal(t, 6, r.Decided, "Decided")
+	assert.Zero(t, r.Failed, "Failed")
+	require.Len(t, r.Nodes, 1, "Nodes")
+	require.GreaterOrEqual(t, len(r.Findings), 3, "length of Findings")
+	assert.Equal(t, "kept", r.Findings[0].Verdict, "Findings[0].Verdict")
 	for _, stage := range r.Times {
-		if stage.P99 <= 0 {
-			t.Errorf("%+v", stage)
-		}
+		assert.Positive(t, stage.P99, "stage.P99: %+v", stage)
 	}
-	if html := string(readFile(t, page)); !strings.Contains(html, "<svg") || !strings.Contains(html, "6 decided") {
-		t.Errorf("%.500s", html)
-	}
+	html := string(readFile(t, page))
+	assert.Contains(t, html, "<svg")
+	assert.Contains(t, html, "6 decided")
 	type capacity struct {
 		PerMinute float64 `json:"verifications_per_minute"`
 		Measured  int     `json:"measured_verifications"`
@@ -94,12 +93,11 @@ func TestLoadTest(t *testing.T) {
 		c = decodeOne[capacity](t, s.runAs(t, "admin", "capacity", "--json").stdout)
 		return c.Measured >= 7
 	})
-	if c.PerMinute <= 0 || c.Measured != 7 || c.LimitedBy == "" {
-		t.Errorf("%+v", c)
-	}
+	assert.Positive(t, c.PerMinute, "PerMinute")
+	assert.Equal(t, 7, c.Measured, "Measured")
+	assert.NotEmpty(t, c.LimitedBy, "LimitedBy")
 	// Its credentials are gone, and it is in no statistics.
-	if o := s.runAs(t, "load", "client", "list"); strings.Count(o.stdout, "revoked") != 4 {
-		t.Errorf("%s", o.stdout)
-	}
+	o = s.runAs(t, "load", "client", "list")
+	assert.Equal(t, 4, strings.Count(o.stdout, "revoked"), "count of revoked")
 	s.stop(t)
 }

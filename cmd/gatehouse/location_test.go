@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -16,9 +19,9 @@ func TestLocationFlagsAreChecked(t *testing.T) {
 		{"--country", "EU", "not a country"}, {"--country", "QQ", "not a country"},
 		{"--zone", strings.Repeat("ü", 64), "more than 63"}, {"--site", "a\u202eb", "control character"}, {"--site", "a ", "space"},
 	} {
-		if o := gatehouse(t, "run", c[0], c[1]); o.code != 2 || !strings.Contains(o.stderr, c[2]) {
-			t.Errorf("%s %q: %+v", c[0], c[1], o)
-		}
+		o := gatehouse(t, "run", c[0], c[1])
+		assert.Equal(t, 2, o.code, "%s %q: exit code: %+v", c[0], c[1], o)
+		assert.Contains(t, o.stderr, c[2], "%s %q", c[0], c[1])
 	}
 }
 
@@ -31,9 +34,8 @@ func TestDecisionsAndBundlesRecordTheirLocation(t *testing.T) {
 	says := func(o commandResult, texts ...string) {
 		t.Helper()
 		for _, text := range texts {
-			if o.code != 0 || !strings.Contains(o.stdout, text) {
-				t.Errorf("want %q: %+v", text, o)
-			}
+			assert.Zero(t, o.code, "want %q: exit code: %+v", text, o)
+			assert.Contains(t, o.stdout, text, "want %q", text)
 		}
 	}
 	const where = "zone room 1, site Zürich, country CH"
@@ -42,9 +44,7 @@ func TestDecisionsAndBundlesRecordTheirLocation(t *testing.T) {
 
 	dir := t.TempDir()
 	policy, bundle := filepath.Join(dir, "policy"), filepath.Join(dir, "log.ekab")
-	if err := os.WriteFile(policy, []byte(s.runAs(t, "audit", "audit", "trust").stdout), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(policy, []byte(s.runAs(t, "audit", "audit", "trust").stdout), 0o600))
 	says(s.runAs(t, "audit", "audit", "export", "--out", bundle), bundle)
 	says(gatehouse(t, "audit", "verify", bundle, "--trust", policy), "1 time: "+where)
 	members := unpackTar(t, readFile(t, bundle))

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/cmd/gatehouse/internal/app"
@@ -206,9 +206,8 @@ func mustRun(t *testing.T, args ...string) string {
 	t.Helper()
 	o := gatehouse(t, args...)
 	progress := regexp.MustCompile(`(?m)^\w+: \d+/\d+\n`) // appears only on a slow machine
-	if o.code != 0 || progress.ReplaceAllString(o.stderr, "") != "" {
-		t.Fatalf("gatehouse %q: exit code %d, stderr %q", args, o.code, o.stderr)
-	}
+	require.Zero(t, o.code, "gatehouse %q: exit code: %q", args, o.stderr)
+	require.Empty(t, progress.ReplaceAllString(o.stderr, ""), "gatehouse %q: ReplaceAllString", args)
 	return o.stdout
 }
 
@@ -244,9 +243,9 @@ type jsonObject map[string]json.RawMessage
 func (o jsonObject) assertFields(t *testing.T, what string, names ...string) {
 	t.Helper()
 	for _, n := range names {
-		if v, ok := o[n]; !ok || string(v) == "null" {
-			t.Errorf("%s: member %q is %s; there are %q", what, n, v, slices.Sorted(maps.Keys(o)))
-		}
+		v, ok := o[n]
+		require.True(t, ok, "jsonObject[n]: %s, %q", what, n)
+		assert.NotEqual(t, "null", string(v), "jsonObject[n]: %q", n)
 	}
 }
 
@@ -277,17 +276,19 @@ func (o commandResult) assertProblem(t *testing.T, code int, file string, words 
 	}
 	o.assertErrorLine(t, words...)
 	p := decodeOne[struct{ Error problem }](t, o.stdout).Error
-	if p.Title == "" || p.Exit != code || p.File != file || !strings.Contains(o.stderr, p.Detail) || p.Detail == "" {
-		t.Errorf("problem %+v of file %q, exit code %d, stderr %q", p, file, code, o.stderr)
-	}
+	assert.NotEmpty(t, p.Title, "Title")
+	assert.Equal(t, code, p.Exit, "Exit")
+	assert.Equal(t, file, p.File, "File")
+	assert.Contains(t, o.stderr, p.Detail)
+	assert.NotEmpty(t, p.Detail, "Detail")
 }
 
 // assertErrorLine checks that stderr is one line that holds all the words.
 func (o commandResult) assertErrorLine(t *testing.T, words ...string) {
 	t.Helper()
-	if strings.Count(o.stderr, "\n") != 1 || !strings.HasPrefix(o.stderr, "gatehouse") || !strings.HasSuffix(o.stderr, "\n") {
-		t.Errorf("stderr is not one line: %q", o.stderr)
-	}
+	assert.Equal(t, 1, strings.Count(o.stderr, "\n"), "stderr is not one line: count of \\n")
+	assert.Regexp(t, `^gatehouse`, o.stderr, "stderr is not one line")
+	assert.Regexp(t, `\n$`, o.stderr, "stderr is not one line")
 	for _, w := range words {
 		if !strings.Contains(o.stderr, w) {
 			t.Errorf("stderr lacks %q: %q", w, o.stderr)

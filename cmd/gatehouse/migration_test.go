@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/testtier"
@@ -25,9 +27,8 @@ func TestModelMigration(t *testing.T) {
 		t.Helper()
 		o := s.runAs(t, profile, strings.Fields(command)...)
 		for _, w := range words {
-			if o.code != code || !strings.Contains(o.stdout+o.stderr, w) {
-				t.Fatalf("%s: want exit code %d and %q: %+v", command, code, w, o)
-			}
+			require.Equal(t, code, o.code, "%s: want exit code %d and %q: exit code: %+v", command, code, w, o)
+			require.Contains(t, o.stdout+o.stderr, w, "%s: want exit code %d and %q", command, code, w)
 		}
 	}
 	status := func() api.Models { return runJSON[api.Models](t, s, "admin", "models", "status") }

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/cluster/raftlog"
 	"gatehouse/cmd/internal/process"
@@ -32,9 +34,7 @@ func TestMixedReleases(t *testing.T) {
 	first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]
 	c.assertServing("all old", third)
 	policy := filepath.Join(first.dir, "policy")
-	if err := os.WriteFile(policy, []byte(first.runAs(t, "branch", "audit", "trust").stdout), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(policy, []byte(first.runAs(t, "branch", "audit", "trust").stdout), 0o600))
 	quiet := c.startTraffic()
 
 	c.replaceBinary(first, binary)
@@ -79,9 +79,7 @@ func TestMixedReleases(t *testing.T) {
 	c.waitForWrites(3) // another one leads, if it did
 	third.runAs(t, "admin", "cluster", "finalise", "--json").assertProblem(t, 3, "", "server-2", "version, 2")
 	knowing := fmt.Sprintf("all members support version %d", commands.Version)
-	if o := third.runAs(t, "admin", "cluster", "status"); strings.Contains(o.stdout, knowing) {
-		t.Errorf("%+v", o)
-	}
+	assert.NotContains(t, third.runAs(t, "admin", "cluster", "status").stdout, knowing)
 	second.Binary = binary
 	second.start(t)
 	c.transferLeadership(third)
@@ -89,18 +87,17 @@ func TestMixedReleases(t *testing.T) {
 	third.runAs(t, "admin", "cluster", "status").assertAdvice(t, knowing)
 	third.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
 	c.assertActiveVersion(commands.Version)
-	if o := third.runAs(t, "admin", "cluster", "rotate-authority"); o.code != 0 {
-		t.Errorf("%+v", o)
-	}
+	o := third.runAs(t, "admin", "cluster", "rotate-authority")
+	assert.Zero(t, o.code, "exit code: %+v", o)
 	c.assertServing("finalised")
 
 	// A rollback now fails, without affecting the other nodes.
 	second.stop(t)
-	o := run(t, exec.Command(old, append([]string{"run", "--data", second.Data, "--json"}, second.Flags...)...))
+	o = run(t, exec.Command(old, append([]string{"run", "--data", second.Data, "--json"}, second.Flags...)...))
 	// It stops at the version change, or at a command of that version.
-	if o.code != 13 || !strings.Contains(o.stderr, fmt.Sprintf("version %d of the commands", commands.Version)) &&
-		!strings.Contains(o.stderr, "a newer release of gatehouse wrote") {
-		t.Errorf("the release before, after the end: %+v", o)
+	assert.Equal(t, 13, o.code, "the release before, after the end: exit code: %+v", o)
+	if !strings.Contains(o.stderr, fmt.Sprintf("version %d of the commands", commands.Version)) {
+		assert.Contains(t, o.stderr, "a newer release of gatehouse wrote", "the release before, after the end")
 	}
 	c.waitForWrites(5)
 	c.assertServing("one is away")
@@ -131,9 +128,8 @@ func (c *testCluster) assertActiveVersion(version uint32) {
 	c.waitForEqualStates()
 	for _, s := range c.running() {
 		of, err := c.admin[s].Cluster(c.Context())
-		if err != nil || of.ActiveVersion != int64(version) {
-			c.Errorf("%s: %+v, %v", filepath.Base(s.Data), of, err)
-		}
+		require.NoError(c, err)
+		assert.Equal(c, int64(version), of.ActiveVersion, "ActiveVersion")
 	}
 }
 
@@ -167,9 +163,7 @@ func (c *testCluster) requireSnapshot(s *testNode) {
 	c.Helper()
 	c.waitForEqualStates()
 	all, err := filepath.Glob(filepath.Join(s.Data, "raft", "snapshots", "*", "state.bin"))
-	if err != nil {
-		c.Fatal(err)
-	}
+	require.NoError(c, err)
 	// A received snapshot has a marker after the 40 bytes of a local one.
 	if !slices.ContainsFunc(all, func(file string) bool { return len(readFile(c.T, file)) == 41 }) {
 		c.Errorf("%s was sent no state: %q", filepath.Base(s.Data), all)
@@ -180,20 +174,16 @@ func (c *testCluster) requireSnapshot(s *testNode) {
 func (c *testCluster) assertAuditLogComplete(policy string) {
 	c.Helper()
 	head, err := c.branch[c.nodes[0]].Checkpoint(c.Context(), "")
-	if err != nil {
-		c.Fatal(err)
-	}
+	require.NoError(c, err)
 	has, err := audit.ParseCheckpoint(head)
-	if err != nil {
-		c.Fatal(err)
-	}
+	require.NoError(c, err)
 	for _, s := range c.nodes {
 		bundle := s.Data + ".ekab"
 		s.runAs(c.T, "branch", "audit", "export", "--out", bundle).requireSuccess(c.T)
 		v := decodeOne[verdict](c.T, mustRun(c.T, "audit", "verify", bundle, "--trust", policy, "--json"))
-		if v.From != 0 || v.To < has.Size || v.Leaves != v.To {
-			c.Errorf("the bundle of %s: %+v, the log had %d events", filepath.Base(s.Data), v, has.Size)
-		}
+		assert.Zero(c, v.From, "From")
+		assert.GreaterOrEqual(c, v.To, has.Size, "To")
+		assert.Equal(c, v.To, v.Leaves, "Leaves")
 	}
 }
 
@@ -203,9 +193,7 @@ func compactLog(t *testing.T, p process.Program) {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 	}
 	r, err := p.Check(t.Context())
 	must(err)

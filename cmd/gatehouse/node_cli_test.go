@@ -15,6 +15,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cmd/internal/process"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
@@ -53,9 +56,8 @@ func startNode(t *testing.T, flags ...string) *testNode {
 	s.Program = process.Program{Binary: binary, Data: filepath.Join(s.dir, "data"), Log: &s.log, Flags: flags}
 	s.killOnCleanup(t)
 	s.start(t)
-	if s.SetupCode == "" || s.Sealed {
-		t.Fatalf("a new node: %+v", s.Node)
-	}
+	require.NotEmpty(t, s.SetupCode, "a new node: SetupCode")
+	require.False(t, s.Sealed, "a new node: Sealed")
 	mustRun(t, "setup", "--server", s.Address, "--ca", s.CA, "--code", s.SetupCode, "--organisation", "Bank", "--profile", s.profile("admin"))
 	return s
 }
@@ -75,9 +77,7 @@ func (s *testNode) killOnCleanup(t *testing.T) {
 func (s *testNode) start(t *testing.T) {
 	t.Helper()
 	n, err := s.Program.Start(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	s.Node = n
 }
 
@@ -86,13 +86,11 @@ func (s *testNode) stop(t *testing.T) {
 	t.Helper()
 	n := s.Node
 	s.Node = nil
-	if err := n.Stop(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, n.Stop())
 	r, err := s.Check(t.Context())
-	if err != nil || len(r.Findings) > 0 || len(r.Notes) > 0 {
-		t.Fatalf("data check: %+v, %v", r, err)
-	}
+	require.NoError(t, err, "data check")
+	require.Empty(t, r.Findings, "data check: Findings")
+	require.Empty(t, r.Notes, "data check: Notes")
 }
 
 func (s *testNode) profile(name string) string { return filepath.Join(s.dir, name+".json") }
@@ -119,9 +117,8 @@ func (s *testNode) runAs(t *testing.T, profile string, args ...string) commandRe
 func runJSON[T any](t *testing.T, s *testNode, profile string, args ...string) T {
 	t.Helper()
 	o := s.runAs(t, profile, append(args, "--json")...)
-	if o.code != 0 || o.stderr != "" {
-		t.Fatalf("gatehouse %q: exit code %d, stderr %q", args, o.code, o.stderr)
-	}
+	require.Zero(t, o.code, "gatehouse %q: exit code: %q", args, o.stderr)
+	require.Empty(t, o.stderr, "gatehouse %q: stderr", args)
 	return decodeOne[T](t, o.stdout)
 }
 
@@ -156,21 +153,16 @@ func (s *testNode) get(t *testing.T, path, key string) (int, string) {
 	h := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}, Timeout: testwait.Timeout}
 	defer h.CloseIdleConnections()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.Address+path, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if key != "" {
 		r.Header.Set("Authorization", "Bearer "+key)
 	}
 	a, err := h.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer a.Body.Close()
 	var b bytes.Buffer
-	if _, err := b.ReadFrom(a.Body); err != nil {
-		t.Fatal(err)
-	}
+	_, err = b.ReadFrom(a.Body)
+	require.NoError(t, err)
 	return a.StatusCode, b.String()
 }
 
@@ -178,9 +170,8 @@ func (s *testNode) get(t *testing.T, path, key string) (int, string) {
 func (s *testNode) key(t *testing.T, profile string) string {
 	t.Helper()
 	var p struct{ Key string }
-	if err := json.Unmarshal(readFile(t, s.profile(profile)), &p); err != nil || p.Key == "" {
-		t.Fatalf("profile %s: %v", profile, err)
-	}
+	require.NoError(t, json.Unmarshal(readFile(t, s.profile(profile)), &p), "profile %s", profile)
+	require.NotEmpty(t, p.Key, "profile %s: Key", profile)
 	return p.Key
 }
 
@@ -193,9 +184,10 @@ func TestFirstDay(t *testing.T) {
 	s.createClient(t, "branch", "operator")
 	s.createClient(t, "auditor", "auditor")
 	made := s.verify(t, "branch")
-	if made.State != "approved" || made.Decision == nil || made.Decision.Outcome != "approved" || len(made.Evidence) != 2 {
-		t.Errorf("%+v", made)
-	}
+	assert.Equal(t, "approved", made.State, "made.State")
+	require.NotNil(t, made.Decision, "made.Decision")
+	assert.Equal(t, "approved", made.Decision.Outcome, "made.Decision.Outcome")
+	assert.Len(t, made.Evidence, 2, "made.Evidence")
 	events := runJSON[struct {
 		Events []struct {
 			Action string
@@ -234,9 +226,10 @@ func TestFirstDay(t *testing.T) {
 		t.Error("a setup that was refused left a profile")
 	}
 	again := runJSON[sessionJSON](t, s, "branch", "session", "get", made.ID)
-	if again.State != made.State || again.Decision == nil || *again.Decision != *made.Decision || !slices.Equal(again.Evidence, made.Evidence) {
-		t.Errorf("the node remembers %+v, it was %+v", again, made)
-	}
+	assert.Equal(t, made.State, again.State, "again.State")
+	require.NotNil(t, again.Decision, "again.Decision")
+	assert.Equal(t, *made.Decision, *again.Decision, "again.Decision")
+	assert.Equal(t, made.Evidence, again.Evidence, "again.Evidence")
 	extended := runJSON[struct{ Consistent bool }](t, s, "auditor", "audit", "consistency", head)
 	if !extended.Consistent {
 		t.Error("the log does not extend monday's")
@@ -250,32 +243,24 @@ func TestMemoryIsKeptToItself(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	dir, err := publicDir()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	var log lockedBuffer
 	p := process.Program{Binary: binary, Data: filepath.Join(dir, "data"), Log: &log}
 	const nobody = 65534
 	if os.Getuid() == 0 { // what root runs is root's in any case
 		p.User = &syscall.Credential{Uid: nobody, Gid: nobody}
-		if err := os.Chmod(dir, 0o777); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.Chmod(dir, 0o777))
 	}
 	n, err := p.Start(t.Context())
-	if err != nil {
-		t.Fatalf("%v\n%s", err, log.String())
-	}
+	require.NoError(t, err)
 	defer n.Kill()
 	proc := "/proc/" + strconv.Itoa(n.PID())
 	found := false
 	for line := range strings.Lines(string(readFile(t, proc+"/limits"))) {
 		if rest, ok := strings.CutPrefix(line, "Max core file size"); ok {
 			found = true
-			if !slices.Equal(strings.Fields(rest)[:2], []string{"0", "0"}) {
-				t.Errorf("core files are limited to %q", rest)
-			}
+			assert.Equal(t, []string{"0", "0"}, strings.Fields(rest)[:2], "core files are limited to %q", rest)
 		}
 	}
 	if !found {
@@ -283,9 +268,7 @@ func TestMemoryIsKeptToItself(t *testing.T) {
 	}
 	// The files of a process that is not dumpable belong to root (proc(5)).
 	st, err := os.Stat(proc + "/mem")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if owner := st.Sys().(*syscall.Stat_t).Uid; owner != 0 {
 		t.Errorf("%s/mem belongs to user %d: the process can be looked into", proc, owner)
 	}

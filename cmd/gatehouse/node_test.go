@@ -14,6 +14,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 const apiKey = "gh_keythatmustnotleak"
@@ -45,9 +48,7 @@ func newFakeNode(t *testing.T, replies map[string]reply) *fakeNode {
 	n := &fakeNode{dir: t.TempDir(), replies: replies}
 	n.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		b, err := io.ReadAll(r.Body)
-		if err != nil {
-			t.Error(err)
-		}
+		assert.NoError(t, err)
 		n.mu.Lock()
 		n.requests = append(n.requests, recordedRequest{r.Method + " " + r.RequestURI, r.Header, string(b)})
 		n.mu.Unlock()
@@ -66,9 +67,7 @@ func newFakeNode(t *testing.T, replies map[string]reply) *fakeNode {
 			return
 		}
 		w.WriteHeader(answer.status)
-		if err := json.NewEncoder(w).Encode(answer.body); err != nil {
-			t.Error(err)
-		}
+		assert.NoError(t, json.NewEncoder(w).Encode(answer.body))
 	}))
 	n.Config.ErrorLog = log.New(io.Discard, "", 0) // handshakes that are meant to fail
 	n.EnableHTTP2, n.TLS = true, &tls.Config{MinVersion: tls.VersionTLS13}
@@ -82,9 +81,7 @@ func newFakeNode(t *testing.T, replies map[string]reply) *fakeNode {
 
 func (n *fakeNode) save(t *testing.T, name, content string) {
 	t.Helper()
-	if err := os.WriteFile(n.path(name), []byte(content), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(n.path(name), []byte(content), 0o600))
 }
 
 func (n *fakeNode) path(name string) string { return filepath.Join(n.dir, name) }

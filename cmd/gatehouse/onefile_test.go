@@ -11,6 +11,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -26,9 +29,7 @@ const megabyte = 1_000_000
 func TestOneFileNeedsTheCLibraryAlone(t *testing.T) {
 	t.Parallel()
 	st, err := os.Stat(binary)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if st.Size() > 160*megabyte {
 		t.Errorf("the binary has %d bytes", st.Size())
 	}
@@ -46,9 +47,8 @@ func TestOneFileNeedsTheCLibraryAlone(t *testing.T) {
 		{assets + "libpdfium.so", slices.Concat(cLibrary, libSupport)},
 	} {
 		needed, err := openELF(t, l.file).ImportedLibraries()
-		if err != nil || len(needed) == 0 {
-			t.Fatalf("%s: needs %q, %v", l.file, needed, err)
-		}
+		require.NoError(t, err, l.file)
+		require.NotEmpty(t, needed, "%s: needed", l.file)
 		for _, n := range needed {
 			if !slices.Contains(l.allowed, n) {
 				t.Errorf("%s needs %s", l.file, n)
@@ -67,9 +67,8 @@ func TestLeastCLibraryIsTold(t *testing.T) {
 	}](t, mustRun(t, "version", "--json"))
 	withHost := newestGlibc(t, binary, assets+"libonnxruntime.so")
 	alone := newestGlibc(t, binary, assets+"libonnxruntime.so", assets+"libstdc++.so.6", assets+"libgcc_s.so.1")
-	if v.Min != withHost || v.Alone != alone {
-		t.Errorf("told: %s, alone %s; the files ask for %s and %s", v.Min, v.Alone, withHost, alone)
-	}
+	assert.Equal(t, withHost, v.Min, "told: Min")
+	assert.Equal(t, alone, v.Alone, "told: Alone")
 	if !atLeast(v.Here, v.Min) {
 		t.Errorf("this machine has %s, which is less than %s", v.Here, v.Min)
 	}
@@ -93,9 +92,7 @@ func TestLibrariesRunOnOldServers(t *testing.T) {
 		}
 		needs, cxx := newestGlibc(t, file), 0
 		all, err := openELF(t, file).DynamicVersionNeeds()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		for _, n := range all {
 			for _, v := range n.Needs {
 				minor := 0
@@ -111,9 +108,8 @@ func TestLibrariesRunOnOldServers(t *testing.T) {
 		if slices.Contains(append(libSupport, "gatehouse"), name) { // loaded only where the host has none
 			continue
 		}
-		if !atLeast("2.28", needs) || cxx > 25 {
-			t.Errorf("%s does not run on RHEL 8", name)
-		}
+		assert.True(t, atLeast("2.28", needs), "%s does not run on RHEL 8: atLeast", name)
+		assert.LessOrEqual(t, cxx, 25, "%s does not run on RHEL 8: cxx", name)
 	}
 }
 
@@ -123,9 +119,7 @@ func newestGlibc(t *testing.T, files ...string) string {
 	newest := "0.0"
 	for _, file := range files {
 		needs, err := openELF(t, file).DynamicVersionNeeds()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		for _, n := range needs {
 			for _, v := range n.Needs {
 				asked, ok := strings.CutPrefix(v.Dep, "GLIBC_")
@@ -155,9 +149,7 @@ func atLeast(a, b string) bool {
 func openELF(t *testing.T, name string) *elf.File {
 	t.Helper()
 	f, err := elf.Open(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { f.Close() })
 	return f
 }
@@ -215,9 +207,7 @@ func newRoot(t *testing.T, dirs ...string) string {
 	t.Helper()
 	root := t.TempDir()
 	for _, d := range dirs {
-		if err := os.Mkdir(filepath.Join(root, d), 0o777); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.Mkdir(filepath.Join(root, d), 0o777))
 	}
 	for _, name := range cLibrary {
 		from := cLibraryFile(t, name)
@@ -251,9 +241,8 @@ func interpreter(t *testing.T) string {
 			continue
 		}
 		b := make([]byte, p.Filesz)
-		if _, err := p.ReadAt(b, 0); err != nil {
-			t.Fatal(err)
-		}
+		_, err := p.ReadAt(b, 0)
+		require.NoError(t, err)
 		return strings.TrimRight(string(b), "\x00")
 	}
 	t.Fatal("the binary asks for no loader")
@@ -262,9 +251,7 @@ func interpreter(t *testing.T) string {
 
 func copyFile(t *testing.T, from, to string) {
 	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.MkdirAll(filepath.Dir(to), 0o755))
 	b, err := os.ReadFile(from)
 	if err == nil {
 		// A process that another test forks meanwhile would inherit the open file, which could then not be executed.
@@ -272,18 +259,14 @@ func copyFile(t *testing.T, from, to string) {
 		err = os.WriteFile(to, b, 0o755)
 		syscall.ForkLock.RUnlock()
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 }
 
 // runInRoot runs the binary of a root inside it, without a network.
 func runInRoot(t *testing.T, root string, args ...string) commandResult {
 	t.Helper()
 	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	c := exec.Command(self, append([]string{"/gatehouse"}, args...)...)
 	c.Env = []string{rootVariable + "=" + root}
 	c.SysProcAttr = newNamespaces()

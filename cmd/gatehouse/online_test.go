@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testport"
 )
 
@@ -192,9 +195,8 @@ func TestOnlineWrongUsage(t *testing.T) {
 				args = append(args, "--profile", n.path("profile.json"))
 			}
 			o := gatehouse(t, args...)
-			if o.code != 2 || o.stdout != "" {
-				t.Errorf("exit code %d, stdout %q", o.code, o.stdout)
-			}
+			assert.Equal(t, 2, o.code, "exit code: %q", o.stdout)
+			assert.Empty(t, o.stdout, "stdout")
 			o.assertErrorLine(t, c.says, "gatehouse help")
 		})
 	}
@@ -207,12 +209,12 @@ func TestOnlineWrongUsage(t *testing.T) {
 func TestLongestNameWins(t *testing.T) {
 	t.Parallel()
 	n := newFakeNode(t, map[string]reply{"GET /v1/seal": {200, map[string]any{"sealed": false, "slots": []any{}}}})
-	if o := n.run(t, "seal", "status"); o.code != 0 || n.lastRequest(t).request != "GET /v1/seal" {
-		t.Errorf("%+v: %s", o, n.lastRequest(t).request)
-	}
-	if o := n.run(t, "seal", "statsu"); o.code != 2 || n.requestCount() != 1 {
-		t.Errorf("%+v", o)
-	}
+	o := n.run(t, "seal", "status")
+	assert.Zero(t, o.code, "%+v: exit code", o)
+	assert.Equal(t, "GET /v1/seal", n.lastRequest(t).request, "%+v: lastRequest.request", o)
+	o = n.run(t, "seal", "statsu")
+	assert.Equal(t, 2, o.code, "exit code: %+v", o)
+	assert.Equal(t, 1, n.requestCount(), "requestCount")
 }
 
 func TestProblemsBecomeExitCodes(t *testing.T) {
@@ -223,9 +225,9 @@ func TestProblemsBecomeExitCodes(t *testing.T) {
 		o.assertProblem(t, code, "", "detail of", "do this", "req_1")
 		p := decodeField[jsonObject](t, decodeOne[jsonObject](t, o.stdout), "error")
 		p.assertFields(t, "problem", "type", "title", "status", "next", "request_id")
-		if got := decodeField[int](t, p, "status"); got != status || strings.Contains(o.stdout+o.stderr, apiKey) {
-			t.Errorf("%d: %s %s", status, o.stdout, o.stderr)
-		}
+		got := decodeField[int](t, p, "status")
+		assert.Equal(t, status, got, "decodeField")
+		assert.NotContains(t, o.stdout+o.stderr, apiKey, "%d", status)
 	}
 }
 
@@ -244,9 +246,7 @@ func TestProfilesRefused(t *testing.T) {
 	t.Parallel()
 	n := newFakeNode(t, map[string]reply{"GET /v1/status": {200, map[string]any{"version": "1"}}})
 	n.save(t, "open.json", n.profile(apiKey))
-	if err := os.Chmod(n.path("open.json"), 0o640); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Chmod(n.path("open.json"), 0o640))
 	n.save(t, "more.json", `{"server":"`+n.URL+`","secret":"`+apiKey+`"}`)
 	n.save(t, "broken.json", `{"key":"`+apiKey)
 	n.save(t, "large.json", strings.Repeat(" ", 70_000))
@@ -272,9 +272,7 @@ func TestProfileIsFound(t *testing.T) {
 	n := newFakeNode(t, map[string]reply{"GET /v1/status": {200, map[string]any{"version": "1"}}})
 	n.save(t, "other-key", "gh_other\n")
 	home := t.TempDir()
-	if err := os.MkdirAll(filepath.Join(home, ".config", "gatehouse"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.MkdirAll(filepath.Join(home, ".config", "gatehouse"), 0o700))
 	for _, c := range []struct {
 		name string
 		env  []string
@@ -292,21 +290,18 @@ func TestProfileIsFound(t *testing.T) {
 		cmd := command(t, append([]string{"status"}, words(c.args)...)...)
 		cmd.Env = append([]string{"HOME=" + home}, c.env...)
 		o := run(t, cmd)
-		if o.code != 0 || n.lastRequest(t).header.Get("Authorization") != c.key {
-			t.Errorf("%s: %+v, %q", c.name, o, n.lastRequest(t).header.Get("Authorization"))
-		}
+		assert.Zero(t, o.code, "%s: exit code: %+v", c.name, o)
+		assert.Equal(t, c.key, n.lastRequest(t).header.Get("Authorization"), "%s: Authorization", c.name)
 	}
 	cmd := command(t, "status", "--json")
 	cmd.Env = []string{"HOME=" + home}
 	run(t, cmd).assertProblem(t, 4, "", "gatehouse setup", filepath.Join(home, ".config", "gatehouse", "client.json"))
-	if err := os.WriteFile(filepath.Join(home, ".config", "gatehouse", "client.json"), []byte(n.profile("gh_home")), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(filepath.Join(home, ".config", "gatehouse", "client.json"), []byte(n.profile("gh_home")), 0o600))
 	cmd = command(t, "status")
 	cmd.Env = []string{"HOME=" + home}
-	if o := run(t, cmd); o.code != 0 || n.lastRequest(t).header.Get("Authorization") != "Bearer gh_home" {
-		t.Errorf("%+v", o)
-	}
+	o := run(t, cmd)
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Equal(t, "Bearer gh_home", n.lastRequest(t).header.Get("Authorization"), "Authorization")
 }
 
 // Without a valid credential, the error names the flags to use, not the HTTP header.
@@ -317,9 +312,7 @@ func TestACredentialIsMissing(t *testing.T) {
 			"detail": "the credential is unknown or was revoked", "next": "send 'Authorization: Bearer gh_…'"}}})
 	o := n.run(t, "status", "--json")
 	o.assertProblem(t, 4, "", "revoked", "--profile or --key-file")
-	if strings.Contains(o.stdout+o.stderr, "Authorization") {
-		t.Errorf("%+v", o)
-	}
+	assert.NotContains(t, o.stdout+o.stderr, "Authorization")
 }
 
 var enrolledReply = reply{201, map[string]any{"tenant": "ten_1", "key": "gh_new",
@@ -339,21 +332,18 @@ func TestEnrolling(t *testing.T) {
 		out := mustRun(t, append(args, "--json")...)
 		o := decodeOne[jsonObject](t, out)
 		o.assertFields(t, c.name, "tenant", "client", "profile")
-		if strings.Contains(out, "gh_new") || n.lastRequest(t).header.Get("Idempotency-Key") == "" {
-			t.Errorf("%s: %q, %v", c.name, out, n.lastRequest(t).header)
-		}
+		assert.NotContains(t, out, "gh_new", c.name)
+		assert.NotEmpty(t, n.lastRequest(t).header.Get("Idempotency-Key"), "%s: Idempotency-Key", c.name)
 		st, err := os.Stat(to)
-		if err != nil || st.Mode() != 0o600 {
-			t.Fatalf("%s: %v, %v", c.name, st.Mode(), err)
-		}
+		require.NoError(t, err, c.name)
+		require.EqualValues(t, 0o600, st.Mode(), "%s: Mode", c.name)
 		b, err := os.ReadFile(to)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		var p struct{ Server, CA, Key string }
-		if err := json.Unmarshal(b, &p); err != nil || p.Server != n.URL || p.CA != n.ca() || p.Key != "gh_new" {
-			t.Errorf("%s: %+v, %v", c.name, p, err)
-		}
+		require.NoError(t, json.Unmarshal(b, &p), c.name)
+		assert.Equal(t, n.URL, p.Server, "%s: Server", c.name)
+		assert.Equal(t, n.ca(), p.CA, "%s: CA", c.name)
+		assert.Equal(t, "gh_new", p.Key, "%s: Key", c.name)
 		before := n.requestCount()
 		gatehouse(t, append(args, "--json")...).assertProblem(t, 3, to, "--force")
 		if n.requestCount() != before {
@@ -361,20 +351,17 @@ func TestEnrolling(t *testing.T) {
 		}
 		mustRun(t, append(args, "--force")...)
 		left, err := os.ReadDir(filepath.Dir(to))
-		if err != nil || len(left) != 1 {
-			t.Errorf("%s: left behind: %v, %v", c.name, left, err)
-		}
+		require.NoError(t, err, "%s: left behind", c.name)
+		assert.Len(t, left, 1, "%s: left behind: left", c.name)
 	}
-	if s := n.requests[0]; s.body != `{"code":"AAAA-BBBB","name":"administrator","organisation":"default"}` || s.header.Get("Authorization") != "" {
-		t.Errorf("%+v", s)
-	}
-	if out := mustRun(t, "client", "create", "--name", "x", "--role", "operator", "--role", "auditor", "--profile",
-		n.path("profile.json")); !strings.Contains(out, "gh_new") || !strings.Contains(out, "shown only once") {
-		t.Errorf("%q", out)
-	}
-	if body := n.lastRequest(t).body; body != `{"name":"x","roles":["operator","auditor"]}` {
-		t.Errorf("%s", body)
-	}
+	s := n.requests[0]
+	assert.Equal(t, `{"code":"AAAA-BBBB","name":"administrator","organisation":"default"}`, s.body, "body")
+	assert.Empty(t, s.header.Get("Authorization"), "Authorization")
+	out := mustRun(t, "client", "create", "--name", "x", "--role", "operator", "--role", "auditor", "--profile",
+		n.path("profile.json"))
+	assert.Contains(t, out, "gh_new")
+	assert.Contains(t, out, "shown only once")
+	assert.Equal(t, `{"name":"x","roles":["operator","auditor"]}`, n.lastRequest(t).body, "body")
 }
 
 // Nothing is left of a profile whose key was refused.
@@ -383,7 +370,7 @@ func TestARefusedSetupLeavesNothing(t *testing.T) {
 	n := newFakeNode(t, map[string]reply{"POST /v1/setup": problemReply(401)})
 	to := filepath.Join(t.TempDir(), "client.json")
 	gatehouse(t, "setup", "--server", n.URL, "--ca", n.path("ca.pem"), "--code", "x", "--profile", to, "--json").assertProblem(t, 4, "", "detail of 401")
-	if left, err := os.ReadDir(filepath.Dir(to)); err != nil || len(left) != 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
+	left, err := os.ReadDir(filepath.Dir(to))
+	require.NoError(t, err, "left behind")
+	assert.Empty(t, left, "left behind: left")
 }

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	xdraw "golang.org/x/image/draw"
 )
 
@@ -20,14 +21,10 @@ import (
 func openPicture(t *testing.T, name string) *image.RGBA {
 	t.Helper()
 	f, err := os.Open(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer f.Close()
 	m, _, err := image.Decode(f)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	out := image.NewRGBA(m.Bounds())
 	draw.Draw(out, out.Rect, m, image.Point{}, draw.Src)
 	return out
@@ -37,18 +34,14 @@ func openPicture(t *testing.T, name string) *image.RGBA {
 func savePicture(t *testing.T, name string, m image.Image) string {
 	t.Helper()
 	var b bytes.Buffer
-	if err := png.Encode(&b, m); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, png.Encode(&b, m))
 	return saveFile(t, name, b.Bytes())
 }
 
 func saveFile(t *testing.T, name string, b []byte) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(path, b, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(path, b, 0o644))
 	return path
 }
 
@@ -77,9 +70,7 @@ func rotate(m *image.RGBA, quarters int) *image.RGBA {
 func jpegWithOrientation(t *testing.T, m image.Image, orientation uint16) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	if err := jpeg.Encode(&b, m, &jpeg.Options{Quality: 95}); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, jpeg.Encode(&b, m, &jpeg.Options{Quality: 95}))
 	exif := []byte("Exif\x00\x00MM\x00*\x00\x00\x00\x08\x00\x01\x01\x12\x00\x03\x00\x00\x00\x01")
 	exif = bin.BigEndian.AppendUint16(exif, orientation)
 	exif = append(exif, 0, 0, 0, 0, 0, 0)

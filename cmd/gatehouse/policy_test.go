@@ -3,6 +3,8 @@ package main_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // What each command sends, and what it prints.
@@ -46,9 +48,12 @@ func TestPolicyCommands(t *testing.T) {
 	} {
 		o := n.run(t, words(c.args)...)
 		got := n.lastRequest(t)
-		if o.code != 0 || got.request != c.asks || c.body != "" && got.body != c.body || strings.Contains(o.stdout+o.stderr, "\x1b") {
-			t.Errorf("%s: %+v, asked %s %.200s", c.args, o, got.request, got.body)
+		assert.Zero(t, o.code, "%s: exit code: %+v", c.args, o)
+		assert.Equal(t, c.asks, got.request, "%s: request", c.args)
+		if c.body != "" {
+			assert.Equal(t, c.body, got.body, c.args)
 		}
+		assert.NotContains(t, o.stdout+o.stderr, "\x1b", c.args)
 		for _, w := range c.says {
 			if !strings.Contains(o.stdout, w) {
 				t.Errorf("%s lacks %q: %s", c.args, w, o.stdout)
@@ -65,10 +70,9 @@ func TestPolicyMistakes(t *testing.T) {
 			"mistakes": []any{map[string]any{"line": 3, "column": 5, "text": "unknown signal"}, map[string]any{"text": "no rules"}}}}})
 	n.save(t, "bank.yaml", "format: 1\n")
 	o := n.run(t, "rules", "activate", n.path("bank.yaml"))
-	if o.code != 3 || !strings.Contains(o.stderr, "bank.yaml:3:5: unknown signal\n") || !strings.Contains(o.stderr, "bank.yaml: no rules\n") {
-		t.Errorf("%+v", o)
-	}
-	if o := n.run(t, "rules", "activate", n.path("missing.yaml")); o.code != 3 {
-		t.Errorf("%+v", o)
-	}
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stderr, "bank.yaml:3:5: unknown signal\n")
+	assert.Contains(t, o.stderr, "bank.yaml: no rules\n")
+	o = n.run(t, "rules", "activate", n.path("missing.yaml"))
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
 }

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
 	"gatehouse/appliance/api"
@@ -86,13 +88,9 @@ func TestOutOfMemory(t *testing.T) {
 	stop := c.startTraffic()
 	c.waitForWrites(3)
 	first, err := retry(t.Context(), func() (*api.Session, error) { return c.submit(t.Context(), c.branch[victim], "first") })
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	accepted := []string{first.Id}
-	if err := unix.Prlimit(victim.PID(), unix.RLIMIT_DATA, &unix.Rlimit{Cur: 1, Max: 1}, nil); err != nil { // 0 would mean no limit
-		t.Fatal(err)
-	}
+	require.NoError(t, unix.Prlimit(victim.PID(), unix.RLIMIT_DATA, &unix.Rlimit{Cur: 1, Max: 1}, nil)) // 0 would mean no limit
 	for i := 0; i < 50 && victim.Runs(); i++ {
 		if a, err := c.submit(t.Context(), c.branch[victim], fmt.Sprint("starved ", i)); err == nil {
 			accepted = append(accepted, a.Id)
@@ -100,16 +98,13 @@ func TestOutOfMemory(t *testing.T) {
 	}
 	ended := victim.Wait(clusterTimeout)
 	why := regexp.MustCompile(`out of memory|cannot allocate memory|bad_alloc|pthread_create failed`).FindString(victim.log.String())
-	if victim.Runs() || why == "" {
-		t.Fatalf("the node has not run out of memory: %v", ended)
-	}
+	require.False(t, victim.Runs(), "the node has not run out of memory: Runs: %v", ended)
+	require.NotEmpty(t, why, "the node has not run out of memory: why")
 	c.waitForWrites(3) // the other two continue
 	victim.start(t)
 	ctx, cancel := context.WithTimeout(t.Context(), clusterTimeout)
 	defer cancel()
-	if err := victim.Ready(ctx); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, victim.Ready(ctx))
 	t.Logf("%q with %d accepted verifications; ready %v after the restart", why, len(accepted), time.Since(victim.Began).Round(time.Millisecond))
 	stop()
 	if undecided := c.waitForJobs(accepted); len(undecided) > 0 {
@@ -165,9 +160,7 @@ func TestFloodLeavesRaftAlive(t *testing.T) {
 	flooder := func(name string) *client.Client {
 		leader.createClient(t, name, "operator")
 		n, err := client.New(client.Config{Server: leader.Address, CA: readFile(t, leader.CA), Key: leader.key(t, name), Once: true, Dial: dial})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return n
 	}
 	creator, verifier := flooder("creator"), flooder("verifier")
@@ -176,9 +169,7 @@ func TestFloodLeavesRaftAlive(t *testing.T) {
 	for i := range addresses * held {
 		from := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(2+i%addresses))}}
 		conn, err := from.DialContext(t.Context(), "tcp", strings.TrimPrefix(leader.Address, "https://"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		t.Cleanup(func() { conn.Close() })
 	}
 
@@ -221,9 +212,10 @@ func TestFloodLeavesRaftAlive(t *testing.T) {
 	c.waitForWrites(1)
 	stop()
 	t.Logf("answers by status: %v", statuses)
-	if statuses[http.StatusCreated] == 0 || statuses[http.StatusAccepted] == 0 || statuses[http.StatusTooManyRequests] == 0 {
-		t.Error("the leader must accept some of the flood, and refuse the rest")
-	}
+	assert.NotZero(t, statuses[http.StatusCreated], "the leader must accept some of the flood, and refuse the rest: statuses[http.StatusCreated]")
+	assert.NotZero(t, statuses[http.StatusAccepted], "the leader must accept some of the flood, and refuse the rest: statuses[http.StatusAccepted]")
+	assert.NotZero(t, statuses[http.StatusTooManyRequests],
+		"the leader must accept some of the flood, and refuse the rest: statuses[http.StatusTooManyRequests]")
 	if undecided := c.waitForJobs(verified); len(undecided) > 0 {
 		t.Errorf("accepted verifications ended without a decision: %v", undecided)
 	}

@@ -4,10 +4,12 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
@@ -42,9 +44,7 @@ func TestRestoreProcedure(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	mnt, err := os.MkdirTemp("/dev/shm", "gatehouse-test-") // the installer refuses a backup in /tmp
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { os.RemoveAll(mnt) })
 	term := newTerminal(t)
 	term.values["/mnt/"], term.values["/srv/"] = mnt+"/", term.dir+"/"
@@ -68,7 +68,6 @@ func TestRestoreProcedure(t *testing.T) {
 
 	term.start("gatehouse run --data /srv/earlier --listen 127.0.0.1:8443")
 	clients := term.run("gatehouse client list --ca /srv/earlier/tls/cert.pem")
-	if !strings.Contains(clients, "before the loss") || strings.Contains(clients, "a mistake") {
-		t.Errorf("the clients after going back:\n%s", clients)
-	}
+	assert.Contains(t, clients, "before the loss", "the clients after going back")
+	assert.NotContains(t, clients, "a mistake", "the clients after going back")
 }

@@ -11,6 +11,8 @@ import (
 
 	"gatehouse/store/testtier"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v4"
 )
 
@@ -20,16 +22,15 @@ func TestEnableABackupWithANewSecret(t *testing.T) {
 	s, data, keys := startNode(t), t.TempDir(), t.TempDir()
 	secret := filepath.Join(s.dir, "secret")
 	enable := []string{"backup", "enable", "--to", data, "--keys-to", keys, "--new-secret"}
-	if o := s.runAs(t, "admin", enable...); o.code == 0 || !strings.Contains(o.stderr, "leave --new-secret out") {
-		t.Errorf("nobody has entered the printed secret: %+v", o)
-	}
+	o := s.runAs(t, "admin", enable...)
+	assert.NotZero(t, o.code, "nobody has entered the printed secret: exit code: %+v", o)
+	assert.Contains(t, o.stderr, "leave --new-secret out", "nobody has entered the printed secret")
 	enable = append(enable, "--secret-file", secret)
-	if o := s.runAs(t, "admin", enable...); o.code != 0 {
-		t.Fatalf("%+v", o)
-	}
-	if o := s.runAs(t, "admin", enable...); o.code != 3 || !strings.Contains(o.stderr, "already exists") {
-		t.Errorf("the only copy of the secret would be overwritten: %+v", o)
-	}
+	o = s.runAs(t, "admin", enable...)
+	require.Zero(t, o.code, "exit code: %+v", o)
+	o = s.runAs(t, "admin", enable...)
+	assert.Equal(t, 3, o.code, "the only copy of the secret would be overwritten: exit code: %+v", o)
+	assert.Contains(t, o.stderr, "already exists", "the only copy of the secret would be overwritten")
 	s.runAs(t, "admin", "backup", "now").requireSuccess(t)
 	gatehouse(t, "backup", "verify", "--from", data, "--keys-from", keys, "--secret-file", secret, "--scratch", t.TempDir(), "--json").requireSuccess(t)
 }
@@ -39,9 +40,7 @@ func scrape(t *testing.T, dir string) {
 	t.Helper()
 	read := func(name string) []byte {
 		b, err := os.ReadFile(filepath.Join(dir, name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return b
 	}
 	var config struct {
@@ -52,22 +51,18 @@ func scrape(t *testing.T, dir string) {
 			Static        []struct{ Targets []string } `yaml:"static_configs"`
 		} `yaml:"scrape_configs"`
 	}
-	if err := yaml.Unmarshal(read("prometheus.yml"), &config); err != nil || !strings.Contains(string(read(config.Rules[0])), "GatehouseBackupFailing") {
-		t.Fatalf("%+v, %v", config, err)
-	}
+	require.NoError(t, yaml.Unmarshal(read("prometheus.yml"), &config))
+	require.Contains(t, string(read(config.Rules[0])), "GatehouseBackupFailing")
 	job, roots := config.Jobs[0], x509.NewCertPool()
 	roots.AppendCertsFromPEM(read(job.TLS["ca_file"]))
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
 	defer transport.CloseIdleConnections()
 	r, err := http.NewRequestWithContext(t.Context(), "GET", "https://"+job.Static[0].Targets[0]+"/metrics", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	r.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(read(job.Authorization["credentials_file"]))))
 	answer, err := transport.RoundTrip(r)
-	if err != nil || answer.StatusCode != http.StatusOK {
-		t.Fatalf("%+v, %v", answer, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, http.StatusOK, answer.StatusCode, "answer.StatusCode: %+v", answer)
 	answer.Body.Close()
 }
 
@@ -82,15 +77,13 @@ func TestMonitoringSetup(t *testing.T) {
 		return client
 	}
 	first := setUp()
-	if again := setUp(); first == "" || again != "" {
-		t.Errorf("the first run has created the client %q, and the second %q", first, again)
-	}
+	again := setUp()
+	assert.NotEmpty(t, first, "first")
+	assert.Empty(t, again, "again")
 	s.runAs(t, "admin", "client", "revoke", first).requireSuccess(t)
 	setUp()
 
-	if err := os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte("global: {}\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte("global: {}\n"), 0o644))
 	if o := s.runAs(t, "admin", "monitoring", "setup", dir); o.code != 3 {
 		t.Errorf("over the bank's own configuration: %+v", o)
 	}

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/installer"
@@ -48,14 +50,10 @@ func newSigningKey(name string) signingKey {
 func writeBundle(t *testing.T, program, release string, signers ...signingKey) string {
 	t.Helper()
 	f, err := os.Open(program)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer f.Close()
 	st, err := f.Stat()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var b bytes.Buffer
 	err = bundle.Write(&b, release, []bundle.Source{{Name: bundle.Program, Bytes: st.Size(), From: f}})
 	for _, s := range signers {
@@ -69,9 +67,7 @@ func writeBundle(t *testing.T, program, release string, signers ...signingKey) s
 	if err == nil {
 		err = os.WriteFile(name, b.Bytes(), 0o644)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return name
 }
 
@@ -80,13 +76,9 @@ func (s *testNode) install(t *testing.T, release string) installer.Layout {
 	t.Helper()
 	l := installer.Layout{Root: s.Data + ".root"}
 	f, err := os.Open(s.Binary)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer f.Close()
-	if err := errors.Join(l.InstallRelease(release, f), l.SwitchRelease(release)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(l.InstallRelease(release, f), l.SwitchRelease(release)))
 	s.Binary = filepath.Join(l.Home(), "current", "bin", "gatehouse")
 	return l
 }
@@ -104,9 +96,7 @@ func (s *testNode) upgrade(t *testing.T, command, kill string, others ...*testNo
 		"--restart", "touch "+wanted+" && while [ -e "+wanted+" ]; do sleep 0.1; done")
 	var out, said lockedBuffer
 	c.Stdout, c.Stderr = &out, &said
-	if err := c.Start(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.Start())
 	ended := make(chan error, 1)
 	go func() { ended <- c.Wait() }()
 	for {
@@ -126,9 +116,7 @@ func (s *testNode) upgrade(t *testing.T, command, kill string, others ...*testNo
 			continue
 		}
 		if s.Node != nil {
-			if err := s.Node.Stop(); err != nil {
-				t.Error(err)
-			}
+			assert.NoError(t, s.Node.Stop())
 			s.Node = nil
 		}
 		n, err := s.Program.Start(t.Context())
@@ -137,9 +125,7 @@ func (s *testNode) upgrade(t *testing.T, command, kill string, others ...*testNo
 		} else {
 			s.Node = n
 		}
-		if err := os.Remove(wanted); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.Remove(wanted))
 	}
 }
 
@@ -164,9 +150,9 @@ func TestAReleaseIsRefused(t *testing.T) {
 		Version string
 		Signers []string
 	}](t, mustRun(t, "bundle", "verify", good, "--json"))
-	if v.Version != "7.0.0" || len(v.Signers) != 1 || !strings.HasPrefix(v.Signers[0], "release.test+") {
-		t.Errorf("%+v", v)
-	}
+	assert.Equal(t, "7.0.0", v.Version, "Version")
+	require.Len(t, v.Signers, 1, "Signers")
+	assert.Regexp(t, `^release\.test\+`, v.Signers[0])
 	b := readFile(t, good)
 	b[len(b)/2] ^= 1
 	changed := filepath.Join(t.TempDir(), "changed")
@@ -181,17 +167,14 @@ func TestAReleaseIsRefused(t *testing.T) {
 	} {
 		stage(file).requireFailure(t, 3, says)
 	}
-	if left, err := os.ReadDir(root); err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
+	left, err := os.ReadDir(root)
+	require.NoError(t, err, "left behind")
+	assert.Empty(t, left, "left behind: left")
 	for range 2 {
-		if o := stage(good); o.code != 0 {
-			t.Errorf("%+v", o)
-		}
+		o := stage(good)
+		assert.Zero(t, o.code, "exit code: %+v", o)
 	}
-	if err := (installer.Layout{Root: root}).SwitchRelease("7.0.0"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, (installer.Layout{Root: root}).SwitchRelease("7.0.0"))
 	stage(writeBundle(t, program, "6.9.0", releaseKey())).requireFailure(t, 3, "6.9.0 is older than 7.0.0", "upgrade back")
 	writeFile(t, program, []byte("#!/bin/sh\nexit 2\n"))
 	stage(writeBundle(t, program, "7.0.0", releaseKey())).requireFailure(t, 1, "another build of release 7.0.0")
@@ -207,9 +190,7 @@ func TestUpgradeWrongUsage(t *testing.T) {
 		"upgrade back x":  "no arguments",
 	} {
 		o := gatehouse(t, words(line)...)
-		if o.code != 2 {
-			t.Errorf("%s: %+v", line, o)
-		}
+		assert.Equal(t, 2, o.code, "%s: exit code: %+v", line, o)
 		o.assertErrorLine(t, says)
 	}
 	// The profile names a node other than this server's.
@@ -234,13 +215,13 @@ func TestUpgradeOfANode(t *testing.T) {
 		}
 	}
 	s.upgrade(t, "back", "").requireFailure(t, 3, "to go back to")
-	if o := s.upgrade(t, "apply", ""); o.code != 0 || !strings.Contains(o.stdout, "runs release "+now) {
-		t.Errorf("nothing is to be done: %+v", o)
-	}
+	o := s.upgrade(t, "apply", "")
+	assert.Zero(t, o.code, "nothing is to be done: exit code: %+v", o)
+	assert.Contains(t, o.stdout, "runs release "+now, "nothing is to be done")
 	mustRun(t, "upgrade", "stage", writeBundle(t, next, nextVersion, releaseKey()), "--root", l.Root)
-	if o := s.upgrade(t, "status", ""); o.code != 0 || !strings.Contains(o.stdout, "'gatehouse upgrade apply' for release "+nextVersion) {
-		t.Errorf("%+v", o)
-	}
+	o = s.upgrade(t, "status", "")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "'gatehouse upgrade apply' for release "+nextVersion)
 	s.upgrade(t, "apply", "").requireSuccess(t)
 	runs(nextVersion)
 	s.upgrade(t, "back", "").requireSuccess(t)
@@ -256,9 +237,7 @@ func TestUpgradeFromTheRelease(t *testing.T) {
 	c := startCluster(t, old)
 	version := func(program string) string {
 		var v struct{ Version string }
-		if err := json.Unmarshal([]byte(run(t, exec.Command(program, "version", "--json")).stdout), &v); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, json.Unmarshal([]byte(run(t, exec.Command(program, "version", "--json")).stdout), &v))
 		return v.Version
 	}
 	before, now := version(old), version(binary)
@@ -320,9 +299,7 @@ func TestStagingIsCutOff(t *testing.T) {
 	program := nextRelease(t)
 	l := installer.Layout{Root: t.TempDir()}
 	f := strings.NewReader("the release that runs")
-	if err := errors.Join(l.InstallRelease("6.0.0", f), l.SwitchRelease("6.0.0")); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(l.InstallRelease("6.0.0", f), l.SwitchRelease("6.0.0")))
 	file, armed := writeBundle(t, program, nextVersion, releaseKey()), filepath.Join(t.TempDir(), "point")
 	stage := func() commandResult {
 		c := exec.Command(program, "upgrade", "stage", file, "--root", l.Root)
@@ -335,18 +312,16 @@ func TestStagingIsCutOff(t *testing.T) {
 			t.Errorf("%s: it did not die: %+v", at, o)
 		}
 		all, err := l.Releases()
-		if now, _ := l.Current(); err != nil || now != "6.0.0" ||
-			len(all) != map[killpoint.Point]int{killpoint.ReleaseWritten: 1, killpoint.ReleasePlaced: 2}[at] {
-			t.Errorf("%s: current %s, all %q, %v", at, now, all, err)
-		}
+		now, _ := l.Current()
+		require.NoError(t, err, "%s: %s", at, now)
+		assert.Equal(t, "6.0.0", now, "%s: now", at)
+		assert.Len(t, all, map[killpoint.Point]int{killpoint.ReleaseWritten: 1, killpoint.ReleasePlaced: 2}[at], "%s: Releases", at)
 		if o := stage(); o.code != 0 {
 			t.Errorf("%s: again: %+v", at, o)
 		}
 		if sum := readFile(t, l.Binary(nextVersion)); !bytes.Equal(sum, readFile(t, program)) {
 			t.Errorf("%s: the program differs", at)
 		}
-		if err := os.RemoveAll(l.Release(nextVersion)); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.RemoveAll(l.Release(nextVersion)))
 	}
 }

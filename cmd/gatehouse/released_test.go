@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
-	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
@@ -30,9 +31,8 @@ const (
 func unpackRelease(t *testing.T, archive string) (s *testNode, in func(name string) string) {
 	s = &testNode{dir: t.TempDir()}
 	in = func(name string) string { return filepath.Join(s.dir, name) }
-	if out, err := exec.Command("tar", "-xzf", archive, "-C", s.dir).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	out, err := exec.Command("tar", "-xzf", archive, "-C", s.dir).CombinedOutput()
+	require.NoError(t, err, "%s", out)
 	s.Program = process.Program{Binary: binary, Data: in("data"), Log: &s.log, Flags: []string{"--seal-file", in("data.seal")}}
 	s.killOnCleanup(t)
 	return s, in
@@ -52,26 +52,24 @@ func TestDirectoryOfTheRelease(t *testing.T) {
 	holds := func() {
 		t.Helper()
 		for _, was := range []sessionJSON{customer, doubtful} {
-			if now := runJSON[sessionJSON](t, s, "branch", "session", "get", was.ID); now.State != was.State || !slices.Equal(now.Evidence, was.Evidence) {
-				t.Errorf("%+v, it was %+v", now, was)
-			}
+			now := runJSON[sessionJSON](t, s, "branch", "session", "get", was.ID)
+			assert.Equal(t, was.State, now.State, "now.State")
+			assert.Equal(t, was.Evidence, now.Evidence, "now.Evidence")
 			s.runAs(t, "branch", "session", "result", was.ID, "--purpose", "audit").requireSuccess(t)
 		}
 		s.runAs(t, "branch", "session", "evidence", customer.ID, "selfie", "--purpose", "audit", "--out", in("selfie.jpg"), "--force").requireSuccess(t)
 		if sum := fmt.Sprintf("%x", sha256.Sum256(readFile(t, in("selfie.jpg")))); sum != releasedSelfie {
 			t.Errorf("the selfie is %s", sum)
 		}
-		if o := s.runAs(t, "branch", "session", "result", erased.ID, "--purpose", "audit"); o.code == 0 || !strings.Contains(o.stderr, "erased") {
-			t.Errorf("who was erased: %+v", o)
-		}
-		if c := runJSON[found](t, s, "branch", "gallery", "search", in("selfie.jpg"), "--purpose", "audit").Subjects.Candidates; len(c) == 0 ||
-			c[0].Similarity < 0.999 {
-			t.Errorf("the customer's own selfie finds %+v", c)
-		}
-		if f := runJSON[found](t, s, "branch", "gallery", "search", samples+"biden.jpg", "--purpose", "audit"); len(f.Blocklist.Candidates) != 1 ||
-			len(f.Subjects.Candidates) != 0 {
-			t.Errorf("who is erased and blocked: %+v", f)
-		}
+		o := s.runAs(t, "branch", "session", "result", erased.ID, "--purpose", "audit")
+		assert.NotZero(t, o.code, "who was erased: exit code: %+v", o)
+		assert.Contains(t, o.stderr, "erased", "who was erased")
+		c := runJSON[found](t, s, "branch", "gallery", "search", in("selfie.jpg"), "--purpose", "audit").Subjects.Candidates
+		require.NotEmpty(t, c, "the customer's own selfie finds %+v: runJSON.Subjects.Candidates", c)
+		assert.GreaterOrEqual(t, c[0].Similarity, 0.999, "the customer's own selfie finds %+v: runJSON.Subjects.Candidates[0].Similarity", c)
+		f := runJSON[found](t, s, "branch", "gallery", "search", samples+"biden.jpg", "--purpose", "audit")
+		assert.Len(t, f.Blocklist.Candidates, 1, "who is erased and blocked: Blocklist.Candidates")
+		assert.Empty(t, f.Subjects.Candidates, "who is erased and blocked: Subjects.Candidates")
 		if !runJSON[struct{ Consistent bool }](t, s, "branch", "audit", "consistency", in("checkpoint")).Consistent {
 			t.Error("the log does not extend that of the release")
 		}
@@ -125,16 +123,13 @@ func TestDirectoryOfVersion5(t *testing.T) {
 
 	const exported = "ten_06hc5agmetrc5frtknshk4410o"
 	other := startNode(t)
-	if o := other.runAs(t, "admin", "tenant", "import", in("second.tar.age"), "--identity", in("receiver.key")); o.code != 0 {
-		t.Fatalf("%+v", o)
-	}
+	o := other.runAs(t, "admin", "tenant", "import", in("second.tar.age"), "--identity", in("receiver.key"))
+	require.Zero(t, o.code, "exit code: %+v", o)
 	other.runAs(t, "admin", "tenant", "resume", exported).requireSuccess(t)
 	profile := decodeOne[map[string]any](t, string(readFile(t, other.profile("admin"))))
 	profile["key"] = decodeOne[map[string]any](t, string(readFile(t, in("second-staff.json"))))["key"]
 	text, err := json.Marshal(profile)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	writeFile(t, other.profile("staff"), text)
 	hasSelfies(other, "staff", 1)
 	if o := other.runAs(t, "admin", "models", "status"); !strings.Contains(o.stdout, "gatehouse-default-2") {
@@ -153,24 +148,21 @@ func TestDirectoryOfVersion6(t *testing.T) {
 	was := decodeOne[map[string]any](t, string(readFile(t, in("result.json"))))
 	now := runJSON[map[string]any](t, s, "staff", "session", "result", session.Id, "--purpose", "audit")
 	for member, value := range was { // later releases may add members
-		if !reflect.DeepEqual(now[member], value) {
-			t.Errorf("the result's %s is %v, it was %v", member, now[member], value)
-		}
+		assert.Equal(t, value, now[member], "the result's %s is %v, it was %v", member, now[member], value)
 	}
 	staff, err := client.New(client.Config{Server: s.Address, CA: readFile(t, in("ca.pem")), Key: s.key(t, "staff")})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if c, err := staff.Customer(t.Context(), session.Subject, "audit"); err != nil || c.Risk != "high" || c.Attachments == nil || len(*c.Attachments) != 1 {
-		t.Errorf("the customer: %+v, %v", c, err)
-	}
+	require.NoError(t, err)
+	c, err := staff.Customer(t.Context(), session.Subject, "audit")
+	require.NoError(t, err, "the customer")
+	assert.Equal(t, "high", c.Risk, "the customer: Risk")
+	require.NotNil(t, c.Attachments, "the customer: Attachments")
+	assert.Len(t, *c.Attachments, 1, "the customer: Attachments")
 	type list struct{ Candidates []any }
 	search := func(picture string) struct{ Subjects, Blocklist list } {
 		return runJSON[struct{ Subjects, Blocklist list }](t, s, "staff", "gallery", "search", picture, "--purpose", "audit")
 	}
-	if len(search(obama2).Subjects.Candidates) != 1 || len(search(biden).Blocklist.Candidates) != 1 {
-		t.Error("a face is not found")
-	}
+	assert.Len(t, search(obama2).Subjects.Candidates, 1, "a face is not found: search.Subjects.Candidates")
+	assert.Len(t, search(biden).Blocklist.Candidates, 1, "a face is not found: search.Blocklist.Candidates")
 	if !runJSON[struct{ Consistent bool }](t, s, "staff", "audit", "consistency", in("checkpoint")).Consistent {
 		t.Error("the log does not extend that of the release")
 	}

@@ -2,8 +2,9 @@ package main_test
 
 import (
 	"os"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 func TestReportFiles(t *testing.T) {
@@ -15,20 +16,21 @@ func TestReportFiles(t *testing.T) {
 	} {
 		all := words(args)
 		o := n.run(t, all...)
-		if b, err := os.ReadFile(all[len(all)-1]); o.code != 0 || n.lastRequest(t).request != asks || string(b) != "the report" {
-			t.Errorf("%s: %+v, asked %s: %v", args, o, n.lastRequest(t).request, err)
-		}
-		if o := n.run(t, all...); o.code == 0 || !strings.Contains(o.stderr, "--force") {
-			t.Errorf("%s overwrites the file: %+v", args, o)
-		}
+		b, err := os.ReadFile(all[len(all)-1])
+		assert.Zero(t, o.code, "exit code: %s, %+v, %v", args, o, err)
+		assert.Equal(t, asks, n.lastRequest(t).request, "lastRequest.request: %s, %v", args, err)
+		assert.Equal(t, "the report", string(b), "ReadFile: %s, %v", args, err)
+		o = n.run(t, all...)
+		assert.NotZero(t, o.code, "%s overwrites the file: exit code: %+v", args, o)
+		assert.Contains(t, o.stderr, "--force", "%s overwrites the file", args)
 	}
 	for args, says := range map[string]string{
 		"report iso27001": "--out", "report iso27001 --out " + n.path("a.docx"): "--format", "report session ses_1 --out " + n.path("a.pdf"): "--purpose",
 		"report session ses_1 --purpose audit --out " + n.path("a.pdf"): "",
 	} {
-		if o := n.run(t, words(args)...); o.code == 0 || !strings.Contains(o.stderr, says) {
-			t.Errorf("%s: %+v", args, o)
-		}
+		o := n.run(t, words(args)...)
+		assert.NotZero(t, o.code, "%s: exit code: %+v", args, o)
+		assert.Contains(t, o.stderr, says, args)
 	}
 	if _, err := os.Stat(n.path("a.pdf")); err == nil {
 		t.Error("a refused report has left a file")

@@ -6,6 +6,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
@@ -29,9 +32,7 @@ func TestResizeAndReload(t *testing.T) {
 		t.Helper()
 		before := strings.Count(s.log.String(), logs)
 		writeFile(t, file, []byte(text))
-		if err := s.Signal(syscall.SIGHUP); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, s.Signal(syscall.SIGHUP))
 		testwait.Until(t, func() bool { return strings.Count(s.log.String(), logs) > before }, s.log.String)
 	}
 	says("cluster resize --workers 3", "After a restart it will have 1 worker and device cpu again")
@@ -55,8 +56,8 @@ func TestEarlierReleaseGetsAdviceToUpgrade(t *testing.T) {
 		"PUT /v1/cluster/members/a/capacity": refusal(404, "no-such-route"),
 	})
 	for _, line := range []string{"cluster invite --no-vote", "cluster resize a --workers 1"} {
-		if o := n.run(t, words(line)...); o.code != 3 || !strings.Contains(o.stderr, "upgrade all nodes") {
-			t.Errorf("%s: %+v", line, o)
-		}
+		o := n.run(t, words(line)...)
+		assert.Equal(t, 3, o.code, "%s: exit code: %+v", line, o)
+		assert.Contains(t, o.stderr, "upgrade all nodes", line)
 	}
 }

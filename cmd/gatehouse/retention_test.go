@@ -3,6 +3,8 @@ package main_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // What each command sends, and what it prints.
@@ -51,17 +53,21 @@ func TestRetentionCommands(t *testing.T) {
 	} {
 		o := n.run(t, words(c.args)...)
 		got := n.lastRequest(t)
-		if o.code != 0 || o.stderr != "" || got.request != c.asks || c.body != "" && got.body != c.body || strings.Contains(o.stdout, "\x1b") {
-			t.Errorf("%s: %+v, asked %s %.200s", c.args, o, got.request, got.body)
+		assert.Zero(t, o.code, "%s: exit code: %+v", c.args, o)
+		assert.Empty(t, o.stderr, "%s: stderr", c.args)
+		assert.Equal(t, c.asks, got.request, "%s: request", c.args)
+		if c.body != "" {
+			assert.Equal(t, c.body, got.body, c.args)
 		}
+		assert.NotContains(t, o.stdout, "\x1b", c.args)
 		for _, w := range c.says {
 			if !strings.Contains(o.stdout, w) {
 				t.Errorf("%s lacks %q: %s", c.args, w, o.stdout)
 			}
 		}
-		if json := n.run(t, append(words(c.args), "--json")...); json.code != 0 || len(decodeAll[any](t, json.stdout)) != 1 {
-			t.Errorf("%s --json: %+v", c.args, json)
-		}
+		json := n.run(t, append(words(c.args), "--json")...)
+		assert.Zero(t, json.code, "%s --json: exit code: %+v", c.args, json)
+		assert.Len(t, decodeAll[any](t, json.stdout), 1, "%s --json: decodeAll", c.args)
 	}
 	for args, says := range map[string]string{
 		"retention set --pictures 0y": "18m or 5y", "retention set --results 60": "18m or 5y", "retention show x": "no arguments",
@@ -70,8 +76,8 @@ func TestRetentionCommands(t *testing.T) {
 		"subject relationship " + subjectID + " over":      "over",
 		"subject export " + subjectID + " --purpose legal": "--out",
 	} {
-		if o := n.run(t, words(args)...); o.code != 2 || !strings.Contains(o.stderr, says) {
-			t.Errorf("%s: %+v", args, o)
-		}
+		o := n.run(t, words(args)...)
+		assert.Equal(t, 2, o.code, "%s: exit code: %+v", args, o)
+		assert.Contains(t, o.stderr, says, args)
 	}
 }

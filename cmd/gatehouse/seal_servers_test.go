@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testport"
 )
 
@@ -28,9 +31,7 @@ func profileOfServers(t *testing.T, servers ...string) string {
 	t.Helper()
 	n := newFakeNode(t, nil)
 	b, err := json.Marshal(map[string]string{"server": strings.Join(servers, ", "), "ca": n.ca(), "key": apiKey})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	n.save(t, "together.json", string(b))
 	return n.path("together.json")
 }
@@ -67,9 +68,7 @@ func TestUnsealAllServers(t *testing.T) {
 		}
 	}
 	// With one server selected, it behaves like a single-server profile.
-	if out := mustRun(t, "unseal", "--file", "--profile", profile, "--server", sealed[0].URL); !strings.HasPrefix(out, "Open\n") {
-		t.Errorf("%s", out)
-	}
+	assert.Regexp(t, `^Open\n`, mustRun(t, "unseal", "--file", "--profile", profile, "--server", sealed[0].URL))
 	gatehouse(t, "unseal", "--file", "--profile", profile, "--server", open.URL, "--json").assertProblem(t, 3, "", "detail of 409")
 }
 
@@ -86,16 +85,17 @@ func TestSealAllServers(t *testing.T) {
 	}{{refuses, 4}, {away, 5}} {
 		profile := profileOfServers(t, c.other.URL, well.URL)
 		o := gatehouse(t, "seal", "--profile", profile)
-		if o.code != c.code || !strings.HasPrefix(o.stdout, well.URL+": Sealed\n") {
-			t.Errorf("%+v", o)
-		}
+		assert.Equal(t, c.code, o.code, "exit code: %+v", o)
+		assert.True(t, strings.HasPrefix(o.stdout, well.URL+": Sealed\n"), "start of stdout: %+v", o)
 		o.assertErrorLine(t, c.other.URL)
 		o = gatehouse(t, "seal", "--json", "--profile", profile)
 		o.assertProblem(t, c.code, "", c.other.URL)
 		all := decodeOne[sealedServers](t, o.stdout)
-		if !all.Sealed || len(all.Servers) != 2 || all.Servers[0].Error == nil || all.Servers[1].Error != nil || !all.Servers[1].Sealed {
-			t.Errorf("%+v", all)
-		}
+		assert.True(t, all.Sealed, "decodeOne.Sealed")
+		require.Len(t, all.Servers, 2, "decodeOne.Servers")
+		require.NotNil(t, all.Servers[0].Error, "decodeOne.Servers[0].Error")
+		assert.Nil(t, all.Servers[1].Error, "decodeOne.Servers[1].Error")
+		assert.True(t, all.Servers[1].Sealed, "decodeOne.Servers[1].Sealed")
 	}
 }
 
@@ -106,9 +106,8 @@ func TestRemoveASlotOfOneServer(t *testing.T) {
 	second := newFakeSealNode(t, false, "slt_b", reply{200, passphraseSealBody(false, "slt_b")})
 	profile := profileOfServers(t, first.URL, second.URL)
 	mustRun(t, "seal", "remove", "slt_b", "--profile", profile)
-	if !second.hasReceived("DELETE /v1/seal/slots/slt_b") || first.hasReceived("DELETE /v1/seal/slots/slt_b") {
-		t.Error("the slot was not removed from its node alone")
-	}
+	assert.True(t, second.hasReceived("DELETE /v1/seal/slots/slt_b"), "the slot was not removed from its node alone: hasReceived")
+	assert.False(t, first.hasReceived("DELETE /v1/seal/slots/slt_b"), "the slot was not removed from its node alone: hasReceived")
 	gatehouse(t, "seal", "remove", "slt_x", "--profile", profile, "--json").assertProblem(t, 3, "", "slt_x", first.URL, second.URL, "seal status")
 }
 
@@ -119,13 +118,12 @@ func TestSealOneOfSeveral(t *testing.T) {
 	other := newFakeSealNode(t, false, "slt_b", reply{})
 	b, err := json.Marshal(map[string]any{"server": n.URL, "ca": n.ca(), "key": apiKey,
 		"nodes": []map[string]string{{"server": n.URL, "certificate": n.ca()}, {"server": other.URL, "certificate": other.ca()}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	n.save(t, "profile.json", string(b))
-	if o := n.run(t, "seal"); o.code != 0 || !strings.Contains(o.stdout, n.URL+" alone") || !strings.Contains(o.stdout, "--server "+n.URL+","+other.URL) {
-		t.Errorf("%+v", o)
-	}
+	o := n.run(t, "seal")
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, n.URL+" alone")
+	assert.Contains(t, o.stdout, "--server "+n.URL+","+other.URL)
 }
 
 // The warning does not depend on the profile knowing the other nodes, and --json does not hide it.
@@ -135,9 +133,7 @@ func TestSealWarnsOfOpenNodes(t *testing.T) {
 		"GET /v1/cluster": twoNodeStatus(4, "0.3.0"), "GET /v1/status": {200, map[string]any{"node": "nod_1"}}})
 	for _, args := range [][]string{{"seal"}, {"seal", "--json"}} {
 		o := n.run(t, args...)
-		if o.code != 0 {
-			t.Errorf("%+v", o)
-		}
+		assert.Zero(t, o.code, "exit code: %+v", o)
 		o.assertErrorLine(t, "only 1 of 2 nodes", "NOT sealed: server-2", "--server")
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/testtier"
 )
@@ -30,9 +32,7 @@ type addedSlot struct {
 func (s *testNode) secretFile(t *testing.T, name, line string) string {
 	t.Helper()
 	file := filepath.Join(s.dir, name)
-	if err := os.WriteFile(file, []byte(line+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(file, []byte(line+"\n"), 0o600))
 	return file
 }
 
@@ -42,13 +42,12 @@ func startSealedNode(t *testing.T) (s *testNode, shares []string) {
 	s = startNode(t)
 	s.createClient(t, "branch", "operator", "auditor")
 	phrase := s.secretFile(t, "passphrase", passphrase)
-	if a := runJSON[addedSlot](t, s, "admin", "seal", "add", "passphrase", "--passphrase-file", phrase); a.Slot.Kind != "passphrase" || a.Shares != nil {
-		t.Errorf("seal add passphrase: %+v", a)
-	}
-	a := runJSON[addedSlot](t, s, "admin", "seal", "add", "shamir", "--threshold", "2", "--shares", "3")
-	if a.Slot.Kind != "shamir" || len(a.Shares) != 3 {
-		t.Fatalf("seal add shamir: %+v", a)
-	}
+	a := runJSON[addedSlot](t, s, "admin", "seal", "add", "passphrase", "--passphrase-file", phrase)
+	assert.Equal(t, "passphrase", a.Slot.Kind, "seal add passphrase: Slot.Kind")
+	assert.Nil(t, a.Shares, "seal add passphrase: Shares")
+	a = runJSON[addedSlot](t, s, "admin", "seal", "add", "shamir", "--threshold", "2", "--shares", "3")
+	require.Equal(t, "shamir", a.Slot.Kind, "seal add shamir: Slot.Kind")
+	require.Len(t, a.Shares, 3, "seal add shamir: Shares")
 	s.stop(t)
 	s.moveKeyFile(t)
 	s.start(t)
@@ -60,9 +59,7 @@ func startSealedNode(t *testing.T) (s *testNode, shares []string) {
 
 func (s *testNode) moveKeyFile(t *testing.T) {
 	t.Helper()
-	if err := os.Rename(s.Data+".seal", filepath.Join(s.dir, "stick")); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Rename(s.Data+".seal", filepath.Join(s.dir, "stick")))
 }
 
 func TestASealedNodeAnswersThreeThings(t *testing.T) {
@@ -72,9 +69,9 @@ func TestASealedNodeAnswersThreeThings(t *testing.T) {
 	if code, _ := s.get(t, "/livez", ""); code != http.StatusOK {
 		t.Errorf("livez: %d", code)
 	}
-	if seal := runJSON[sealJSON](t, s, "admin", "seal", "status"); !seal.Sealed || len(seal.Slots) != 3 {
-		t.Errorf("seal status: %+v", seal)
-	}
+	seal := runJSON[sealJSON](t, s, "admin", "seal", "status")
+	assert.True(t, seal.Sealed, "seal status: seal.Sealed")
+	assert.Len(t, seal.Slots, 3, "seal status: seal.Slots")
 	for _, line := range []string{"status", "client list", "seal", "seal add shamir --threshold 2 --shares 2"} {
 		s.runAs(t, "admin", append(words(line), "--json")...).assertProblem(t, 5, "", "sealed", "unseal")
 	}
@@ -82,9 +79,8 @@ func TestASealedNodeAnswersThreeThings(t *testing.T) {
 		s.runAs(t, "branch", append(words(line), "--json")...).assertProblem(t, 5, "", "sealed", "unseal")
 	}
 	for _, path := range []string{"/readyz", "/metrics"} {
-		if code, _ := s.get(t, path, s.key(t, "admin")); code != http.StatusServiceUnavailable {
-			t.Errorf("%s: %d", path, code)
-		}
+		code, _ := s.get(t, path, s.key(t, "admin"))
+		assert.Equal(t, http.StatusServiceUnavailable, code, "%s: code", path)
 	}
 	// Nobody unseals without a credential.
 	gatehouse(t, "unseal", "--share-file", s.secretFile(t, "share", shares[0]), "--server", s.Address, "--ca", s.CA, "--json").assertProblem(t, 4, "")
@@ -118,9 +114,9 @@ func TestUnsealByPassphrase(t *testing.T) {
 	}
 	c := command(t, "unseal", "--passphrase-file", "-", "--profile", s.profile("admin"), "--server", s.Address)
 	c.Stdin = strings.NewReader(passphrase + "\n")
-	if o := run(t, c); o.code != 0 || !strings.HasPrefix(o.stdout, "Open\n") {
-		t.Errorf("unseal from stdin: %+v", o)
-	}
+	o := run(t, c)
+	assert.Zero(t, o.code, "unseal from stdin: exit code: %+v", o)
+	assert.Regexp(t, `^Open\n`, o.stdout, "unseal from stdin")
 	s.runAs(t, "admin", "unseal", "--passphrase-file", right, "--json").assertProblem(t, 3, "", "not sealed")
 	s.stop(t)
 }
@@ -133,9 +129,9 @@ func TestUnsealByShares(t *testing.T) {
 		return s.runAs(t, "admin", "unseal", "--share-file", s.secretFile(t, "share", share), "--json")
 	}
 	first := decodeOne[sealJSON](t, give(shares[2]).stdout)
-	if !first.Sealed || first.SharesGiven != 1 || first.SharesNeeded != 2 {
-		t.Errorf("after one share: %+v", first)
-	}
+	assert.True(t, first.Sealed, "after one share: first.Sealed")
+	assert.Equal(t, 1, first.SharesGiven, "after one share: first.SharesGiven")
+	assert.Equal(t, 2, first.SharesNeeded, "after one share: first.SharesNeeded")
 	give(shares[2]).assertProblem(t, 3, "", "was already entered")
 	mistyped := []byte(shares[0])
 	mistyped[len(mistyped)/2] ^= 1
@@ -201,17 +197,16 @@ func TestSlotsComeAndGo(t *testing.T) {
 	s.createClient(t, "branch", "operator")
 	phrase := s.secretFile(t, "passphrase", passphrase)
 	only := runJSON[sealJSON](t, s, "admin", "seal", "status").Slots
-	if len(only) != 1 || only[0].Kind != "file" || only[0].Path != s.Data+".seal" {
-		t.Fatalf("slots of a new node: %+v", only)
-	}
+	require.Len(t, only, 1, "slots of a new node: only")
+	require.Equal(t, "file", only[0].Kind, "slots of a new node: only[0].Kind")
+	require.Equal(t, s.Data+".seal", only[0].Path, "slots of a new node: only[0].Path")
 	s.runAs(t, "admin", "seal", "remove", only[0].ID, "--json").assertProblem(t, 3, "", "no other slot")
 	s.runAs(t, "admin", "seal", "add", "passphrase", "--passphrase-file", s.secretFile(t, "short", "too short"), "--json").assertProblem(t, 3, "", "15 to 1024")
 	s.runAs(t, "admin", "seal", "add", "file", "--path", s.Data+".seal", "--json").assertProblem(t, 3, "", "already exists")
 	runJSON[addedSlot](t, s, "admin", "seal", "add", "passphrase", "--passphrase-file", phrase)
 	left := runJSON[sealJSON](t, s, "admin", "seal", "remove", only[0].ID).Slots
-	if len(left) != 1 || left[0].Kind != "passphrase" {
-		t.Errorf("slots that are left: %+v", left)
-	}
+	require.Len(t, left, 1, "slots that are left: left")
+	assert.Equal(t, "passphrase", left[0].Kind, "slots that are left: left[0].Kind")
 	if _, err := os.Stat(s.Data + ".seal"); err == nil {
 		t.Error("the key file of a slot that was removed is still there")
 	}
@@ -226,8 +221,7 @@ func TestSlotsComeAndGo(t *testing.T) {
 	s.runAs(t, "admin", "unseal", "--file", "--json").assertProblem(t, 3, "", "no slot of this kind")
 	runJSON[sealJSON](t, s, "admin", "unseal", "--passphrase-file", phrase)
 	again := runJSON[sessionJSON](t, s, "branch", "session", "get", made.ID)
-	if again.State != made.State || !slices.Equal(again.Evidence, made.Evidence) {
-		t.Errorf("session: %+v, it was %+v", again, made)
-	}
+	assert.Equal(t, made.State, again.State, "session: again.State")
+	assert.Equal(t, made.Evidence, again.Evidence, "session: again.Evidence")
 	s.stop(t)
 }

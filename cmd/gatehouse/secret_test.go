@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 )
 
@@ -22,13 +24,9 @@ func openTerminal(t *testing.T) (keyboard, screen *os.File) {
 	if err == nil {
 		err = unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	screen, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { screen.Close() })
 	return keyboard, screen
 }
@@ -36,9 +34,7 @@ func openTerminal(t *testing.T) (keyboard, screen *os.File) {
 func isEchoOn(t *testing.T, screen *os.File) bool {
 	t.Helper()
 	s, err := unix.IoctlGetTermios(int(screen.Fd()), unix.TCGETS)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return s.Lflag&unix.ECHO != 0
 }
 
@@ -46,9 +42,7 @@ func isEchoOn(t *testing.T, screen *os.File) bool {
 func readScreen(t *testing.T, keyboard *os.File) string {
 	t.Helper()
 	fd := int(keyboard.Fd())
-	if err := unix.SetNonblock(fd, true); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, unix.SetNonblock(fd, true))
 	b := make([]byte, 4096)
 	n, err := unix.Read(fd, b)
 	if err != nil && err != unix.EAGAIN {
@@ -98,11 +92,14 @@ func TestPassphraseFromATerminal(t *testing.T) {
 		asked := &prompts{keyboard: keyboard, typed: c.typed}
 		cmd.Stdin, cmd.Stderr = screen, asked
 		err := cmd.Run()
-		if code := cmd.ProcessState.ExitCode(); code != c.code || len(asked.typed) != 0 {
-			t.Errorf("%s %q: exit code %d, %v, stderr %q", c.args, c.typed, code, err, asked.text.String())
+		code := cmd.ProcessState.ExitCode()
+		assert.Equal(t, c.code, code, "code: %s, %q, %v", c.args, c.typed, err)
+		assert.Empty(t, asked.typed, "asked.typed")
+		if c.body != "" {
+			assert.Equal(t, c.body, n.lastRequest(t).body, "lastRequest.body: %s, %q", c.args, c.typed)
 		}
-		if c.body != "" && n.lastRequest(t).body != c.body || c.body == "" && n.requestCount() != before {
-			t.Errorf("%s %q: sent %q", c.args, c.typed, n.lastRequest(t).body)
+		if c.body == "" {
+			assert.Equal(t, before, n.requestCount(), "requestCount")
 		}
 		if !isEchoOn(t, screen) {
 			t.Errorf("%s: the terminal is left without echo", c.args)

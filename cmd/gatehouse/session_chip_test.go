@@ -4,8 +4,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/engine/chip"
@@ -20,9 +22,7 @@ func TestSessionWithChip(t *testing.T) {
 	s.createClient(t, "branch", "operator", "reviewer")
 	files, p := appliancetest.Answered(t, appliancetest.Chip(t), "0102030405060708"), appliancetest.Evidence(t)
 	write := func(dir, name string, b []byte) string {
-		if err := os.WriteFile(filepath.Join(dir, name), b, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), b, 0o600))
 		return filepath.Join(dir, name)
 	}
 	write(dir, chip.ResponseFile, files.Response)
@@ -50,17 +50,17 @@ func TestSessionWithChip(t *testing.T) {
 	runJSON[jsonObject](t, s, "branch", "session", "evidence", first.ID, "chip", "--purpose", "review", "--out", filepath.Join(pictures, "chip.zip"))
 
 	other := runJSON[session](t, s, "branch", append([]string{"session", "create"}, consentFlags...)...)
-	if o := s.runAs(t, "branch", "session", "put", other.ID, "chip", dir); o.code != 0 || !strings.Contains(o.stdout, "try 1") ||
-		!strings.Contains(o.stdout, "instead of AA.bin") {
-		t.Errorf("%+v", o)
-	}
+	o := s.runAs(t, "branch", "session", "put", other.ID, "chip", dir)
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "try 1")
+	assert.Contains(t, o.stdout, "instead of AA.bin")
 	for slot, want := range map[string]string{"chip": "ask for document_front", "photo": "use one of document_front, document_back"} {
-		if o := s.runAs(t, "branch", "case", "retake", other.ID, slot); o.code == 0 || !strings.Contains(o.stderr, want) {
-			t.Errorf("%+v", o)
-		}
+		o := s.runAs(t, "branch", "case", "retake", other.ID, slot)
+		assert.NotZero(t, o.code, "exit code: %+v", o)
+		assert.Contains(t, o.stderr, want)
 	}
 	write(dir, "DG3.bin", slices.Concat([]byte{0x63}, files.Data[chip.DG2][1:]))
-	if o := s.runAs(t, "branch", "session", "put", other.ID, "chip", dir); o.code != 3 || !strings.Contains(o.stderr, "fingerprints") {
-		t.Errorf("%+v", o)
-	}
+	o = s.runAs(t, "branch", "session", "put", other.ID, "chip", dir)
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stderr, "fingerprints")
 }

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/picture/format"
 )
 
@@ -106,9 +109,13 @@ func TestSessionCommands(t *testing.T) {
 	} {
 		o := n.run(t, words(c.args)...)
 		got := n.lastRequest(t)
-		if o.code != 0 || o.stderr != "" || got.request != c.asks || c.body != "" && got.body != c.body || strings.Contains(o.stdout, "\x1b") {
-			t.Errorf("%s: %+v, asked %s %.200s", c.args, o, got.request, got.body)
+		assert.Zero(t, o.code, "%s: exit code: %+v", c.args, o)
+		assert.Empty(t, o.stderr, "%s: stderr", c.args)
+		assert.Equal(t, c.asks, got.request, "%s: request", c.args)
+		if c.body != "" {
+			assert.Equal(t, c.body, got.body, c.args)
 		}
+		assert.NotContains(t, o.stdout, "\x1b", c.args)
 		for _, w := range c.says {
 			if !strings.Contains(o.stdout, w) {
 				t.Errorf("%s lacks %q: %s", c.args, w, o.stdout)
@@ -118,9 +125,9 @@ func TestSessionCommands(t *testing.T) {
 		if keyed := got.header.Get("Idempotency-Key") != ""; keyed != (strings.HasPrefix(got.request, "POST ") && !again) {
 			t.Errorf("%s: idempotency key %q", c.args, got.header.Get("Idempotency-Key"))
 		}
-		if json := n.run(t, append(words(c.args), "--json")...); json.code != 0 || len(decodeAll[any](t, json.stdout)) != 1 {
-			t.Errorf("%s --json: %+v", c.args, json)
-		}
+		json := n.run(t, append(words(c.args), "--json")...)
+		assert.Zero(t, json.code, "%s --json: exit code: %+v", c.args, json)
+		assert.Len(t, decodeAll[any](t, json.stdout), 1, "%s --json: decodeAll", c.args)
 	}
 }
 
@@ -146,7 +153,7 @@ func TestFromStdin(t *testing.T) {
 			if !passes {
 				o.assertProblem(t, 3, "-")
 			} else if o.code != 0 || n.lastRequest(t).body != want {
-				t.Errorf("%s: %+v, %s", args, o, n.lastRequest(t).body)
+				t.Errorf("%s: %+v, sent %s; want %s", args, o, n.lastRequest(t).body, want)
 			}
 		}
 	}
@@ -158,26 +165,22 @@ func TestSessionVerifySendsThePictures(t *testing.T) {
 	o := n.run(t, "session", "verify", "--document", passport, "--document-back", obama2, "--selfie", obama,
 		"--consent-text", "1", "--consent-channel", "web", "--wait", "5s", "--idempotency-key", "mine", "--json")
 	got := n.lastRequest(t)
-	if o.code != 0 || got.request != "POST /v1/verifications?wait=5s" || got.header.Get("Idempotency-Key") != "mine" {
-		t.Fatalf("%+v, %s %v", o, got.request, got.header)
-	}
+	require.Zero(t, o.code, "exit code: %+v", o)
+	require.Equal(t, "POST /v1/verifications?wait=5s", got.request, "request")
+	require.Equal(t, "mine", got.header.Get("Idempotency-Key"), "Idempotency-Key")
 	_, params, err := mime.ParseMediaType(got.header.Get("Content-Type"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	form, err := multipart.NewReader(strings.NewReader(got.body), params["boundary"]).ReadForm(64 << 20)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for name, file := range map[string]string{"document_front": passport, "document_back": obama2, "selfie": obama} {
 		want, err := os.Stat(file)
-		if err != nil || len(form.File[name]) != 1 || form.File[name][0].Size != want.Size() || strings.Contains(got.body, filepath.Base(file)) {
-			t.Errorf("%s: %+v, %v", name, form.File[name], err)
-		}
+		require.NoError(t, err, name)
+		require.Len(t, form.File[name], 1, "%s: form.File[name]", name)
+		assert.Equal(t, want.Size(), form.File[name][0].Size, "%s: form.File[name][0].Size", name)
+		assert.NotContains(t, got.body, filepath.Base(file), name)
 	}
-	if len(form.Value["session"]) != 1 || !strings.Contains(form.Value["session"][0], `"text_version":"1"`) {
-		t.Errorf("%q", form.Value)
-	}
+	require.Len(t, form.Value["session"], 1, "form.Value[session]")
+	assert.Contains(t, form.Value["session"][0], `"text_version":"1"`)
 }
 
 func TestSessionVerifyNamesTheFileThatTheNodeRefused(t *testing.T) {
@@ -187,13 +190,13 @@ func TestSessionVerifyNamesTheFileThatTheNodeRefused(t *testing.T) {
 	n := newFakeNode(t, map[string]reply{"POST /v1/verifications": {200, returned}})
 	args := []string{"session", "verify", "--document", passport, "--selfie", obama, "--consent-text", "1", "--consent-channel", "web"}
 	o := n.run(t, args...)
-	if o.code != 3 || !strings.Contains(o.stdout, "collecting") || strings.Contains(o.stdout, "Not decided yet") ||
-		!strings.Contains(o.stderr, obama+": the picture is incomplete; copy it again") {
-		t.Errorf("%+v", o)
-	}
-	if o = n.run(t, append(args, "--json")...); o.code != 3 || len(decodeAll[struct{ Failure string }](t, o.stdout)) != 1 {
-		t.Errorf("%+v", o)
-	}
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "collecting")
+	assert.NotContains(t, o.stdout, "Not decided yet")
+	assert.Contains(t, o.stderr, obama+": the picture is incomplete; copy it again")
+	o = n.run(t, append(args, "--json")...)
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
+	assert.Len(t, decodeAll[struct{ Failure string }](t, o.stdout), 1, "decodeAll")
 }
 
 // Each picture that must be taken again is named with its file, and a selfie at once.
@@ -206,14 +209,14 @@ func TestRetakesArePrinted(t *testing.T) {
 		map[string]any{"id": "evd_1", "slot": "selfie", "media_type": "image/jpeg", "bytes": 9, "tries": 1, "added_at": fixedTime,
 			"refused": "selfie.no_face", "retake": face}}})
 	o := n.run(t, "session", "verify", "--document", passport, "--selfie", obama, "--consent-text", "1", "--consent-channel", "web")
-	if o.code != 3 || !strings.Contains(o.stdout, "selfie: We cannot see your face. (selfie.no_face, 2 more accepted)") ||
-		!strings.Contains(o.stderr, obama+": We cannot see your face. (selfie.no_face)") ||
-		!strings.Contains(o.stderr, passport+": the picture is incomplete") || n.lastRequest(t).header.Get("Gatehouse-Version") != "2" {
-		t.Errorf("%+v", o)
-	}
-	if o = n.run(t, "session", "put", sessionID, "selfie", obama); o.code != 3 || !strings.Contains(o.stdout, "Take again: selfie: We cannot see your face.") {
-		t.Errorf("%+v", o)
-	}
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "selfie: We cannot see your face. (selfie.no_face, 2 more accepted)")
+	assert.Contains(t, o.stderr, obama+": We cannot see your face. (selfie.no_face)")
+	assert.Contains(t, o.stderr, passport+": the picture is incomplete")
+	assert.Equal(t, "2", n.lastRequest(t).header.Get("Gatehouse-Version"), "Gatehouse-Version")
+	o = n.run(t, "session", "put", sessionID, "selfie", obama)
+	assert.Equal(t, 3, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "Take again: selfie: We cannot see your face.")
 }
 
 func TestPicturesAreRefusedBeforeTheyAreSent(t *testing.T) {
@@ -221,9 +224,7 @@ func TestPicturesAreRefusedBeforeTheyAreSent(t *testing.T) {
 	n := newFakeNode(t, nil)
 	n.save(t, "text.jpg", "no picture")
 	n.save(t, "empty.jpg", "")
-	if err := os.Truncate(n.path("ca.pem"), 100<<20+1); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Truncate(n.path("ca.pem"), 100<<20+1))
 	for file, says := range map[string]string{n.path("text.jpg"): format.Names(), n.path("empty.jpg"): format.Names(),
 		n.path("ca.pem"): "100 MiB", n.path("missing.jpg"): "check the path", n.dir: "directory"} {
 		n.run(t, "session", "put", sessionID, "selfie", file, "--json").assertProblem(t, 3, file, says)
@@ -238,26 +239,25 @@ func TestPicturesAreRefusedBeforeTheyAreSent(t *testing.T) {
 func TestSessionEvidenceIsPrivate(t *testing.T) {
 	t.Parallel()
 	picture, err := os.ReadFile(obama)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	n := newFakeNode(t, map[string]reply{"GET /v1/sessions/" + sessionID + "/evidence/selfie": {200, string(picture)}})
 	to := filepath.Join(t.TempDir(), "selfie.jpg")
 	args := []string{"session", "evidence", sessionID, "selfie", "--purpose", "review", "--out", to, "--json"}
-	if o := n.run(t, args...); o.code != 0 || n.lastRequest(t).header.Get("Purpose") != "review" {
-		t.Fatalf("%+v, %v", o, n.lastRequest(t).header)
-	}
+	o := n.run(t, args...)
+	require.Zero(t, o.code, "exit code: %+v", o)
+	require.Equal(t, "review", n.lastRequest(t).header.Get("Purpose"), "Purpose")
 	got, err := os.ReadFile(to)
 	st, statErr := os.Stat(to)
-	if err != nil || statErr != nil || string(got) != string(picture) || st.Mode() != 0o600 {
-		t.Errorf("%d bytes, %v, %v", len(got), st.Mode(), err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, statErr)
+	assert.Equal(t, string(picture), string(got), "ReadFile")
+	assert.EqualValues(t, 0o600, st.Mode(), "Mode")
 	n.run(t, args...).assertProblem(t, 3, to, "--force")
 	n.replies = map[string]reply{"GET /v1/sessions/" + sessionID + "/evidence/selfie": problemReply(http.StatusForbidden)}
 	n.run(t, append(args, "--force")...).assertProblem(t, 4, "", "detail of 403")
-	if left, err := os.ReadDir(filepath.Dir(to)); err != nil || len(left) != 1 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
+	left, err := os.ReadDir(filepath.Dir(to))
+	require.NoError(t, err, "left behind")
+	assert.Len(t, left, 1, "left behind: left")
 }
 
 func TestSessionEvents(t *testing.T) {
@@ -266,15 +266,17 @@ func TestSessionEvents(t *testing.T) {
 		sessionID + "\",\"state\":\"approved\"}\n\n"
 	n := newFakeNode(t, map[string]reply{"GET /v1/sessions/" + sessionID + "/events": {200, stream}})
 	o := n.run(t, "session", "events", sessionID, "--json")
-	if all := decodeAll[struct{ State string }](t, o.stdout); o.code != 0 || o.stderr != "" || len(all) != 2 ||
-		all[1].State != "approved" || strings.Count(o.stdout, "\n") != 2 {
-		t.Errorf("%+v", o)
-	}
+	all := decodeAll[struct{ State string }](t, o.stdout)
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Empty(t, o.stderr, "stderr")
+	require.Len(t, all, 2, "decodeAll")
+	assert.Equal(t, "approved", all[1].State, "decodeAll[1].State")
+	assert.Equal(t, 2, strings.Count(o.stdout, "\n"), "count of \\n")
 	n.replies = map[string]reply{"GET /v1/sessions/" + sessionID + "/events": {200, strings.Replace(stream, "approved", "processing", 1)}}
-	if o := n.run(t, "session", "events", sessionID); o.code != 0 || !strings.Contains(o.stderr, "before the session was decided") ||
-		strings.Count(o.stdout, "processing") != 2 {
-		t.Errorf("%+v", o)
-	}
+	o = n.run(t, "session", "events", sessionID)
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stderr, "before the session was decided")
+	assert.Equal(t, 2, strings.Count(o.stdout, "processing"), "count of processing")
 }
 
 // If the first server cannot store pictures, the whole verification runs once on the next.
@@ -290,9 +292,8 @@ func TestAFullServerIsPassedOver(t *testing.T) {
 		"session put " + sessionID + " selfie " + obama} {
 		full.requests, roomy.requests = nil, nil
 		mustRun(t, append(words(line), "--profile", profile)...)
-		if full.requestCount() != 1 || roomy.requestCount() != 1 ||
-			full.lastRequest(t).header.Get("Idempotency-Key") != roomy.lastRequest(t).header.Get("Idempotency-Key") {
-			t.Errorf("%s: asked %d and %d times", line, full.requestCount(), roomy.requestCount())
-		}
+		assert.Equal(t, 1, full.requestCount(), "requestCount: %s", line)
+		assert.Equal(t, 1, roomy.requestCount(), "requestCount: %s", line)
+		assert.Equal(t, roomy.lastRequest(t).header.Get("Idempotency-Key"), full.lastRequest(t).header.Get("Idempotency-Key"), "Idempotency-Key: %s", line)
 	}
 }

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
 	"gatehouse/engine/onnx/onnxtest"
@@ -37,9 +39,7 @@ func TestNothingLeavesTheMachine(t *testing.T) {
 	}
 	t.Parallel()
 	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	c := exec.CommandContext(t.Context(), self, "-test.run=^"+t.Name()+"$", "-test.v")
 	c.Env = append(os.Environ(), isolatedVariable+"="+filepath.Dir(binary), onnxtest.Variable+"=") // The runtime must really run.
 	c.SysProcAttr = newNamespaces()
@@ -50,9 +50,8 @@ func TestNothingLeavesTheMachine(t *testing.T) {
 	if _, reason, ok := strings.Cut(string(out), noNetworkPrefix); ok {
 		t.Skip("SKIPPED: nothing can be recorded here:", reason)
 	}
-	if err != nil || !strings.Contains(string(out), "--- PASS: "+t.Name()) {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	require.NoError(t, err, "%s", out)
+	require.Contains(t, string(out), "--- PASS: "+t.Name())
 }
 
 func watchForTraffic(t *testing.T) {
@@ -68,15 +67,11 @@ func watchForTraffic(t *testing.T) {
 	for _, name := range []string{"HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "TMPDIR"} {
 		path := filepath.Join(dir, name)
 		// Creating an entry, even a temporary one, changes a directory's modification time.
-		if err := errors.Join(os.Mkdir(path, 0o700), os.Chtimes(path, logStart, logStart)); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, errors.Join(os.Mkdir(path, 0o700), os.Chtimes(path, logStart, logStart)))
 		t.Setenv(name, path)
 		watched = append(watched, path)
 	}
-	if err := os.Unsetenv("ORT_DISABLE_TELEMETRY"); err != nil { // it may be set in the caller's environment
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Unsetenv("ORT_DISABLE_TELEMETRY")) // it may be set in the caller's environment
 
 	s := startNode(t)
 	s.createClient(t, "branch", "operator")
@@ -99,12 +94,10 @@ func watchForTraffic(t *testing.T) {
 	}
 	for _, path := range watched {
 		i, err := os.Stat(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if left, err := os.ReadDir(path); !i.ModTime().Equal(logStart) || err != nil {
-			t.Errorf("something was written to %s; it is left with %v, %v", filepath.Base(path), left, err)
-		}
+		require.NoError(t, err)
+		left, err := os.ReadDir(path)
+		assert.WithinDuration(t, logStart, i.ModTime(), 0, "ModTime: %v", left)
+		assert.NoError(t, err, "%v", left)
 	}
 }
 
@@ -125,9 +118,7 @@ func startPacketCapture(t *testing.T) packetCapture {
 	t.Helper()
 	possible := func(err error) {
 		t.Helper()
-		if err != nil {
-			t.Fatal(noNetworkPrefix + err.Error())
-		}
+		require.NoError(t, err)
 	}
 	err := os.WriteFile("/proc/sys/net/ipv6/conf/default/disable_ipv6", []byte("1"), 0)
 	if !errors.Is(err, fs.ErrNotExist) { // a kernel without it
@@ -171,9 +162,8 @@ func (w packetCapture) next(t *testing.T) []byte {
 		if errors.Is(err, unix.EINTR) {
 			continue
 		}
-		if err != nil || n < 14 {
-			t.Fatalf("a packet of %d bytes, %v", n, err)
-		}
+		require.NoError(t, err)
+		require.GreaterOrEqual(t, n, 14, "Recvfrom")
 		return b[14:n]
 	}
 }
@@ -183,13 +173,10 @@ func (w packetCapture) packets(t *testing.T) (packets []string) {
 	t.Helper()
 	last := []byte("the last one")
 	c, err := net.Dial("udp", remoteAddress+":9") // discard
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer c.Close()
-	if _, err := c.Write(last); err != nil {
-		t.Fatal(err)
-	}
+	_, err = c.Write(last)
+	require.NoError(t, err)
 	for {
 		p := w.next(t)
 		if bytes.HasSuffix(p, last) {
@@ -203,9 +190,7 @@ func (w packetCapture) packets(t *testing.T) (packets []string) {
 func (w packetCapture) requireDNSIsCaptured(t *testing.T) {
 	t.Helper()
 	asks := exec.Command("getent", "ahostsv4", "gatehouse.example")
-	if err := asks.Start(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, asks.Start())
 	for !bytes.Contains(w.next(t), []byte("gatehouse\x07example")) {
 	}
 	_ = asks.Process.Kill() // nobody answers

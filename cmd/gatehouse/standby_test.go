@@ -8,6 +8,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testport"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
@@ -26,9 +29,9 @@ func TestStandbyCommands(t *testing.T) {
 	s.runAs(t, "admin", "backup", "now").requireSuccess(t)
 	expect := func(code int, word string, args ...string) {
 		t.Helper()
-		if o := gatehouse(t, args...); o.code != code || !strings.Contains(o.stdout+o.stderr, word) {
-			t.Fatalf("%q: %+v, want exit code %d and %q", args, o, code, word)
-		}
+		o := gatehouse(t, args...)
+		require.Equal(t, code, o.code, "%q: exit code: %+v", args, o)
+		require.Contains(t, o.stdout+o.stderr, word, "%q", args)
 	}
 	expect(12, "standby init", "standby", "--data", dir)
 	expect(0, "Start it", "standby", "init", "--from", data, "--keys-from", keys, "--secret-file", secret, "--data", dir)
@@ -46,9 +49,7 @@ func TestStandbyCommands(t *testing.T) {
 	s.stop(t)
 	for _, path := range pieces() {
 		if !slices.Contains(good, path) {
-			if err := os.Truncate(path, 60); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.Truncate(path, 60))
 		}
 	}
 
@@ -56,14 +57,10 @@ func TestStandbyCommands(t *testing.T) {
 	var log lockedBuffer
 	standby := command(t, "standby", "--data", dir, "--listen", address)
 	standby.Stdout, standby.Stderr = &log, &log
-	if err := standby.Start(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, standby.Start())
 	defer func() {
 		standby.Process.Signal(syscall.SIGTERM)
-		if err := standby.Wait(); err != nil {
-			t.Errorf("%v\n%s", err, log.String())
-		}
+		assert.NoError(t, standby.Wait())
 	}()
 	testwait.Until(t, func() bool {
 		return strings.Contains(gatehouse(t, "standby", "status", "--data", dir).stdout, "damaged")

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/ops/exitcode"
 	commands "gatehouse/store/command"
@@ -73,9 +76,8 @@ func TestStuckDirectory(t *testing.T) {
 		}
 	}
 	holds, users := runJSON[api.Holds](t, s, "staff", "hold", "list").Holds, runJSON[api.Users](t, s, "admin", "user", "list").Users
-	if len(holds) != 1 || len(users) != 1 {
-		t.Errorf("holds %+v, users %+v", holds, users)
-	}
+	assert.Len(t, holds, 1, "holds")
+	assert.Len(t, users, 1, "users")
 	if !runJSON[struct{ Consistent bool }](t, s, "auditor", "audit", "consistency", in("checkpoint")).Consistent {
 		t.Error("the log does not extend that of the release")
 	}
@@ -115,9 +117,7 @@ func TestStuckCluster(t *testing.T) {
 		return len(cases) == 2
 	})
 	staff, err := first.Client(first.key(t, "staff"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for i, of := range cases {
 		do("case", "claim", of.Id)
 		judged := 0
@@ -126,9 +126,9 @@ func TestStuckCluster(t *testing.T) {
 				judged++
 			}
 		}
-		if o := first.runAs(t, "staff", "case", "decide", of.Id, "--outcome", "approved", "--reason", "not_listed"); judged != 1 || (o.code == 0) != (i == 0) {
-			t.Fatalf("%d hits judged; approval %d: %+v", judged, i, o)
-		}
+		o := first.runAs(t, "staff", "case", "decide", of.Id, "--outcome", "approved", "--reason", "not_listed")
+		require.Equal(t, 1, judged, "%d hits judged; approval %d: judged", judged, i)
+		require.Equal(t, i == 0, o.code == 0, "%d hits judged; approval %d: exit code == 0: %+v", judged, i, o)
 	}
 	stuck := 0
 	for _, s := range c.nodes { // a node may lose its quorum before it learns of the entry
@@ -143,15 +143,11 @@ func TestStuckCluster(t *testing.T) {
 	}
 	for _, s := range c.nodes {
 		n, err := s.Begin()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		s.Node = n
 	}
 	for _, s := range c.nodes {
-		if err := s.Serves(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, s.Serves(t.Context()))
 	}
 	c.waitForEqualStates()
 	first.repairCommandFault(t)

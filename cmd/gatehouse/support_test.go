@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
@@ -21,20 +24,14 @@ func (s *testNode) supportBundle(t *testing.T, args ...string) string {
 		t.Fatalf("support-bundle %q: %+v", args, o)
 	}
 	z, err := zip.OpenReader(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer z.Close()
 	var all strings.Builder
 	for _, f := range z.File {
 		r, err := f.Open()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		b, err := io.ReadAll(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		fmt.Fprintf(&all, "\n== %s\n%s", f.Name, b)
 		if f.Name != "contents.txt" && !strings.Contains(o.stdout, f.Name) {
 			t.Errorf("%s is in the bundle and was not listed: %s", f.Name, o.stdout)
@@ -66,15 +63,15 @@ func TestSupportBundle(t *testing.T) {
 		"raft.json", "applied_index", "state.db", "the last words", "missing:")
 
 	listed := filepath.Join(t.TempDir(), "none.zip")
-	if o := gatehouse(t, "support-bundle", "--list", "--out", listed, "--profile", s.profile("admin")); o.code != 0 ||
-		!strings.Contains(o.stdout, "host.txt") || !strings.Contains(o.stdout, "--data DIR") {
-		t.Errorf("%+v", o)
-	}
+	o := gatehouse(t, "support-bundle", "--list", "--out", listed, "--profile", s.profile("admin"))
+	assert.Zero(t, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, "host.txt")
+	assert.Contains(t, o.stdout, "--data DIR")
 	if all, _ := filepath.Glob(filepath.Dir(listed) + "/*"); len(all) > 0 {
 		t.Errorf("--list has written %q", all)
 	}
 	taken := s.secretFile(t, "taken.zip", "x")
-	if o := gatehouse(t, "support-bundle", "--out", taken, "--profile", s.profile("admin")); o.code != 3 || string(readFile(t, taken)) != "x\n" {
-		t.Errorf("a file that is there: %+v", o)
-	}
+	o = gatehouse(t, "support-bundle", "--out", taken, "--profile", s.profile("admin"))
+	assert.Equal(t, 3, o.code, "a file that is there: exit code: %+v", o)
+	assert.Equal(t, "x\n", string(readFile(t, taken)), "a file that is there: readFile")
 }

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/store/testtier"
 )
@@ -20,9 +23,8 @@ func TestExportATenant(t *testing.T) {
 	s := startNode(t)
 	want := func(o commandResult, code int, text string) string {
 		t.Helper()
-		if o.code != code || !strings.Contains(o.stdout+o.stderr, text) {
-			t.Fatalf("want exit code %d and %q: %+v", code, text, o)
-		}
+		require.Equal(t, code, o.code, "want exit code %d and %q: exit code: %+v", code, text, o)
+		require.Contains(t, o.stdout+o.stderr, text, "want exit code %d and %q", code, text)
 		return o.stdout
 	}
 	s.createClient(t, "anna", "platform_admin")
@@ -46,9 +48,9 @@ func TestExportATenant(t *testing.T) {
 	want(s.runAs(t, "anna", "tenant", "export", tenant, "--to", key), 3, "is a secret key")
 	want(s.runAs(t, "office", "tenant", "export", tenant, "--to", key+".pub"), 4, "")
 	request := regexp.MustCompile(`req_\w+`).FindString(want(s.runAs(t, "anna", "tenant", "export", tenant, "--to", key+".pub"), 0, "model pack"))
-	if o := s.runAs(t, "anna", "tenant", "export", tenant, "--out", file); o.code == 0 || !strings.Contains(o.stderr, "not approved yet") {
-		t.Fatalf("%+v", o)
-	}
+	o := s.runAs(t, "anna", "tenant", "export", tenant, "--out", file)
+	require.NotZero(t, o.code, "exit code: %+v", o)
+	require.Contains(t, o.stderr, "not approved yet")
 	want(s.runAs(t, "ben", "tenant", "approve", tenant, request), 0, "approved by")
 	stored := runJSON[struct{ SHA256 string }](t, s, "anna", "tenant", "export", tenant, "--out", file)
 	want(s.runAs(t, "anna", "tenant", "export", tenant), 0, stored.SHA256)
@@ -58,9 +60,7 @@ func TestExportATenant(t *testing.T) {
 	want(gatehouse(t, "tenant", "inspect", file, "--identity", key, "--signed-by", signer), 0, "complete and intact")
 	want(gatehouse(t, "tenant", "inspect", file, "--identity", key, "--signed-by", "other"), 2, "not a key")
 	whole, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	want(gatehouse(t, "tenant", "inspect", s.secretFile(t, "cut", string(whole[:len(whole)/2])), "--identity", key), 3, "cut off")
 	want(gatehouse(t, "tenant", "unpack", file, "--identity", key, "--out", dir), 0, "2 sessions")
 	checkUnpacked(t, dir, map[string]string{
@@ -99,7 +99,7 @@ func checkUnpacked(t *testing.T, dir string, texts map[string]string) {
 	for pattern, text := range texts {
 		names, err := filepath.Glob(filepath.Join(dir, pattern))
 		if err != nil || len(names) != 1 {
-			t.Errorf("%s: %v, %v", pattern, names, err)
+			t.Errorf("%s matches %v, %v; want one file", pattern, names, err)
 			continue
 		}
 		if b, err := os.ReadFile(names[0]); !bytes.Contains(b, []byte(text)) {
@@ -112,7 +112,5 @@ func checkUnpacked(t *testing.T, dir string, texts map[string]string) {
 		}
 		return err
 	})
-	if err != nil {
-		t.Error(err)
-	}
+	assert.NoError(t, err)
 }

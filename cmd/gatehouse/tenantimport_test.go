@@ -6,9 +6,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/appliance/appliancetest"
@@ -23,30 +23,22 @@ func TestImportATenant(t *testing.T) {
 	s, tenant := startNode(t), appliancetest.UnfinishedImport
 	run := func(ok bool, want string, args ...string) {
 		t.Helper()
-		if o := s.runAs(t, "admin", args...); (o.code == 0) != ok || !strings.Contains(o.stdout+o.stderr, want) {
-			t.Fatalf("%v: %+v", args, o)
-		}
+		o := s.runAs(t, "admin", args...)
+		require.Equal(t, ok, o.code == 0, "%v: exit code == 0: %+v", args, o)
+		require.Contains(t, o.stdout+o.stderr, want, "%v", args)
 	}
 	secret, recipient, err := tenantfile.GenerateIdentity(false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var export bytes.Buffer
 	w, err := tenantfile.Encrypt(&export, []string{recipient})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	_, err = w.Write(appliancetest.EmptyExport(t, tenant).Bytes)
 	file, cut, identity := filepath.Join(s.dir, "bank.tar.age"), filepath.Join(s.dir, "cut.tar.age"), filepath.Join(s.dir, "receiver.key")
-	if err := errors.Join(err, w.Close(), os.WriteFile(file, export.Bytes(), 0o600), os.WriteFile(cut, export.Bytes()[:export.Len()-1], 0o600),
-		os.WriteFile(identity, secret, 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(err, w.Close(), os.WriteFile(file, export.Bytes(), 0o600), os.WriteFile(cut, export.Bytes()[:export.Len()-1], 0o600),
+		os.WriteFile(identity, secret, 0o600)))
 	run(false, "cut off", "tenant", "import", cut, "--identity", identity)
 	_, otherKey, err := note.GenerateKey(rand.Reader, "clu_other/"+tenant+"/e1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for key, want := range map[string]string{otherKey: "not signed", "source.key": "not a key", "": "is empty", " \n": "is empty"} {
 		run(false, want, "tenant", "import", file, "--identity", identity, "--signed-by", key)
 	}

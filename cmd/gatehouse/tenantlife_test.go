@@ -4,8 +4,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/testtier"
 )
@@ -18,9 +20,8 @@ func TestDeleteATenant(t *testing.T) {
 	run := func(who string, code int, want string, args ...string) string {
 		t.Helper()
 		o := s.runAs(t, who, args...)
-		if o.code != code || !strings.Contains(o.stdout+o.stderr, want) {
-			t.Fatalf("%v: %+v", args, o)
-		}
+		require.Equal(t, code, o.code, "%v: exit code: %+v", args, o)
+		require.Contains(t, o.stdout+o.stderr, want, "%v", args)
 		return o.stdout
 	}
 	for _, name := range []string{"anna", "ben"} {
@@ -42,14 +43,11 @@ func TestDeleteATenant(t *testing.T) {
 
 	certificate, policy, bundle := filepath.Join(s.dir, "deleted.txt"), filepath.Join(s.dir, "second.policy"), filepath.Join(s.dir, "second.ekab")
 	run("anna", 0, "Tenant "+tenant+": deleted", "tenant", "certificate", tenant, "--out", certificate)
-	if err := os.WriteFile(policy, []byte(run("anna", 0, tenant, "audit", "trust", "--tenant", tenant)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(policy, []byte(run("anna", 0, tenant, "audit", "trust", "--tenant", tenant)), 0o600))
 	run("anna", 0, "", "audit", "export", "--tenant", tenant, "--out", bundle)
 	for _, args := range [][]string{{"audit", "certificate", certificate, "--trust", policy}, {"audit", "verify", bundle, "--trust", policy}} {
-		if o := gatehouse(t, args...); o.code != 0 {
-			t.Errorf("%v: %+v", args, o)
-		}
+		o := gatehouse(t, args...)
+		assert.Zero(t, o.code, "%v: exit code: %+v", args, o)
 	}
 	s.stop(t)
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/onnx/onnxtest"
 	"gatehouse/store/testport"
 	"gatehouse/store/testwait"
@@ -50,9 +52,7 @@ func (term *terminal) addPhotographs() {
 func (term *terminal) follow(page string, before map[string]func()) {
 	t := term.t
 	text, err := os.ReadFile("../../docs/" + page)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	blocks := fencedBlock.FindAllStringSubmatch(string(text), -1)
 	if len(blocks) == 0 {
 		t.Fatalf("%s has no commands", page)
@@ -137,9 +137,7 @@ func (term *terminal) start(command string) {
 	var out lockedBuffer
 	c := term.shell(t.Context(), "exec "+command)
 	c.Stdout, c.Stderr = &out, &out
-	if err := c.Start(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.Start())
 	term.nodes = append(term.nodes, c)
 	testwait.Until(t, func() bool {
 		if code := printedSetupCode.FindStringSubmatch(out.String()); code != nil {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -15,19 +17,15 @@ func TestEveryOutcomeOfATestTenant(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	s := startNode(t)
-	if o := s.runAs(t, "admin", "tenant", "create", "--organisation", "Developers", "--test", "--out", s.profile("tests")); o.code != 0 {
-		t.Fatalf("%+v", o)
-	}
-	if o := s.runAs(t, "tests", "client", "create", "--name", "app", "--role", "operator", "--out", s.profile("app")); o.code != 0 {
-		t.Fatalf("%+v", o)
-	}
+	o := s.runAs(t, "admin", "tenant", "create", "--organisation", "Developers", "--test", "--out", s.profile("tests"))
+	require.Zero(t, o.code, "exit code: %+v", o)
+	o = s.runAs(t, "tests", "client", "create", "--name", "app", "--role", "operator", "--out", s.profile("app"))
+	require.Zero(t, o.code, "exit code: %+v", o)
 	dir := filepath.Join(s.dir, "specimens")
 	made := decodeOne[struct {
 		Outcomes []struct{ Name, For, File string }
 	}](t, gatehouse(t, "specimen", "test", "--out", dir, "--json").stdout)
-	if len(made.Outcomes) < 30 {
-		t.Fatalf("%+v", made)
-	}
+	require.GreaterOrEqual(t, len(made.Outcomes), 30, "length of made.Outcomes")
 	for _, o := range made.Outcomes {
 		document, selfie, slot := filepath.Join(dir, "approved.jpg"), o.File, "selfie"
 		if o.For == "the document" {

@@ -15,6 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/internal/process"
@@ -75,9 +78,8 @@ func startCluster(t *testing.T, program string) *testCluster {
 			s.createClient(t, "branch", "operator", "auditor", "reviewer")
 			continue
 		}
-		if o := run(t, exec.Command(program, "cluster", "join", c.nodes[0].invite(t), "--data", s.Data, "--peer", peer, "--name", name)); o.code != 0 {
-			t.Fatalf("%+v", o)
-		}
+		o := run(t, exec.Command(program, "cluster", "join", c.nodes[0].invite(t), "--data", s.Data, "--peer", peer, "--name", name))
+		require.Zero(t, o.code, "exit code: %+v", o)
 		s.start(t)
 	}
 	c.createClients()
@@ -97,9 +99,7 @@ func (c *testCluster) createClients() {
 	}
 	call := func(profile, servers string) *client.Client {
 		n, err := client.New(client.Config{Server: servers, CA: ca, Key: c.nodes[0].key(c.T, profile)})
-		if err != nil {
-			c.Fatal(err)
-		}
+		require.NoError(c, err)
 		return n
 	}
 	c.anyNode, c.branch, c.admin = call("branch", strings.Join(servers, ",")), map[*testNode]*client.Client{}, map[*testNode]*client.Client{}
@@ -111,9 +111,7 @@ func (c *testCluster) createClients() {
 		if err == nil {
 			err = os.WriteFile(c.nodes[0].profile(name), b, 0o600)
 		}
-		if err != nil {
-			c.Fatal(err)
-		}
+		require.NoError(c, err)
 	}
 }
 
@@ -215,9 +213,7 @@ func (c *testCluster) assertServing(when string, verifying ...*testNode) {
 	for _, s := range verifying {
 		all.Go(func() {
 			at := when + ", a person at " + filepath.Base(s.Data)
-			if err := c.verify(c.Context(), c.branch[s], at); err != nil {
-				c.Errorf("%s: %v", at, err)
-			}
+			assert.NoError(c, c.verify(c.Context(), c.branch[s], at), at)
 		})
 	}
 	for _, s := range c.running() {
@@ -225,7 +221,7 @@ func (c *testCluster) assertServing(when string, verifying ...*testNode) {
 			name := filepath.Base(s.Data)
 			made, err := c.createSession(c.Context(), c.branch[s], when+" at "+name)
 			if err != nil {
-				c.Errorf("%s: %s: %v", when, name, err)
+				c.Errorf("%s: %s failed: %v", when, name, err)
 				return
 			}
 			for _, other := range c.running() {
@@ -275,9 +271,7 @@ func (c *testCluster) waitForEqualStates() {
 		seen := map[string]bool{}
 		for _, s := range c.running() {
 			of, err := retry(c.Context(), func() (*api.Cluster, error) { return c.admin[s].Cluster(c.Context()) })
-			if err != nil {
-				c.Fatal(err)
-			}
+			require.NoError(c, err)
 			for _, m := range of.Members {
 				if m.Node == s.id(c.T) {
 					seen[fmt.Sprint(*m.AppliedIndex, *m.StateHash)] = true
@@ -297,9 +291,7 @@ func (c *testCluster) waitForEqualStates() {
 func (s *testNode) id(t *testing.T) string {
 	t.Helper()
 	var f struct{ Node string }
-	if err := json.Unmarshal(readFile(t, filepath.Join(s.Data, "node.json")), &f); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, json.Unmarshal(readFile(t, filepath.Join(s.Data, "node.json")), &f))
 	return f.Node
 }
 
@@ -327,8 +319,9 @@ func (c *testCluster) assertNoLostWritesOn(s *testNode) {
 				b.Reset()
 				return n.Evidence(c.Context(), id, api.Slot(e.Slot), api.PurposeReview, &b)
 			})
-			if err != nil || !bytes.Equal(b.Bytes(), c.selfie) && !bytes.Equal(b.Bytes(), c.document) {
-				c.Errorf("%s: the %s of session %s: %d bytes, %v", name, e.Slot, id, b.Len(), err)
+			require.NoError(c, err, "%s, %s, %s", name, e.Slot, id)
+			if !bytes.Equal(b.Bytes(), c.selfie) {
+				assert.Equal(c, c.document, b.Bytes(), "Buffer: %s, %s, %s", name, e.Slot, id)
 			}
 		}
 	}

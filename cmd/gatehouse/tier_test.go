@@ -1,8 +1,9 @@
 package main_test
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/store/testtier"
 )
@@ -25,8 +26,8 @@ func TestTierCommands(t *testing.T) {
 		{"forget " + dir, 3, "not a former target"},
 		{"disable", 0, "all pictures are on the nodes"},
 	} {
-		if o := s.runAs(t, "admin", words("tier "+step.args)...); o.code != step.code || !strings.Contains(o.stdout+o.stderr, step.want) {
-			t.Errorf("tier %s: %+v", step.args, o)
-		}
+		o := s.runAs(t, "admin", words("tier "+step.args)...)
+		assert.Equal(t, step.code, o.code, "tier %s: exit code: %+v", step.args, o)
+		assert.Contains(t, o.stdout+o.stderr, step.want, "tier %s", step.args)
 	}
 }

@@ -7,10 +7,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 	"google.golang.org/protobuf/proto"
 
@@ -27,9 +27,7 @@ func buildEarlierRelease(t *testing.T, commit string) string {
 	dir := tempDirOnDisk(t)
 	earlier.ExtractSource(t, commit, dir)
 	program, err := earlier.Build(t.Context(), dir, assets)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return program
 }
 
@@ -37,9 +35,7 @@ func buildEarlierRelease(t *testing.T, commit string) string {
 func raftFiles(t *testing.T, data string) (names []string) {
 	t.Helper()
 	files, err := os.ReadDir(filepath.Join(data, "raft"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, f := range files {
 		if f.Name() != "snapshots" {
 			names = append(names, f.Name())
@@ -62,15 +58,14 @@ func TestUpgradeFromVersion1(t *testing.T) {
 	s.createClient(t, "branch", "operator", "auditor")
 	made := []sessionJSON{s.verify(t, "branch")}
 	head := filepath.Join(s.dir, "checkpoint")
-	if o := s.runAs(t, "branch", "audit", "checkpoint", "--out", head); o.code != 0 {
-		t.Fatalf("%+v", o)
-	}
+	o := s.runAs(t, "branch", "audit", "checkpoint", "--out", head)
+	require.Zero(t, o.code, "exit code: %+v", o)
 	holds := func() {
 		t.Helper()
 		for _, m := range made {
-			if now := runJSON[sessionJSON](t, s, "branch", "session", "get", m.ID); now.State != m.State || !slices.Equal(now.Evidence, m.Evidence) {
-				t.Errorf("%+v, it was %+v", now, m)
-			}
+			now := runJSON[sessionJSON](t, s, "branch", "session", "get", m.ID)
+			assert.Equal(t, m.State, now.State, "now.State")
+			assert.Equal(t, m.Evidence, now.Evidence, "now.Evidence")
 		}
 		if !runJSON[struct{ Consistent bool }](t, s, "branch", "audit", "consistency", head).Consistent {
 			t.Error("the log does not extend that of the release before")
@@ -81,21 +76,18 @@ func TestUpgradeFromVersion1(t *testing.T) {
 		s.stop(t)
 		s.Program.Binary = program
 		s.start(t)
-		if s.Sealed || s.SetupCode != "" {
-			t.Errorf("%+v", s.Node)
-		}
-		if got := raftFiles(t, s.Data); !slices.Equal(got, files) {
-			t.Errorf("raft has %q, want %q", got, files)
-		}
+		assert.False(t, s.Sealed, "Sealed")
+		assert.Empty(t, s.SetupCode, "SetupCode")
+		got := raftFiles(t, s.Data)
+		assert.Equal(t, files, got, "raft has %q, want %q", got, files)
 		if program == binary {
 			var c struct {
 				Active int `json:"active_version"`
 				Newest int `json:"newest_version"`
 			}
-			if err := json.Unmarshal([]byte(s.runAs(t, "admin", "cluster", "status", "--json").stdout), &c); err != nil ||
-				c.Active != active || c.Newest != commands.Version {
-				t.Errorf("%+v, %v", c, err)
-			}
+			require.NoError(t, json.Unmarshal([]byte(s.runAs(t, "admin", "cluster", "status", "--json").stdout), &c))
+			assert.Equal(t, active, c.Active, "Active")
+			assert.Equal(t, commands.Version, c.Newest, "Newest")
 		}
 		holds()
 		made = append(made, runJSON[sessionJSON](t, s, "branch", append([]string{"session", "create"}, consentFlags...)...))
@@ -107,14 +99,13 @@ func TestUpgradeFromVersion1(t *testing.T) {
 	start(binary, 1, "log.db")
 	s.runAs(t, "admin", "cluster", "finalise").requireSuccess(t)
 	start(binary, commands.Version, "log", "vote.db")
-	if o := s.runAs(t, "admin", "cluster", "status"); o.code != 0 {
-		t.Errorf("%+v", o)
-	}
+	o = s.runAs(t, "admin", "cluster", "status")
+	assert.Zero(t, o.code, "exit code: %+v", o)
 	made = append(made, s.verify(t, "branch"))
 	start(binary, commands.Version, "log", "vote.db")
 	s.stop(t)
 	// Rollback now fails, because the previous release does not find the log.
-	o := run(t, exec.Command(old, "run", "--data", s.Data, "--listen", "127.0.0.1:0", "--json"))
+	o = run(t, exec.Command(old, "run", "--data", s.Data, "--listen", "127.0.0.1:0", "--json"))
 	if o.code != 12 {
 		t.Errorf("the release before: %+v", o)
 	}
@@ -123,9 +114,8 @@ func TestUpgradeFromVersion1(t *testing.T) {
 // assertAdvice checks that a status includes the given advice.
 func (o commandResult) assertAdvice(t *testing.T, words string) {
 	t.Helper()
-	if o.code != 1 || !strings.Contains(o.stdout, words) {
-		t.Errorf("%+v lacks %q", o, words)
-	}
+	assert.Equal(t, 1, o.code, "exit code: %+v", o)
+	assert.Contains(t, o.stdout, words)
 }
 
 // A node whose state was finalised by a newer release says which one to install.
@@ -136,9 +126,7 @@ func TestStateOfANewerRelease(t *testing.T) {
 	s.stop(t)
 	const newer = commands.Version + 1
 	db, err := bolt.Open(filepath.Join(s.Data, "state.db"), 0o600, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	err = db.Update(func(tx *bolt.Tx) error {
 		rows := tx.Bucket([]byte("members"))
 		id, row := rows.Cursor().First() // its own
@@ -152,9 +140,8 @@ func TestStateOfANewerRelease(t *testing.T) {
 		}
 		return errors.Join(rows.Put(id, row), tx.Bucket([]byte("meta")).Put([]byte("active_version"), []byte{7: newer}))
 	})
-	if err = errors.Join(err, db.Close()); err != nil {
-		t.Fatal(err)
-	}
+	err = errors.Join(err, db.Close())
+	require.NoError(t, err)
 	gatehouse(t, "run", "--data", s.Data, "--listen", "127.0.0.1:0", "--log-level", "error", "--json").assertProblem(t, 13,
 		"", fmt.Sprintf("version %d", newer), "install release 7.8.9")
 }

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/store/testtier"
 )
 
@@ -68,9 +71,8 @@ func TestFlagsOfTheReleases(t *testing.T) {
 		writeFile(t, "testdata/flags."+version, []byte(strings.Join(now, "\n")+"\n"))
 	}
 	files, err := filepath.Glob("testdata/flags.*")
-	if err != nil || len(files) == 0 {
-		t.Fatal(files, err)
-	}
+	require.NoError(t, err)
+	require.NotEmpty(t, files, "files")
 	for _, file := range files {
 		for line := range strings.Lines(string(readFile(t, file))) {
 			if line = strings.TrimSpace(line); !slices.Contains(now, line) {
@@ -110,9 +112,8 @@ func TestWrongUsage(t *testing.T) {
 	} {
 		t.Run(c.args, func(t *testing.T) {
 			o := gatehouse(t, strings.Fields(c.args)...)
-			if o.code != 2 || o.stdout != "" {
-				t.Errorf("exit code %d, stdout %q", o.code, o.stdout)
-			}
+			assert.Equal(t, 2, o.code, "exit code: %q", o.stdout)
+			assert.Empty(t, o.stdout, "stdout")
 			o.assertErrorLine(t, c.says, "gatehouse help")
 		})
 	}
@@ -163,13 +164,10 @@ func TestNothingIsLeftBehind(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	taken := filepath.Join(dir, "taken.png")
-	if err := os.Mkdir(taken, 0o755); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Mkdir(taken, 0o755))
 	gatehouse(t, "specimen", "--portrait", obama, "--out", taken, "--json").assertProblem(t, 1, "", taken)
 	gatehouse(t, "specimen", "--portrait", obama, "--out", filepath.Join(dir, "missing", "x.png"), "--json").assertProblem(t, 1, "", "missing/x.png")
 	left, err := os.ReadDir(dir)
-	if err != nil || len(left) != 1 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
+	require.NoError(t, err, "left behind")
+	assert.Len(t, left, 1, "left behind: left")
 }

@@ -2,8 +2,9 @@ package main_test
 
 import (
 	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/store/testtier"
 )
@@ -17,8 +18,8 @@ func TestVerifyASpecimenChip(t *testing.T) {
 	verify := []string{"verify", "--document", page, "--selfie", obama2, "--chip", dir, "--chip-nonce", nonce}
 	gatehouse(t, verify...).assertErrorLine(t, "requires the chip's response")
 	mustRun(t, "specimen", "--chip", dir, "--chip-nonce", nonce)
-	if out := mustRun(t, verify...); !strings.Contains(out, "ACCEPTED") || !strings.Contains(out, "by its chip (cloning excluded)") {
-		t.Error(out)
-	}
+	out := mustRun(t, verify...)
+	assert.Contains(t, out, "ACCEPTED")
+	assert.Contains(t, out, "by its chip (cloning excluded)")
 	gatehouse(t, "verify", "--document", page, "--selfie", obama2, "--chip", t.TempDir()).assertErrorLine(t, "SOD is missing")
 }

@@ -3,9 +3,11 @@ package main_test
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/engine/chip/testissuer"
@@ -16,17 +18,11 @@ func TestVerifyWithTrust(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
 	issuer, err := testissuer.New(testissuer.Options{Seed: "imported"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	crl, err := issuer.CRL(time.Now(), time.Now().Add(time.Hour), issuer.Signer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	write := func(dir, name string, b []byte) string {
-		if err := os.WriteFile(filepath.Join(dir, name), b, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), b, 0o600))
 		return filepath.Join(dir, name)
 	}
 	dir, trusted, pictures, p := t.TempDir(), t.TempDir(), t.TempDir(), appliancetest.Evidence(t)
@@ -36,11 +32,9 @@ func TestVerifyWithTrust(t *testing.T) {
 	verify := []string{"verify", "--document", write(pictures, "document.jpg", p.Document), "--selfie", write(pictures, "selfie.jpg", p.Selfie),
 		"--chip", dir, "--trust", trusted}
 	write(trusted, "csca.cer", issuer.CSCA.Raw)
-	if o := gatehouse(t, verify...); !strings.Contains(o.stdout, "by its chip") {
-		t.Errorf("%+v", o)
-	}
+	assert.Contains(t, gatehouse(t, verify...).stdout, "by its chip")
 	write(trusted, "csca.crl", crl)
-	if o := gatehouse(t, verify...); strings.Contains(o.stdout, "by its chip") || !strings.Contains(o.stdout, "revoked") {
-		t.Errorf("%+v", o)
-	}
+	o := gatehouse(t, verify...)
+	assert.NotContains(t, o.stdout, "by its chip")
+	assert.Contains(t, o.stdout, "revoked")
 }

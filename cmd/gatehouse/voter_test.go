@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -14,6 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/api"
@@ -39,9 +40,7 @@ func (c *testCluster) startVoter(s *testNode) *voter {
 	c.Helper()
 	must := func(err error) {
 		c.Helper()
-		if err != nil {
-			c.Fatal(err)
-		}
+		require.NoError(c, err)
 	}
 	var of struct{ Cluster, Node, Peer string }
 	must(json.Unmarshal(readFile(c.T, filepath.Join(s.Data, "node.json")), &of))
@@ -78,9 +77,7 @@ func (c *testCluster) startVoter(s *testNode) *voter {
 	v.stop = sync.OnceFunc(func() {
 		stop()
 		for _, end := range []func() error{n.Close, port.Close, own.Close} {
-			if err := end(); err != nil {
-				c.Error(err)
-			}
+			assert.NoError(c, end())
 		}
 		runs.Wait()
 	})
@@ -92,9 +89,7 @@ func (c *testCluster) startVoter(s *testNode) *voter {
 func (v *voter) command(tenant string, t commands.Type, payload proto.Message, actions ...audit.Action) *commands.Command {
 	v.Helper()
 	p, err := commands.New(t, payload)
-	if err != nil {
-		v.Fatal(err)
-	}
+	require.NoError(v, err)
 	v.lastID++
 	p.Id, p.Tenant, p.ProposedAtNs, p.Proposer, p.Actor = fmt.Sprint("cmd_", v.lastID), tenant, time.Now().UnixNano(), v.id,
 		&commands.Actor{Type: "node", Id: v.id}
@@ -111,9 +106,7 @@ func (v *voter) propose(tenant string, t commands.Type, payload proto.Message, a
 	v.Helper()
 	p := v.command(tenant, t, payload, actions...)
 	a, err := retry(v.Context(), func() (*commands.Answer, error) { return v.Propose(v.Context(), p) })
-	if err != nil {
-		v.Errorf("%v: %v", t, err)
-	}
+	assert.NoError(v, err, "%v", t)
 	return a
 }
 
@@ -130,9 +123,8 @@ func (v *voter) assertNewCommandsRefused(released uint32) {
 	v.Helper()
 	waits := func(t commands.Type, actions ...audit.Action) {
 		v.Helper()
-		if a, err := v.Propose(v.Context(), v.command(v.tenant, t, nil, actions...)); !errors.Is(err, cluster.ErrVersion) {
-			v.Errorf("%v %v: %v, %v", t, actions, a, err)
-		}
+		a, err := v.Propose(v.Context(), v.command(v.tenant, t, nil, actions...))
+		assert.ErrorIs(v, err, cluster.ErrVersion, "%v %v: %v", t, actions, a)
 	}
 	types, actions := introducedIn(released+1, commands.Version)
 	for _, t := range types {
@@ -148,9 +140,8 @@ func (v *voter) recordEveryAction(from, to uint32) {
 	v.Helper()
 	_, actions := introducedIn(from, to)
 	for some := range slices.Chunk(actions, commands.MaxEvents) {
-		if a := v.propose(v.tenant, commands.Type_RECORD, nil, some...); a.GetRefusal() != "" {
-			v.Errorf("%v: %v", some, a)
-		}
+		a := v.propose(v.tenant, commands.Type_RECORD, nil, some...)
+		assert.Empty(v, a.GetRefusal(), "%v: GetRefusal", some)
 	}
 }
 
@@ -161,9 +152,7 @@ func (v *voter) proposeEveryCommand(released uint32) {
 	first := v.nodes[0]
 	job := func() string {
 		s, err := v.createSession(v.Context(), v.branch[first], fmt.Sprint("job ", v.lastID))
-		if err != nil {
-			v.Fatal(err)
-		}
+		require.NoError(v, err)
 		delete(v.acked, s.Id) // it changes below
 		for slot, file := range map[string]string{"document_front": passport, "selfie": obama2} {
 			first.runAs(v.T, "branch", "session", "put", s.Id, slot, file).requireSuccess(v.T)
@@ -178,9 +167,8 @@ func (v *voter) proposeEveryCommand(released uint32) {
 	v.assertOutcome("", v.tenant, commands.Type_REASSIGN, &commands.Reassign{Session: moved, Attempt: 2, Node: first.id(v.T)})
 	for end := time.Now().Add(clusterTimeout); ; {
 		s, err := retry(v.Context(), func() (*api.Session, error) { return v.branch[first].Session(v.Context(), moved, maxWait) })
-		if err != nil || time.Now().After(end) {
-			v.Fatalf("%+v, %v", s, err)
-		}
+		require.NoError(v, err, "%+v", s)
+		require.False(v, time.Now().After(end), "Now.After")
 		if s.Decision != nil { // by the release
 			break
 		}

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
@@ -134,9 +136,11 @@ func TestUpgradeMustBeFinalised(t *testing.T) {
 	w.earlier = true
 	w.refused(w.importPack(models.Source{Name: "new"}), "finalise the upgrade first")
 	w.refused(w.take("anna", state.StepShadow), "finalise the upgrade first")
-	if s := w.want("", "finalise"); s.Active.Name != "old" || s.Nodes[0].Earlier || !s.Nodes[1].Earlier || !strings.Contains(s.Recommendation, "new") {
-		t.Errorf("%+v", s)
-	}
+	s := w.want("", "finalise")
+	assert.Equal(t, "old", s.Active.Name, "Active.Name")
+	assert.False(t, s.Nodes[0].Earlier, "Nodes[0].Earlier")
+	assert.True(t, s.Nodes[1].Earlier, "Nodes[1].Earlier")
+	assert.Contains(t, s.Recommendation, "new")
 }
 
 func TestStatusLeadsThroughTheMigration(t *testing.T) {
@@ -145,9 +149,9 @@ func TestStatusLeadsThroughTheMigration(t *testing.T) {
 	w.refused(w.take("anna", state.StepPromote), "no model migration")
 	w.missing = "too little memory"
 	w.must(w.importPack(models.Source{Name: "new"}))
-	if s := w.want(state.StageImported, "loaded on south"); s.Nodes[1].Other.Detail != w.missing || s.Recommendation != "" {
-		t.Errorf("%+v", s)
-	}
+	s := w.want(state.StageImported, "loaded on south")
+	assert.Equal(t, w.missing, s.Nodes[1].Other.Detail, "Nodes[1].Other.Detail")
+	assert.Empty(t, s.Recommendation, "Recommendation")
 	w.refused(w.take("anna", state.StepCanary), "not loaded on south")
 	w.refused(w.take("anna", state.StepRollback), "models retire new")
 	w.refused(w.take("anna", state.StepWithdraw), "no canary or promotion is proposed")
@@ -175,9 +179,9 @@ func TestStatusLeadsThroughTheMigration(t *testing.T) {
 	w.want(state.StagePromoted, "models retire")
 	w.refused(w.importPack(models.Source{Name: "old"}), "there can only be two")
 	w.must(w.take("anna", state.StepRetire))
-	if s := w.want("", "nothing"); s.Active.Name != "new" || s.Recommendation != "" {
-		t.Errorf("%+v", s)
-	}
+	s = w.want("", "nothing")
+	assert.Equal(t, "new", s.Active.Name, "Active.Name")
+	assert.Empty(t, s.Recommendation, "Recommendation")
 }
 
 func TestLoneAdministratorIsToldHowToFindAnApprover(t *testing.T) {
@@ -226,9 +230,7 @@ func TestAlarms(t *testing.T) {
 	for range 2 { // two nodes notice the fault
 		w.must(models.RollBackCanary(t.Context(), w.Cluster.Store.Proposer, revision, "too slow"))
 	}
-	if a := after(0); a != (models.Alarms{RolledBack: "new: too slow"}) {
-		t.Errorf("%+v", a)
-	}
+	assert.Equal(t, models.Alarms{RolledBack: "new: too slow"}, after(0), "after")
 	w.want(state.StageShadow, "cause of the rollback")
 	w.must(w.take("anna", state.StepRetire))
 
@@ -239,9 +241,9 @@ func TestAlarms(t *testing.T) {
 	if a := after(time.Minute); a != (models.Alarms{}) {
 		t.Errorf("too early: %+v", a)
 	}
-	if a := after(time.Hour); !strings.Contains(a.Stalled, "waiting") || a.NotLoaded != "new: too little memory" {
-		t.Errorf("%+v", a)
-	}
+	a := after(time.Hour)
+	assert.Contains(t, a.Stalled, "waiting")
+	assert.Equal(t, "new: too little memory", a.NotLoaded, "NotLoaded")
 	w.must(w.take("anna", state.StepRetire))
 	if a := after(0); a != (models.Alarms{}) {
 		t.Errorf("after the migration was abandoned: %+v", a)

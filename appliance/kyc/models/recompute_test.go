@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/faces"
@@ -213,9 +214,8 @@ func TestRecompute(t *testing.T) {
 	copies.name = ""
 	for s = b.service(func() jobs.Stats { return jobs.Stats{} }); must(s.Step(t.Context())); { // as another leader
 	}
-	if p := b.progress(); *p != (state.TemplateProgress{Faces: 8, Done: 5, WithoutPicture: 3, BlockedWithoutPicture: 1}) {
-		t.Errorf("%+v", p)
-	}
+	p := b.progress()
+	assert.Equal(t, state.TemplateProgress{Faces: 8, Done: 5, WithoutPicture: 3, BlockedWithoutPicture: 1}, *p, "progress")
 	want := b.embed(next, selfie, 0)
 	for _, row := range []*command.Session{plain, away, foreign} {
 		b.wantTemplate(row.Id, row.Subject, next, want)

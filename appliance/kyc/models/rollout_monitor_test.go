@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
@@ -230,18 +232,22 @@ func TestShadowFigures(t *testing.T) {
 	}
 	own, other := logSize(kyctest.Bank), logSize(kyctest.OtherBank)
 	w.Store.Proposer.Cluster = forgetful{w.Cluster}
-	if err := m.Flush(t.Context()); !errors.Is(err, cluster.ErrUnavailable) {
-		t.Fatal(err)
-	}
+	require.ErrorIs(t, m.Flush(t.Context()), cluster.ErrUnavailable)
 	w.Store.Proposer.Cluster = w.Cluster
 	w.must(m.Flush(t.Context()))
 
 	f := w.statistics().Shadow
-	if f.Compared != 2 || f.Different != 1 || f.Skipped != 3 || f.Errors != 1 || f.MatchOnlyActive != 1 || f.MatchOnlyNext != 0 || f.DuplicateOnlyNext != 1 ||
-		f.ScoreShift != -1 || f.ActiveTime != time.Second || f.NextTime != 2*time.Second ||
-		!slices.Equal(f.Outcomes, []OutcomePair{{"approved", "approved", 1}, {"approved", "review", 1}}) {
-		t.Errorf("%+v", f)
-	}
+	assert.EqualValues(t, 2, f.Compared, "Compared")
+	assert.EqualValues(t, 1, f.Different, "Different")
+	assert.EqualValues(t, 3, f.Skipped, "Skipped")
+	assert.EqualValues(t, 1, f.Errors, "Errors")
+	assert.EqualValues(t, 1, f.MatchOnlyActive, "MatchOnlyActive")
+	assert.Zero(t, f.MatchOnlyNext, "MatchOnlyNext")
+	assert.EqualValues(t, 1, f.DuplicateOnlyNext, "DuplicateOnlyNext")
+	assert.Equal(t, float64(-1), f.ScoreShift, "ScoreShift")
+	assert.Equal(t, time.Second, f.ActiveTime, "ActiveTime")
+	assert.Equal(t, 2*time.Second, f.NextTime, "NextTime")
+	assert.Equal(t, []OutcomePair{{"approved", "approved", 1}, {"approved", "review", 1}}, f.Outcomes, "Outcomes")
 	if logSize(kyctest.Bank) != own+1 || logSize(kyctest.OtherBank) != other {
 		t.Error("the differing session must be named once, in its own tenant's log")
 	}
