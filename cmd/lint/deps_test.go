@@ -62,7 +62,7 @@ var mayImport = map[string][]string{
 // testOnly packages may be imported by tests, by each other, and by a group that names them exactly.
 var testOnly = []string{"engine/enginetest", "engine/onnx/onnxtest", "engine/specimen/forgery", "engine/specimen/head", "appliance/appliancetest",
 	"store/earlier", "store/backup/s3test", "store/keys/hsm/hsmtest", "store/testport", "store/testtier", "store/testwait", "appliance/kyc/kyctest",
-	"ui/browser/tabtest", "appliance/base/egress/egresstest", "appliance/web/capture/journey"}
+	"ui/browser/tabtest", "appliance/base/egress/egresstest", "appliance/web/capture/journey", "appliance/kyc/kyctest/banktest"}
 
 type listedPackage struct {
 	ImportPath, Doc string

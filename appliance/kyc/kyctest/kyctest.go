@@ -1,5 +1,5 @@
 // Package kyctest lets tests run use cases against a real state, keys and blob store, without
-// Raft, TLS or models.
+// Raft, TLS or models. Package banktest adds all the services and the pipeline.
 package kyctest
 
 import (
@@ -185,6 +185,16 @@ func WantProblem(t testing.TB, err error, kind problem.Kind) {
 	if !errors.Is(err, problem.New(kind, "")) {
 		t.Errorf("got error %v, want problem %v", err, kind)
 	}
+}
+
+// RequireProblem stops the test unless err is a problem of the given kind, and returns the problem.
+func RequireProblem(t testing.TB, err error, kind problem.Kind) *problem.Problem {
+	t.Helper()
+	p, ok := errors.AsType[*problem.Problem](err)
+	if !ok || p.Kind != kind {
+		t.Fatalf("got error %v, want problem %v", err, kind)
+	}
+	return p
 }
 
 func (c *Cluster) must(err error) {

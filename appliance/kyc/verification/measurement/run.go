@@ -28,6 +28,9 @@ func newRun(w *verification, cancel context.CancelFunc, result func() *Measureme
 
 // Start waits until the engine has capacity, and then measures the evidence in the background.
 func (v *Verifier) Start(ctx context.Context, in Evidence) (*Run, error) {
+	if v.sceneOf != nil {
+		return v.simulateScene(in)
+	}
 	places := int64((v.engine.Workers() + 1) / (v.engine.AvailableWorkers() + 1))
 	if err := v.slots.Acquire(ctx, places); err != nil {
 		return nil, err

@@ -13,6 +13,9 @@ import (
 // retake, or nil if none is needed or the full verification must decide. Errors: those of package picture for
 // an unreadable picture, and of ctx, the rules or the engine.
 func (v *Verifier) CheckSelfie(ctx context.Context, selfie []byte) (*ruleset.Reason, error) {
+	if v.sceneOf != nil {
+		return v.SimulateSelfieCheck(ctx, v.sceneOf(Evidence{Selfie: selfie}).SelfieFault)
+	}
 	p, err := v.engine.Decode(ctx, selfie)
 	if err != nil {
 		return nil, err

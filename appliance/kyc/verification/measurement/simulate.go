@@ -121,9 +121,13 @@ func (r *simulation) setPrinted(field, text string) {
 
 func (v *Verifier) newSimulation(seed string, all []Specimen) (*simulation, error) {
 	hash := sha256.Sum256([]byte(seed))
+	return v.newSimulationOf(specimen.RandomHolder(binary.BigEndian.Uint64(hash[:]), v.now()), hash, all)
+}
+
+// newSimulationOf simulates the passport of a holder. The faces follow from hash.
+func (v *Verifier) newSimulationOf(holder *mrz.Fields, hash [sha256.Size]byte, all []Specimen) (*simulation, error) {
 	match := &v.engine.Pack().Calibration.Match
 	r := &simulation{verification: &verification{v: v, clock: newStopwatch()}, random: rand.New(rand.NewChaCha8(hash)), similarity: (match.Match + 1) / 2}
-	holder := specimen.RandomHolder(binary.BigEndian.Uint64(hash[:]), v.now())
 	r.overrides = map[string]bool{ruleset.Print: true, ruleset.PrintConfirmed: true, ruleset.PrintLegible: true, ruleset.Complete: true,
 		ruleset.Validity: true, ruleset.NotSpecimen: true, ruleset.NotSampleName: true}
 	about := DocumentFront

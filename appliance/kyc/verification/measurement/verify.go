@@ -173,6 +173,7 @@ type Verifier struct {
 	acceptSpecimens bool
 	testIssuer      func() (*testissuer.Issuer, error) // derives the test CSCA once, at the first chip
 	layouts         []*layout.Layout                   // the tenant's own
+	sceneOf         func(Evidence) Scene               // set only by tests; see WithScenes
 }
 
 // New returns a verifier that decides by rules. now supplies the date for document checks.

@@ -1,0 +1,158 @@
+// Package banktest runs the real use cases and the real pipeline of an ordinary tenant on a kyctest.Cluster. A test
+// says what each picture shows, and the measurements are simulated from that.
+//
+// It must never run a model or leave work to the background: when a method returns, all its effects are in the state.
+// Methods fail the test on an error, unless they return one.
+package banktest
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/models"
+	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification"
+	"gatehouse/appliance/kyc/verification/jobs"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/engine/enginetest"
+)
+
+// Bank is the tenant kyctest.Bank with its services and staff.
+type Bank struct {
+	kyc.Services
+	Cluster *kyctest.Cluster
+
+	// Officer and SecondOfficer are two members of compliance.
+	Operator, Reviewer, Officer, SecondOfficer access.Caller
+
+	t        testing.TB
+	pipeline *verification.Pipeline
+	shots    atomic.Int64 // the number of pictures taken
+}
+
+// New returns a bank without customers, with the default settings and rules.
+func New(t testing.TB) *Bank {
+	t.Helper()
+	b := &Bank{
+		Cluster:       kyctest.New(t),
+		Operator:      Staff("operator", access.Operator),
+		Reviewer:      Staff("reviewer", access.Reviewer),
+		Officer:       Staff("officer", access.Compliance),
+		SecondOfficer: Staff("second_officer", access.Compliance),
+		t:             t,
+	}
+	store := b.Cluster.Store
+	engine := enginetest.Shared(t) // It supplies the calibration, and loads no model.
+	reader := pictureReader{t, packs.Fixed(engine)}
+	rules, err := ruleset.Default()
+	require.NoError(t, err, "compiling the default rules")
+	policies, err := policy.New(policy.Config{Backend: store.Backend, Models: reader.packs, Webhooks: noWebhooks{}})
+	require.NoError(t, err, "creating the policies")
+	pool, err := jobs.New(jobs.Config{Dir: filepath.Join(b.Cluster.Dir, "jobs"), Workers: 1, Limit: 100})
+	require.NoError(t, err, "creating the job pool")
+	galleries := b.loadGalleries(reader.packs, policies)
+
+	b.Services, b.pipeline = kyc.New(kyc.Config{
+		Store:     store,
+		Engine:    engine,
+		Models:    fixedPacks{set: reader.packs},
+		Verifier:  measurement.New(engine, rules, b.Cluster.Now).WithScenes(reader.scene),
+		Policies:  policies,
+		Galleries: galleries,
+		Screening: screening.New(screening.Config{
+			Backend:  store.Backend,
+			Blobs:    store.Blobs,
+			Copies:   store.Copies,
+			Policies: policies,
+			Results:  store,
+			Leading:  func() bool { return true },
+		}),
+		Jobs:            pool,
+		Nodes:           nodes{},
+		Metrics:         noMetrics{},
+		PrecheckTimeout: time.Hour,
+		Fatal:           b.failOnDiskError,
+	})
+	b.Faces = faces.New(store, galleries, reader.packs, reader)
+	t.Cleanup(b.Subjects.Directory.Drop)
+	t.Cleanup(b.Screening.Drop)
+	return b
+}
+
+// Staff returns a member of the bank's staff who has stated a purpose.
+func Staff(name string, roles ...access.Role) access.Caller {
+	c := kyctest.Caller(kyctest.Bank, name, roles...)
+	c.Purpose = "review"
+	return c
+}
+
+func (b *Bank) loadGalleries(models packs.Source, policies *policy.Manager) *faces.Manager {
+	store := b.Cluster.Store
+	loaded := make(chan struct{})
+	galleries := faces.NewManager(faces.ManagerConfig{
+		State:    store.State,
+		Keys:     store.Keys,
+		Dir:      b.t.TempDir(),
+		HasSpace: func(uint64) bool { return true },
+		Spaces:   faces.SpacesOf(models),
+		Workers:  1,
+		FPIR:     policies.FPIR,
+		Log:      store.Log,
+		Rand:     store.Rand,
+		Fatal:    b.failOnDiskError,
+		Loaded:   func() { close(loaded) },
+	})
+	galleries.Load()
+	<-loaded
+	b.t.Cleanup(galleries.Drop)
+	return galleries
+}
+
+func (b *Bank) failOnDiskError(err error) { b.t.Errorf("the disk has failed: %v", err) }
+
+// fixedPacks offers one pack. The methods of a migration panic.
+type fixedPacks struct {
+	models.Packs
+	set *packs.Set
+}
+
+func (p fixedPacks) Current() (*packs.Set, error) { return p.set, nil }
+
+// worker is the node that gets every job. It does not exist, so that nothing is queued and Bank.Submit does the work.
+const worker = "nod_worker"
+
+// nodes implements kyc.Nodes.
+type nodes struct{}
+
+func (nodes) Assign() string      { return worker }
+func (nodes) AssignOther() string { return worker }
+
+func (nodes) PictureLimits() ([]string, int64) { return []string{"image/jpeg"}, 1 << 20 }
+
+func (nodes) ProcessDue(context.Context) (int, error) {
+	return 0, errors.New("an erasure that takes several log entries needs a whole node")
+}
+
+type noMetrics struct{}
+
+func (noMetrics) ObserveStage(string, float64) {}
+func (noMetrics) AddPictureBytes(int64)        {}
+func (noMetrics) CountOutcome(string, string)  {}
+
+// noWebhooks refuses settings that list webhooks.
+type noWebhooks struct{ policy.Webhooks }
+
+func (noWebhooks) CheckAddress(string) error { return errors.New("webhooks need a whole node") }

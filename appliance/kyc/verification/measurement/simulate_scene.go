@@ -1,0 +1,50 @@
+package measurement
+
+import (
+	"crypto/sha256"
+
+	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/engine/document/mrz"
+)
+
+// Scene says what the pictures of a simulated verification show.
+type Scene struct {
+	Holder           mrz.Fields
+	Portrait, Selfie []float32 // the vectors of their templates
+	// DocumentFault and SelfieFault are names of specimens, or empty.
+	DocumentFault, SelfieFault string
+}
+
+// WithScenes returns a copy of v whose Start and CheckSelfie run no model, and take the evidence to show what sceneOf
+// says. It is for package banktest. A node must never call it, because it would approve anybody.
+func (v *Verifier) WithScenes(sceneOf func(Evidence) Scene) *Verifier {
+	own := *v
+	own.sceneOf = sceneOf
+	return &own
+}
+
+// simulateScene is like Simulate, but the scene chooses the holder and the faces.
+func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
+	scene := v.sceneOf(in)
+	faults := []Specimen{{Input: DocumentFront, Name: scene.DocumentFault}, {Input: Selfie, Name: scene.SelfieFault}}
+	r, err := v.newSimulationOf(&scene.Holder, [sha256.Size]byte{}, faults)
+	if err != nil {
+		return nil, err
+	}
+	r.expected = in.Expected
+	r.dropPartOutOfScope()
+	run := newRun(r.verification, func() {}, r.result)
+	r.holder <- []match.Query{HolderQuery(r.document)}
+	if r.selfie != nil {
+		r.selfie.template.Vector = scene.Selfie
+		r.template <- r.selfie.template
+		if v.scope.hasDocument() {
+			r.similarity = min(r.similarity, dot(scene.Portrait, scene.Selfie))
+			err = r.compareFaces()
+		} else {
+			err = r.compareWithFile()
+		}
+	}
+	run.finish(err)
+	return run, nil
+}

@@ -1,0 +1,58 @@
+package verification_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/state"
+)
+
+// A blurred document is not a mismatch: it is retaken, and the selfie is kept.
+func TestDocumentIsTakenAgain(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Verify("", emeka.Passport().With("document.blurred"), emeka.Selfie())
+	require.Equal(t, state.Collecting, s.State, "state with a blurred document")
+	assert.Nil(t, s.Decision, "decision with a blurred document")
+	assert.Equal(t, []session.Retake{{Slot: state.SlotFront, Code: "document.blurred", TriesLeft: 2}}, session.Retakes(s.Session), "retakes")
+	assert.Len(t, b.Events("session.return"), 1, "returns in the audit log")
+	assert.Empty(t, b.Events("decision.make", "template.enrol"), "decisions and enrolments")
+
+	refusal := kyctest.RequireProblem(t, b.Sessions.Submit(t.Context(), b.Operator, s.Id, nil), problem.EvidenceMissing)
+	assert.Equal(t, state.SlotFront, refusal.Field, "missing picture")
+
+	s = b.Submit(s, emeka.Passport())
+	assert.Equal(t, state.Approved, s.State, "state after the retake")
+	assert.Empty(t, s.Failure, "failure after the retake")
+}
+
+func TestTriesUsedUpAreReviewed(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Create(state.KindIdentity, "")
+	for _, fault := range []string{"selfie.no_face", "selfie.too_small", "selfie.no_face"} {
+		require.NoError(t, b.Put(s, emeka.Selfie().With(fault)), "uploading %s", fault)
+	}
+	refusal := kyctest.RequireProblem(t, b.Put(s, emeka.Selfie()), problem.TriesUsedUp)
+	assert.Equal(t, "Three selfies were sent", refusal.Detail, "refusal of the fourth selfie")
+	assert.Equal(t, "begin a new session", refusal.Advice(), "advice")
+
+	s = b.Submit(s, emeka.Passport())
+	require.Equal(t, state.InReview, s.State, "state")
+	assert.Empty(t, session.Retakes(s.Session), "retakes")
+	require.NotEmpty(t, s.Decision.Reasons, "reasons")
+	assert.Equal(t, ruleset.Retake, s.Decision.Reasons[0].Class, "class of the first reason")
+}
+
+// A poor picture does not let a customer avoid escalation to compliance.
+func TestNoRetakeBeforeCompliance(t *testing.T) {
+	b := banktest.New(t)
+	b.Block(selfieOf(b, emeka))
+	s := b.Verify("", emeka.Passport().With("document.blurred"), emeka.Selfie())
+	assert.Equal(t, state.InReview, s.State, "state of a blocked face with a blurred document")
+}
