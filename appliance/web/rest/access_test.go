@@ -15,7 +15,7 @@ import (
 
 func TestWithoutCredential(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	revoked := home.NewKey(t, access.Roles()[1:]...)
 	home.Admin.Do(t, "DELETE", "/v1/clients/"+revoked.ID, nil).Want(t, 200)
 	unknown, _, err := access.NewKey(rand.Reader)
@@ -146,17 +146,17 @@ func TestWrongRole(t *testing.T) {
 // Another tenant's objects appear not to exist.
 func TestOtherTenant(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	id := home.Key(t, access.Operator).Filled(t)
 	session := home.Key(t, access.Operator).Do(t, "GET", "/v1/sessions/"+id, nil)
 	have := appliancetest.UnknownIDs()
 	have["session"], have["subject"], have["client"] = id, session.Text(t, "subject"), home.Key(t, access.Reviewer).ID
-	have["entry"] = block(t, home.Key(t, access.Compliance), appliancetest.Evidence(t).Stranger)
+	have["entry"] = blockFace(t, home.Key(t, access.Compliance), appliancetest.Evidence(t).Stranger)
 	have["held"] = have["subject"]
 	have["webhook"] = home.Admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
-	l := imported(t, home.Key(t, access.Compliance), "w-1,organisation,Utopia Trading,")
+	l := importList(t, home.Key(t, access.Compliance), "w-1,organisation,Utopia Trading,")
 	have["list"], have["version"] = l.Name, l.Waiting.ID
-	doubtful(t, home, 1)
+	createDuplicates(t, home, 1)
 	have["case"] = home.Key(t, access.Reviewer).Do(t, "POST", "/v1/cases/next", nil).Want(t, 200).Text(t, "id")
 	have["user"] = home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["reviewer"]}`)).Want(t, 201).Text(t, "id")
 	other := n.Tenant(t)
@@ -271,7 +271,7 @@ func TestEveryActIsInTheLog(t *testing.T) {
 		case "setClientLimits", "setUserBranch": // they need an operator: TestExamples
 			continue
 		case "claimNextCase":
-			doubtful(t, n.Home, 1)
+			createDuplicates(t, n.Home, 1)
 		case "cancelSession":
 			have["abandoned"] = all.Create(t)
 		case "endMonitoring":

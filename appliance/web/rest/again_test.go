@@ -9,8 +9,8 @@ import (
 	"gatehouse/appliance/base/access"
 )
 
-// withBack is a verification with the back of the document.
-func withBack(t *testing.T, front, back, selfie []byte) *appliancetest.Body {
+// formWithBack is a verification with the back of the document.
+func formWithBack(t *testing.T, front, back, selfie []byte) *appliancetest.Body {
 	t.Helper()
 	jpeg := func(name string, b []byte) appliancetest.Part {
 		return appliancetest.Part{Name: name, Kind: "image/jpeg", Bytes: b}
@@ -22,14 +22,14 @@ func withBack(t *testing.T, front, back, selfie []byte) *appliancetest.Body {
 // A repeated verification matches only with exactly the same pictures.
 func TestVerificationAgainWithOtherPictures(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	p := appliancetest.Evidence(t)
-	before := sessions(t, op)
-	whole, less := withBack(t, p.Document, p.Document, p.Selfie), appliancetest.VerificationForm(t, p.Document, p.Selfie)
+	before := countSessions(t, op)
+	whole, less := formWithBack(t, p.Document, p.Document, p.Selfie), appliancetest.VerificationForm(t, p.Document, p.Selfie)
 	first := op.Do(t, "POST", "/v1/verifications?wait=30s", whole, "Idempotency-Key: whole").Want(t, 200)
 	for what, other := range map[string]*appliancetest.Body{
-		"without the back": less, "another selfie": withBack(t, p.Document, p.Document, p.Stranger),
-		"another front": withBack(t, p.Selfie, p.Document, p.Selfie), "another back": withBack(t, p.Document, p.Selfie, p.Selfie),
+		"without the back": less, "another selfie": formWithBack(t, p.Document, p.Document, p.Stranger),
+		"another front": formWithBack(t, p.Selfie, p.Document, p.Selfie), "another back": formWithBack(t, p.Document, p.Selfie, p.Selfie),
 	} {
 		if a := op.Do(t, "POST", "/v1/verifications?wait=30s", other, "Idempotency-Key: whole"); a.Status != 422 || a.Problem(t) != "idempotency-key-reused" {
 			t.Errorf("%s: %d %s", what, a.Status, a.Body)
@@ -41,7 +41,7 @@ func TestVerificationAgainWithOtherPictures(t *testing.T) {
 	}
 	op.Do(t, "POST", "/v1/verifications?wait=30s", less, "Idempotency-Key: less").Want(t, 200)
 	op.Do(t, "POST", "/v1/verifications?wait=30s", whole, "Idempotency-Key: less").Want(t, 422).Refused(t, "idempotency-key-reused")
-	if got := sessions(t, op) - before; got != 2 {
+	if got := countSessions(t, op) - before; got != 2 {
 		t.Errorf("%d sessions, want 2", got)
 	}
 }
@@ -50,9 +50,9 @@ func TestVerificationAgainWithOtherPictures(t *testing.T) {
 // Their pictures are not mixed.
 func TestOneKeyTwoSelfiesAtOnce(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	p := appliancetest.Evidence(t)
-	before := sessions(t, op)
+	before := countSessions(t, op)
 	selfies := [][]byte{p.Selfie, p.Stranger}
 	var wait sync.WaitGroup
 	answers := make([]*appliancetest.Response, len(selfies))
@@ -80,7 +80,7 @@ func TestOneKeyTwoSelfiesAtOnce(t *testing.T) {
 			a.Want(t, 422).Refused(t, "idempotency-key-reused")
 		}
 	}
-	if got := sessions(t, op) - before; made != 1 || got != 1 {
+	if got := countSessions(t, op) - before; made != 1 || got != 1 {
 		t.Errorf("%d answers, %d sessions", made, got)
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"gatehouse/store/audit"
 )
 
-// head fetches a checkpoint and verifies its signature.
-func head(t *testing.T, c *appliancetest.Client, log string) (*audit.Checkpoint, note.Verifier) {
+// fetchCheckpoint fetches a checkpoint and verifies its signature.
+func fetchCheckpoint(t *testing.T, c *appliancetest.Client, log string) (*audit.Checkpoint, note.Verifier) {
 	t.Helper()
 	key := strings.TrimSpace(string(c.Do(t, "GET", "/v1/audit/key?log="+log, nil).Want(t, 200).Body))
 	v, err := note.NewVerifier(key)
@@ -30,12 +30,12 @@ func head(t *testing.T, c *appliancetest.Client, log string) (*audit.Checkpoint,
 	return cp, v
 }
 
-// verifies checks every event of a tenant's log against a signed checkpoint,
+// checkAuditProofs checks every event of a tenant's log against a signed checkpoint,
 // with an implementation that is not ours.
-func verifies(t *testing.T, home *appliancetest.Tenant) {
+func checkAuditProofs(t *testing.T, home *appliancetest.Tenant) {
 	t.Helper()
 	c := home.Key(t, access.Auditor)
-	cp, v := head(t, c, "tenant")
+	cp, v := fetchCheckpoint(t, c, "tenant")
 	if cp.Size == 0 || !strings.Contains(cp.Origin, home.ID) {
 		t.Fatalf("%+v", cp)
 	}
@@ -62,13 +62,13 @@ func verifies(t *testing.T, home *appliancetest.Tenant) {
 			t.Errorf("event %d: %+v, %v", seq, leaf, err)
 		}
 	}
-	extends(t, c, "tenant", cp)
+	checkLogExtends(t, c, "tenant", cp)
 }
 
-// extends checks that the current log is consistent with earlier.
-func extends(t *testing.T, c *appliancetest.Client, log string, earlier *audit.Checkpoint) {
+// checkLogExtends checks that the current log is consistent with earlier.
+func checkLogExtends(t *testing.T, c *appliancetest.Client, log string, earlier *audit.Checkpoint) {
 	t.Helper()
-	now, _ := head(t, c, log)
+	now, _ := fetchCheckpoint(t, c, log)
 	if now.Size < earlier.Size {
 		t.Fatalf("the log shrank from %d to %d", earlier.Size, now.Size)
 	}
@@ -94,20 +94,20 @@ func extends(t *testing.T, c *appliancetest.Client, log string, earlier *audit.C
 
 func TestAuditProofs(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	op, c := home.Key(t, access.Operator), home.Key(t, access.Auditor)
 	op.Create(t)
-	first, _ := head(t, c, "tenant")
-	system, _ := head(t, n.Home.Admin, "system")
+	first, _ := fetchCheckpoint(t, c, "tenant")
+	system, _ := fetchCheckpoint(t, n.Home.Admin, "system")
 	for range 5 {
 		op.Create(t)
 	}
 	n.Tenant(t)
 	n.Restart(t, nil)
-	verifies(t, home)
-	extends(t, c, "tenant", first)
-	extends(t, n.Home.Admin, "system", system)
-	now, _ := head(t, c, "tenant")
+	checkAuditProofs(t, home)
+	checkLogExtends(t, c, "tenant", first)
+	checkLogExtends(t, n.Home.Admin, "system", system)
+	now, _ := fetchCheckpoint(t, c, "tenant")
 	for _, size := range []int64{1, now.Size + 1000, audit.MaxSize} {
 		if a := c.Do(t, "GET", fmt.Sprintf("/v1/audit/proof/%d", size), nil); (a.Status == 404) != (size > 1) {
 			t.Errorf("proof %d of %d: %d", size, now.Size, a.Status)

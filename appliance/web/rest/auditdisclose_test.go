@@ -26,11 +26,11 @@ func newSecret(t *testing.T) *bundle.Secret {
 // bundles still verify.
 func TestDisclosures(t *testing.T) {
 	t.Parallel()
-	n, home, people := worked(t)
-	looks, c := home.Key(t, access.Compliance), home.Key(t, access.Auditor)
-	block(t, looks, appliancetest.Evidence(t).Stranger)
+	n, home, people := tenantWithEvents(t)
+	staff, c := home.Key(t, access.Compliance), home.Key(t, access.Auditor)
+	blockFace(t, staff, appliancetest.Evidence(t).Stranger)
 	decided := query{"reference": "customer 1", "action": "decision.make"}.find(t, c)
-	result := looks.Do(t, "GET", "/v1/sessions/"+decided.Events[0].session()+"/result", nil, purpose).Want(t, 200)
+	result := staff.Do(t, "GET", "/v1/sessions/"+decided.Events[0].session()+"/result", nil, purpose).Want(t, 200)
 	said := map[string]string{}
 	for _, field := range []string{"surname", "given_names", "number", "issuer", "nationality", "sex"} {
 		if said[field] = result.Text(t, "document.mrz.fields."+field); said[field] == "" {
@@ -40,7 +40,7 @@ func TestDisclosures(t *testing.T) {
 	a := newAuditor(t, c)
 	a.secret = newSecret(t)
 	key := a.secret.Recipient().String()
-	b := part{"recipient": key}.export(t, looks, "Purpose: audit", "X-Request-Id: disclosed")
+	b := part{"recipient": key}.export(t, staff, "Purpose: audit", "X-Request-Id: disclosed")
 	v := a.accepts(t, b, bundle.Options{})
 	for field, value := range said {
 		if got := a.opened[field]; !slices.Equal(got, []string{value}) {
@@ -50,7 +50,7 @@ func TestDisclosures(t *testing.T) {
 	if !slices.Equal(a.opened["reason"], []string{why}) || v.Disclosed < len(said)+1 || v.Erasures != 0 {
 		t.Errorf("%v, %+v", a.opened, v)
 	}
-	for name, content := range members(t, b) {
+	for name, content := range bundleFiles(t, b) {
 		for _, private := range []string{said["surname"], said["number"], why, "customer 1"} {
 			if strings.Contains(content, private) {
 				t.Errorf("%s shows %q", name, private)
@@ -80,14 +80,14 @@ func TestDisclosures(t *testing.T) {
 		t.Errorf("the disclosure is %d times in the log", found)
 	}
 
-	looks.Do(t, "DELETE", "/v1/subjects/"+people["customer 1"]+"?reason=subject_request", nil).Want(t, 200)
-	since := part{"from": v.To, "recipient": key}.export(t, looks, "Purpose: audit")
+	staff.Do(t, "DELETE", "/v1/subjects/"+people["customer 1"]+"?reason=subject_request", nil).Want(t, 200)
+	since := part{"from": v.To, "recipient": key}.export(t, staff, "Purpose: audit")
 	if v := a.accepts(t, since, bundle.Options{}); v.Erasures != 1 || v.Disclosed != 0 {
 		t.Errorf("after the erasure: %+v, opened %v", v, a.opened)
 	}
 	again := newAuditor(t, c)
 	again.secret = a.secret
-	w := again.accepts(t, part{"recipient": key}.export(t, looks, "Purpose: audit"), bundle.Options{})
+	w := again.accepts(t, part{"recipient": key}.export(t, staff, "Purpose: audit"), bundle.Options{})
 	if w.Erasures != 1 || len(again.opened) != 1 || !slices.Equal(again.opened["reason"], []string{why}) {
 		t.Errorf("after the erasure %v is opened: %+v", again.opened, w)
 	}
@@ -100,20 +100,20 @@ func TestDisclosures(t *testing.T) {
 
 func TestDisclosuresAreRefused(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	home.Key(t, access.Operator).Create(t)
 	p := part{"recipient": newSecret(t).Recipient().String()}
-	looks := home.Key(t, access.Compliance)
-	p.send(t, looks).Want(t, 400).Refused(t, "bad-value")
+	staff := home.Key(t, access.Compliance)
+	p.send(t, staff).Want(t, 400).Refused(t, "bad-value")
 	for _, bad := range []string{"", "curiosity", "Audit"} {
-		p.send(t, looks, "Purpose: "+bad).Want(t, 400).Refused(t, "bad-value")
+		p.send(t, staff, "Purpose: "+bad).Want(t, 400).Refused(t, "bad-value")
 	}
 	for _, role := range []access.Role{access.Auditor, access.Reviewer} {
 		if a := p.send(t, home.NewKey(t, role, access.Auditor), "Purpose: audit"); a.Problem(t) != "forbidden" {
 			t.Errorf("as %s: %d", role, a.Status)
 		}
 	}
-	if _, there := members(t, part{}.export(t, looks, "Purpose: audit"))["disclosures.jsonl"]; there {
+	if _, there := bundleFiles(t, part{}.export(t, staff, "Purpose: audit"))["disclosures.jsonl"]; there {
 		t.Error("disclosed to nobody")
 	}
 	if got := appliancetest.Counts(home.Leaves(t)); got["audit.export"] != 1 || got["authz.deny"] != 2 {

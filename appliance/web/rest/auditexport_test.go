@@ -89,8 +89,8 @@ func (a *auditor) refuses(t *testing.T, b []byte, code int, o bundle.Options) {
 	}
 }
 
-// members returns a bundle's files by name.
-func members(t *testing.T, b []byte) map[string]string {
+// bundleFiles returns a bundle's files by name.
+func bundleFiles(t *testing.T, b []byte) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	for r := tar.NewReader(bytes.NewReader(b)); ; {
@@ -109,10 +109,10 @@ func members(t *testing.T, b []byte) map[string]string {
 	}
 }
 
-// entries returns a bundle's leaves, one per line.
-func entries(t *testing.T, b []byte) (all string) {
+// bundleLeaves returns a bundle's leaves, one per line.
+func bundleLeaves(t *testing.T, b []byte) (all string) {
 	t.Helper()
-	for name, content := range members(t, b) {
+	for name, content := range bundleFiles(t, b) {
 		if strings.HasPrefix(name, "entries/") { // the logs of these tests have one segment
 			all += content
 		}
@@ -123,7 +123,7 @@ func entries(t *testing.T, b []byte) (all string) {
 // Successive exports contain every event once, in order, and each is consistent with the previous one.
 func TestExport(t *testing.T) {
 	t.Parallel()
-	n, home, _ := worked(t)
+	n, home, _ := tenantWithEvents(t)
 	c := home.Key(t, access.Auditor)
 	a := newAuditor(t, c)
 	whole := part{}.export(t, c)
@@ -131,7 +131,7 @@ func TestExport(t *testing.T) {
 	if v.From != 0 || v.To < 100 || v.Leaves != v.To || v.Tenant != home.ID || v.End == nil || v.SystemEnd == nil {
 		t.Errorf("%+v", v)
 	}
-	if cp, _ := head(t, c, "tenant"); v.Origin != cp.Origin || v.To > cp.Size {
+	if cp, _ := fetchCheckpoint(t, c, "tenant"); v.Origin != cp.Origin || v.To > cp.Size {
 		t.Errorf("%+v of %+v", v, cp)
 	}
 	home.Key(t, access.Operator).Create(t)
@@ -142,14 +142,14 @@ func TestExport(t *testing.T) {
 	if w.From != v.To || w.Leaves != w.To-w.From {
 		t.Errorf("%+v after %+v", w, v)
 	}
-	both := entries(t, whole) + entries(t, second)
+	both := bundleLeaves(t, whole) + bundleLeaves(t, second)
 	lines := strings.Split(strings.TrimSuffix(both, "\n"), "\n")
 	for seq, line := range lines {
 		if l, err := audit.DecodeLeaf([]byte(line)); err != nil || l.Seq != int64(seq) {
 			t.Fatalf("event %d: %v, %v", seq, l, err)
 		}
 	}
-	if int64(len(lines)) != w.To || entries(t, part{"to": w.To}.export(t, c)) != both {
+	if int64(len(lines)) != w.To || bundleLeaves(t, part{"to": w.To}.export(t, c)) != both {
 		t.Error("the parts are not the whole")
 	}
 	newAuditor(t, c).refuses(t, second, bundle.CodeStart, bundle.Options{}) // this auditor has not seen the start
@@ -172,7 +172,7 @@ func TestExport(t *testing.T) {
 
 func TestExportOfTheSystemLog(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	admin := n.Home.Admin
 	a := newAuditor(t, admin)
 	v := a.accepts(t, part{"log": "system"}.export(t, admin), bundle.Options{})
@@ -190,9 +190,9 @@ func TestExportOfTheSystemLog(t *testing.T) {
 // A range by time has the events whose time lies in it.
 func TestExportByTime(t *testing.T) {
 	t.Parallel()
-	_, home, _ := worked(t)
+	_, home, _ := tenantWithEvents(t)
 	c := home.Key(t, access.Auditor)
-	log := everything(t, c, "tenant")
+	log := readLog(t, c, "tenant")
 	before := func(at time.Time) (n int64) {
 		for n < int64(len(log)) && log[n].At.Before(at) {
 			n++
@@ -221,10 +221,10 @@ func TestExportByTime(t *testing.T) {
 
 func TestExportRefuses(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	c := home.Key(t, access.Auditor)
 	home.Key(t, access.Operator).Create(t)
-	log := everything(t, c, "tenant")
+	log := readLog(t, c, "tenant")
 	size := int64(len(log))
 	for _, p := range []part{
 		{"from": -1}, {"to": -1}, {"from": audit.MaxSize + 1}, {"from": 3, "to": 2}, {"to": size + 1000}, {"from": size + 1000}, {"from": "1"}, {"from": 1.5},
@@ -249,7 +249,7 @@ func TestExportRefuses(t *testing.T) {
 // A nonce is logged once, and a bundle without it is stale.
 func TestExportAnswersANonce(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	c := home.Key(t, access.Auditor)
 	home.Key(t, access.Operator).Create(t)
 	nonce := "A9.z_+/=:-" + rand.Text()
@@ -284,18 +284,18 @@ func TestExportAnswersANonce(t *testing.T) {
 // Exports of the same range are byte-identical, except for the time in the signature.
 func TestExportIsDeterministic(t *testing.T) {
 	t.Parallel()
-	n, home, _ := worked(t)
+	n, home, _ := tenantWithEvents(t)
 	c := home.Key(t, access.Auditor)
 	first := part{}.export(t, c)
 	to := newAuditor(t, c).accepts(t, first, bundle.Options{}).To
 	for _, p := range []part{{"to": to}, {"from": 5, "to": to - 5}} {
-		first := members(t, p.export(t, c))
+		first := bundleFiles(t, p.export(t, c))
 		for range 3 {
 			home.Key(t, access.Operator).Create(t)
 			part{}.export(t, c) // a later anchor
 		}
 		n.Restart(t, nil)
-		again := members(t, p.export(t, c))
+		again := bundleFiles(t, p.export(t, c))
 		if len(first) != len(again) || len(first) < 6 {
 			t.Errorf("%d members, then %d", len(first), len(again))
 		}
@@ -310,7 +310,7 @@ func TestExportIsDeterministic(t *testing.T) {
 // Concurrent exports are limited, and each that succeeds is valid.
 func TestExportsAtOnce(t *testing.T) {
 	t.Parallel()
-	_, home, _ := worked(t)
+	_, home, _ := tenantWithEvents(t)
 	c := home.Key(t, access.Auditor)
 	const many = 12
 	answers := make([]*appliancetest.Response, many)

@@ -33,8 +33,8 @@ func (e *event) session() string {
 // query is a search request's body.
 type query map[string]any
 
-// fits is a naive reference implementation of query matching. subjects maps references to ids.
-func (q query) fits(e *event, subjects map[string]string) bool {
+// matches is a naive reference implementation of query matching. subjects maps references to ids.
+func (q query) matches(e *event, subjects map[string]string) bool {
 	for name, have := range map[string]string{"session": e.session(), "subject": e.Subject, "actor": e.Actor.ID, "action": e.Action, "object": e.Object.ID} {
 		if want, ok := q[name]; ok && want != have {
 			return false
@@ -50,8 +50,8 @@ func (q query) fits(e *event, subjects map[string]string) bool {
 	return !ok || e.At.Before(before.(time.Time))
 }
 
-// sought is a page of search results.
-type sought struct {
+// searchPage is a page of search results.
+type searchPage struct {
 	Origin, Root, Next string
 	Size, Total        int64
 	Events             []event
@@ -62,13 +62,13 @@ func (q query) send(t *testing.T, c *appliancetest.Client) *appliancetest.Respon
 	return c.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(q))
 }
 
-func (q query) find(t *testing.T, c *appliancetest.Client) (s sought) {
+func (q query) find(t *testing.T, c *appliancetest.Client) (s searchPage) {
 	t.Helper()
 	q.send(t, c).Want(t, 200).JSON(t, &s)
 	return s
 }
 
-func (s sought) seqs() []int64 {
+func (s searchPage) seqs() []int64 {
 	var all []int64
 	for _, e := range s.Events {
 		all = append(all, e.Seq)
@@ -77,7 +77,7 @@ func (s sought) seqs() []int64 {
 }
 
 // all follows a search to its last page; between may add to the log.
-func (q query) all(t *testing.T, c *appliancetest.Client, between func()) (first sought, seqs []int64) {
+func (q query) all(t *testing.T, c *appliancetest.Client, between func()) (first searchPage, seqs []int64) {
 	t.Helper()
 	q = maps.Clone(q)
 	for page := 0; ; page++ {
@@ -96,8 +96,8 @@ func (q query) all(t *testing.T, c *appliancetest.Client, between func()) (first
 	}
 }
 
-// everything reads a whole log.
-func everything(t *testing.T, c *appliancetest.Client, log string) (all []event) {
+// readLog reads a whole log.
+func readLog(t *testing.T, c *appliancetest.Client, log string) (all []event) {
 	t.Helper()
 	for next := int64(0); ; {
 		var page struct {
@@ -112,10 +112,10 @@ func everything(t *testing.T, c *appliancetest.Client, log string) (all []event)
 	}
 }
 
-// worked returns a tenant with events of every kind, and its subject ids by reference.
-func worked(t *testing.T) (*appliancetest.Node, *appliancetest.Tenant, map[string]string) {
+// tenantWithEvents returns a tenant with events of every kind, and its subject ids by reference.
+func tenantWithEvents(t *testing.T) (*appliancetest.Node, *appliancetest.Tenant, map[string]string) {
 	t.Helper()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	people := map[string]string{}
 	p := appliancetest.Evidence(t)
 	op, other, looks := home.Key(t, access.Operator), home.NewKey(t, access.Operator), home.Key(t, access.Compliance)
@@ -128,15 +128,15 @@ func worked(t *testing.T) (*appliancetest.Node, *appliancetest.Tenant, map[strin
 			looks.Do(t, "GET", "/v1/sessions/"+s.Text(t, "id")+"/evidence/selfie", nil, purpose).Want(t, 200)
 		}
 	}
-	s := enrolledAs(t, op, "customer 1", p.Selfie)
+	s := verifySelfie(t, op, "customer 1", p.Selfie)
 	looks.Do(t, "GET", "/v1/sessions/"+s.Text(t, "id")+"/result", nil, purpose).Want(t, 200)
 	looks.Do(t, "GET", "/v1/subjects/"+s.Text(t, "subject"), nil, purpose).Want(t, 200)
 	other.Do(t, "GET", "/v1/clients", nil).Refused(t, "forbidden")
 	return n, home, people
 }
 
-// random returns a random query. Most terms come from one event, so that they match together.
-func random(r *rand.Rand, events []event, people map[string]string) query {
+// randomQuery returns a random query. Most terms come from one event, so that they match together.
+func randomQuery(r *rand.Rand, events []event, people map[string]string) query {
 	q := query{}
 	one := &events[r.IntN(len(events))]
 	for _, name := range []string{"session", "subject", "actor", "action", "object", "reference"} {

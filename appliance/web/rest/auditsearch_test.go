@@ -17,23 +17,23 @@ import (
 func TestAuditSearchIsAFilter(t *testing.T) {
 	t.Parallel()
 	const queries = 120
-	_, home, people := worked(t)
+	_, home, people := tenantWithEvents(t)
 	op := home.Key(t, access.Operator)
 	// A client may ask 200 times a second.
 	readers := []*appliancetest.Client{home.NewKey(t, access.Auditor), home.NewKey(t, access.Compliance), home.NewKey(t, access.Auditor)}
-	before := everything(t, readers[0], "tenant")
+	before := readLog(t, readers[0], "tenant")
 	seed := rand.Uint64()
 	r := rand.New(rand.NewPCG(seed, 1))
 	t.Logf("seed %d", seed)
 	type done struct {
 		query
-		first sought
+		first searchPage
 		seqs  []int64
 	}
 	var all []done
 	grown := 0
 	for i := range queries {
-		q := random(r, before, people)
+		q := randomQuery(r, before, people)
 		first, seqs := q.all(t, readers[i%len(readers)], func() {
 			if grown++; grown%4 == 0 {
 				op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 1"))).Want(t, 201)
@@ -41,12 +41,12 @@ func TestAuditSearchIsAFilter(t *testing.T) {
 		})
 		all = append(all, done{q, first, seqs})
 	}
-	log := everything(t, readers[0], "tenant")
+	log := readLog(t, readers[0], "tenant")
 	hits := 0
 	for _, d := range all {
 		var want []int64
 		for _, e := range slices.Backward(log[:d.first.Size]) {
-			if d.fits(&e, people) {
+			if d.matches(&e, people) {
 				want = append(want, e.Seq)
 			}
 		}
@@ -69,9 +69,9 @@ func TestAuditSearchIsAFilter(t *testing.T) {
 // with a reference.
 func TestAuditSearchIsLogged(t *testing.T) {
 	t.Parallel()
-	n, home, people := worked(t)
+	n, home, people := tenantWithEvents(t)
 	c := home.Key(t, access.Auditor)
-	log := everything(t, c, "tenant")
+	log := readLog(t, c, "tenant")
 	var decided event
 	for _, e := range log {
 		if e.Action == "decision.make" {
@@ -108,7 +108,7 @@ func TestAuditSearchIsLogged(t *testing.T) {
 		{query{"subject": "Mrs Miller, born 1970"}, "subject", false},
 	} {
 		request := fmt.Sprint("search-", i)
-		var got sought
+		var got searchPage
 		c.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(s.query), "X-Request-Id: "+request).Want(t, 200).JSON(t, &got)
 		if (len(got.Events) > 0) != s.some || got.Origin == "" || got.Root == "" || got.Size < int64(len(log)) {
 			t.Errorf("%v: %+v", s.query, got)
@@ -156,7 +156,7 @@ func TestAuditSearchIsLogged(t *testing.T) {
 
 func TestAuditSearchRefuses(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	c := home.Key(t, access.Auditor)
 	home.Key(t, access.Operator).Create(t)
 	count := func() int { return appliancetest.Counts(home.Leaves(t))["access.audit"] }
@@ -195,7 +195,7 @@ func TestAuditSearchRefuses(t *testing.T) {
 // A subject's events are found by reference until erasure, and by id afterwards too.
 func TestAuditSearchAfterErasure(t *testing.T) {
 	t.Parallel()
-	_, home, people := worked(t)
+	_, home, people := tenantWithEvents(t)
 	c, person := home.Key(t, access.Auditor), people["customer 1"]
 	_, before := query{"reference": "customer 1"}.all(t, c, func() {})
 	_, same := query{"subject": person}.all(t, c, func() {})
@@ -213,16 +213,16 @@ func TestAuditSearchAfterErasure(t *testing.T) {
 	if s := (query{"subject": person, "action": "subject.erase.restrict"}).find(t, c); len(s.Events) != 1 || s.Events[0].Seq != after[0] {
 		t.Errorf("the erasure: %+v", s)
 	}
-	verifies(t, home)
+	checkAuditProofs(t, home)
 }
 
 // A search covers only the caller's log. The cluster's log is for its administrators.
 func TestAuditSearchStaysWithin(t *testing.T) {
 	t.Parallel()
-	n, home, people := worked(t)
+	n, home, people := tenantWithEvents(t)
 	other := n.Tenant(t)
 	stranger := other.Key(t, access.Auditor)
-	log := everything(t, home.Key(t, access.Auditor), "tenant")
+	log := readLog(t, home.Key(t, access.Auditor), "tenant")
 	e := log[len(log)/2]
 	for _, q := range []query{{"session": e.session()}, {"subject": people["customer 1"]}, {"reference": "customer 1"},
 		{"actor": home.Admin.ID}, {"object": e.Object.ID}, {"object": home.ID},
@@ -245,7 +245,7 @@ func TestAuditSearchStaysWithin(t *testing.T) {
 	}
 	admin := n.Home.Admin
 	want := 0
-	system := everything(t, admin, "system")
+	system := readLog(t, admin, "system")
 	for _, e := range system {
 		if e.Action == "tenant.create" {
 			want++

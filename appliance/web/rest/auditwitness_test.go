@@ -21,8 +21,8 @@ func cosign(t *testing.T, c *appliancetest.Client, w *trust.Witness, checkpoint 
 	return c.Do(t, "POST", "/v1/audit/cosignatures", appliancetest.JSON(map[string]string{"witness": w.Vkey(), "checkpoint": checkpoint}))
 }
 
-// under cosigns a checkpoint with a witness.
-func under(t *testing.T, w *trust.Witness, checkpoint string) string {
+// cosignedBy cosigns a checkpoint with a witness.
+func cosignedBy(t *testing.T, w *trust.Witness, checkpoint string) string {
 	t.Helper()
 	b, err := w.Cosign([]byte(checkpoint), time.Now())
 	if err != nil {
@@ -31,8 +31,8 @@ func under(t *testing.T, w *trust.Witness, checkpoint string) string {
 	return string(b)
 }
 
-// demanding returns an auditor whose policy requires a witness.
-func demanding(t *testing.T, c *appliancetest.Client, w *trust.Witness) *auditor {
+// newWitnessAuditor returns an auditor whose policy requires a witness.
+func newWitnessAuditor(t *testing.T, c *appliancetest.Client, w *trust.Witness) *auditor {
 	t.Helper()
 	text := strings.Replace(string(c.Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body), "quorum none", "witness one "+w.Vkey()+"\nquorum one", 1)
 	p, err := trust.ParsePolicy([]byte(text))
@@ -45,40 +45,40 @@ func demanding(t *testing.T, c *appliancetest.Client, w *trust.Witness) *auditor
 // A witness's cosignature appears in later exports of the same bundle, and counts towards a policy's quorum.
 func TestCosignedBundle(t *testing.T) {
 	t.Parallel()
-	n, home, _ := worked(t)
+	n, home, _ := tenantWithEvents(t)
 	c, w := home.Key(t, access.Auditor), appliancetest.Witness(t)
 	b := part{}.export(t, c)
 	v := newAuditor(t, c).accepts(t, b, bundle.Options{})
 	same := part{"to": v.To}
-	demanding(t, c, w).refuses(t, b, bundle.CodeQuorum, bundle.Options{})
-	ends := members(t, b)
-	end, system := under(t, w, ends["checkpoint-end"]), under(t, w, ends["system/checkpoint-end"])
+	newWitnessAuditor(t, c, w).refuses(t, b, bundle.CodeQuorum, bundle.Options{})
+	ends := bundleFiles(t, b)
+	end, system := cosignedBy(t, w, ends["checkpoint-end"]), cosignedBy(t, w, ends["system/checkpoint-end"])
 	a := cosign(t, c, w, end).Want(t, 201)
 	if a.Text(t, "origin") != v.Origin || !strings.Contains(string(a.Body), fmt.Sprintf(`"size":%d`, v.To)) ||
 		a.Text(t, "witness") != w.Vkey() || a.Text(t, "signed_at") == "" {
 		t.Errorf("%s", a.Body)
 	}
 	cosign(t, c, w, end).Want(t, 409).Refused(t, "exists")
-	cosign(t, c, w, under(t, w, ends["checkpoint-end"])).Want(t, 409) // at another time
-	demanding(t, c, w).refuses(t, same.export(t, c), bundle.CodeQuorum, bundle.Options{})
+	cosign(t, c, w, cosignedBy(t, w, ends["checkpoint-end"])).Want(t, 409) // at another time
+	newWitnessAuditor(t, c, w).refuses(t, same.export(t, c), bundle.CodeQuorum, bundle.Options{})
 	cosign(t, c, w, system).Want(t, 403).Refused(t, "forbidden")
 	cosign(t, n.Home.Admin, w, system).Want(t, 201)
 	second := appliancetest.Witness(t) // a bundle includes all cosignatures
-	cosign(t, c, second, under(t, second, ends["checkpoint-end"])).Want(t, 201)
+	cosign(t, c, second, cosignedBy(t, second, ends["checkpoint-end"])).Want(t, 201)
 	n.Restart(t, nil)
 	again := same.export(t, c)
-	strict := demanding(t, c, w)
+	strict := newWitnessAuditor(t, c, w)
 	u := strict.accepts(t, again, bundle.Options{})
 	if len(u.End.Cosigned) != 1 || u.End.Cosigned[0].Name != "one" || len(u.SystemEnd.Cosigned) != 1 {
 		t.Errorf("%+v, %+v", u.End, u.SystemEnd)
 	}
-	line := lineOf(t, w, end)
-	if m := members(t, again); !strings.Contains(m["checkpoint-end"], line) || strings.Count(m["checkpoint-end"], "\n— ") != 3 ||
+	line := cosignatureLine(t, w, end)
+	if m := bundleFiles(t, again); !strings.Contains(m["checkpoint-end"], line) || strings.Count(m["checkpoint-end"], "\n— ") != 3 ||
 		!strings.HasPrefix(m["checkpoint-end"], ends["checkpoint-end"]) {
 		t.Errorf("%s", m["checkpoint-end"])
 	}
 	// The next one begins there, under the same signatures.
-	if m := members(t, part{"from": v.To}.export(t, c)); !strings.Contains(m["checkpoint-start"], line) || strings.Contains(m["checkpoint-end"], line) {
+	if m := bundleFiles(t, part{"from": v.To}.export(t, c)); !strings.Contains(m["checkpoint-start"], line) || strings.Contains(m["checkpoint-end"], line) {
 		t.Errorf("%s", m["checkpoint-start"])
 	}
 	kept := 0
@@ -97,7 +97,7 @@ func TestCosignedBundle(t *testing.T) {
 	}
 }
 
-func lineOf(t *testing.T, w *trust.Witness, checkpoint string) string {
+func cosignatureLine(t *testing.T, w *trust.Witness, checkpoint string) string {
 	t.Helper()
 	line, err := trust.FindSignatureLine(w.Vkey(), []byte(checkpoint))
 	if err != nil {
@@ -106,8 +106,8 @@ func lineOf(t *testing.T, w *trust.Witness, checkpoint string) string {
 	return line
 }
 
-// forged returns a checkpoint signed by an unknown key.
-func forged(t *testing.T, origin string, size int64, root tlog.Hash) string {
+// forgedCheckpoint returns a checkpoint signed by an unknown key.
+func forgedCheckpoint(t *testing.T, origin string, size int64, root tlog.Hash) string {
 	t.Helper()
 	skey, _, err := note.GenerateKey(rand.Reader, origin)
 	if err != nil {
@@ -126,10 +126,10 @@ func forged(t *testing.T, origin string, size int64, root tlog.Hash) string {
 
 func TestCosignRefuses(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	op, c, w := home.Key(t, access.Operator), home.Key(t, access.Auditor), appliancetest.Witness(t)
 	op.Create(t)
-	cp, _ := head(t, c, "tenant")
+	cp, _ := fetchCheckpoint(t, c, "tenant")
 	good := c.Cosigned(t, w, "tenant")
 	other := appliancetest.Witness(t)
 	theirs := n.Tenant(t)
@@ -144,15 +144,17 @@ func TestCosignRefuses(t *testing.T) {
 		"no key":            {"witness": "x", "checkpoint": good},
 		"no cosignature":    {"witness": w.Vkey(), "checkpoint": string(c.Do(t, "GET", "/v1/audit/checkpoint", nil).Want(t, 200).Body)},
 		"a broken cosignature": {"witness": w.Vkey(),
-			"checkpoint": strings.Replace(good, lineOf(t, w, good), lineOf(t, w, under(t, w, forged(t, cp.Origin, cp.Size, another))), 1)},
+			"checkpoint": strings.Replace(good, cosignatureLine(t, w, good),
+				cosignatureLine(t, w, cosignedBy(t, w, forgedCheckpoint(t, cp.Origin, cp.Size, another))), 1)},
 		"not a checkpoint":    {"witness": w.Vkey(), "checkpoint": "x"},
 		"another tenant's":    {"witness": w.Vkey(), "checkpoint": foreign},
-		"another root":        {"witness": w.Vkey(), "checkpoint": under(t, w, forged(t, cp.Origin, cp.Size, another))},
-		"larger than the log": {"witness": w.Vkey(), "checkpoint": under(t, w, forged(t, cp.Origin, cp.Size+1000, cp.Root))},
-		"another epoch":       {"witness": w.Vkey(), "checkpoint": under(t, w, forged(t, strings.TrimSuffix(cp.Origin, "1")+"2", cp.Size, cp.Root))},
-		"another cluster":     {"witness": w.Vkey(), "checkpoint": under(t, w, forged(t, "clu_x/"+home.ID+"/e1", cp.Size, cp.Root))},
-		"an empty log":        {"witness": w.Vkey(), "checkpoint": forged(t, cp.Origin, 0, tlog.Hash{})},
-		"empty":               {"witness": "", "checkpoint": ""},
+		"another root":        {"witness": w.Vkey(), "checkpoint": cosignedBy(t, w, forgedCheckpoint(t, cp.Origin, cp.Size, another))},
+		"larger than the log": {"witness": w.Vkey(), "checkpoint": cosignedBy(t, w, forgedCheckpoint(t, cp.Origin, cp.Size+1000, cp.Root))},
+		"another epoch": {"witness": w.Vkey(),
+			"checkpoint": cosignedBy(t, w, forgedCheckpoint(t, strings.TrimSuffix(cp.Origin, "1")+"2", cp.Size, cp.Root))},
+		"another cluster": {"witness": w.Vkey(), "checkpoint": cosignedBy(t, w, forgedCheckpoint(t, "clu_x/"+home.ID+"/e1", cp.Size, cp.Root))},
+		"an empty log":    {"witness": w.Vkey(), "checkpoint": forgedCheckpoint(t, cp.Origin, 0, tlog.Hash{})},
+		"empty":           {"witness": "", "checkpoint": ""},
 	} {
 		if a := c.Do(t, "POST", "/v1/audit/cosignatures", appliancetest.JSON(q)); a.Status != 400 || a.Problem(t) != "bad-value" {
 			t.Errorf("%s: %d %s", name, a.Status, a.Body)
@@ -164,7 +166,7 @@ func TestCosignRefuses(t *testing.T) {
 	// A checkpoint of what the log was is good; the log's signature is not needed,
 	// as the node has the log.
 	op.Create(t)
-	cosign(t, c, w, under(t, w, forged(t, cp.Origin, cp.Size, cp.Root))).Want(t, 201)
+	cosign(t, c, w, cosignedBy(t, w, forgedCheckpoint(t, cp.Origin, cp.Size, cp.Root))).Want(t, 201)
 	cosign(t, theirs.Key(t, access.Auditor), w, foreign).Want(t, 201)
 }
 
@@ -210,7 +212,7 @@ func TestRotation(t *testing.T) {
 		t.Errorf("one key: %d signatures, %s", signatures(), policy())
 	}
 
-	before, _ := head(t, c, "tenant")
+	before, _ := fetchCheckpoint(t, c, "tenant")
 	if states, created := keys(rotate()); states != "active overlap " || created[0].Before(created[1]) {
 		t.Errorf("%s %v", states, created)
 	}
@@ -220,7 +222,7 @@ func TestRotation(t *testing.T) {
 		if signatures() != 2 || pinned() != 4 || ended() != 0 {
 			t.Errorf("two keys: %d signatures, %s", signatures(), policy())
 		}
-		extends(t, c, "tenant", before)
+		checkLogExtends(t, c, "tenant", before)
 	}
 	check()
 	n.Restart(t, nil)

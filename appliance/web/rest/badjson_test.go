@@ -12,7 +12,7 @@ const consent = `"consent":{"text_version":"1","given_at":"2025-01-24T09:00:00Z"
 
 func TestBadJSON(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	before := len(home.Leaves(t))
 	good := appliancetest.Request("")
 	for _, c := range []struct{ name, body, kind, field string }{
@@ -87,7 +87,7 @@ func TestBadJSON(t *testing.T) {
 		op.Do(t, "POST", "/v1/sessions", body).Want(t, 415).Refused(t, "media-type")
 	}
 	op.Do(t, "POST", "/v1/sessions", &appliancetest.Body{Kind: "application/json; charset=utf-8", Bytes: []byte(good)}).Want(t, 201)
-	if n := sessions(t, op); n != 2 {
+	if n := countSessions(t, op); n != 2 {
 		t.Errorf("%d sessions, 2 were asked for rightly", n)
 	}
 	for _, l := range home.Leaves(t)[before:] {
@@ -99,7 +99,7 @@ func TestBadJSON(t *testing.T) {
 
 func TestBadAdministration(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	list := func() string { return string(home.Admin.Do(t, "GET", "/v1/clients", nil).Want(t, 200).Body) }
 	before := list()
 	for i, body := range []string{

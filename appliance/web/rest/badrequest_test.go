@@ -17,10 +17,10 @@ var (
 
 func TestBadEvidence(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	p := appliancetest.Evidence(t)
 	id := op.Create(t)
-	before := blobs(t)
+	before := countBlobs(t)
 	path := "/v1/sessions/" + id + "/evidence/"
 	for _, c := range []struct{ name, slot, media, body, kind string }{
 		{"empty", "selfie", "image/jpeg", "", "not-a-picture"},
@@ -56,8 +56,8 @@ func TestBadEvidence(t *testing.T) {
 		Evidence []any
 	}
 	op.Do(t, "GET", "/v1/sessions/"+id, nil).JSON(t, &s)
-	if s.State != "created" || len(s.Evidence) != 0 || blobs(t) != before {
-		t.Errorf("refused evidence left something: %+v, %d blobs", s, blobs(t)-before)
+	if s.State != "created" || len(s.Evidence) != 0 || countBlobs(t) != before {
+		t.Errorf("refused evidence left something: %+v, %d blobs", s, countBlobs(t)-before)
 	}
 	if n := appliancetest.Counts(home.Leaves(t))["session.evidence.add"]; n != 0 {
 		t.Errorf("%d pictures in the log", n)
@@ -70,7 +70,7 @@ func (readCloser) Close() error { return nil }
 
 func TestBadForms(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	p := appliancetest.Evidence(t)
 	part := func(name, kind, body string) appliancetest.Part {
 		return appliancetest.Part{Name: name, Kind: kind, Bytes: []byte(body)}
@@ -106,7 +106,7 @@ func TestBadForms(t *testing.T) {
 			t.Errorf("%s: %d %s, want %s", c.name, a.Status, a.Body, c.kind)
 		}
 	}
-	if n := sessions(t, op); n != 0 {
+	if n := countSessions(t, op); n != 0 {
 		t.Errorf("%d sessions were begun", n)
 	}
 	for _, c := range []struct {
@@ -168,7 +168,7 @@ func TestBadForms(t *testing.T) {
 
 func TestBadIDs(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	c := home.Key(t, access.Roles()[1:]...)
 	session := c.Create(t)
 	_ = n
@@ -194,7 +194,7 @@ func TestBadIDs(t *testing.T) {
 
 func TestBadRequests(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	c := home.Key(t, access.Roles()[1:]...)
 	id := c.Create(t)
 	for _, q := range []string{"?wait=1m", "?wait=-1s", "?wait=x", "?wait=", "?wait=1s&wait=1s", "?wait=9999999h"} {
@@ -233,7 +233,7 @@ func TestBadRequests(t *testing.T) {
 			t.Errorf("request id %q became %q", sent, got)
 		}
 	}
-	if n := sessions(t, c); n != 1 {
+	if n := countSessions(t, c); n != 1 {
 		t.Errorf("%d sessions", n)
 	}
 }

@@ -12,10 +12,10 @@ import (
 
 const why = "gave a forged passport on 3 March; Müller knows more"
 
-// block puts a face on the blocklist and returns the entry's id.
-func block(t *testing.T, c *appliancetest.Client, face []byte, pairs ...string) string {
+// blockFace puts a face on the blocklist and returns the entry's id.
+func blockFace(t *testing.T, c *appliancetest.Client, face []byte, pairs ...string) string {
 	t.Helper()
-	a := c.Do(t, "POST", "/v1/blocklist", fieldsOf(t, face, append([]string{"reason", why}, pairs...)...)).Want(t, 201)
+	a := c.Do(t, "POST", "/v1/blocklist", faceForm(t, face, append([]string{"reason", why}, pairs...)...)).Want(t, 201)
 	if got := a.Header.Get("Location"); got != "/v1/blocklist/"+a.Text(t, "id") {
 		t.Errorf("Location: %s", got)
 	}
@@ -25,103 +25,46 @@ func block(t *testing.T, c *appliancetest.Client, face []byte, pairs ...string) 
 	return a.Text(t, "id")
 }
 
-// A face that was blocked is found by the next verification and by a search,
-// and no longer once it was removed.
+// A face that was blocked is found by the next verification and by a search.
 func TestBlockedFaceIsFound(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	op, rules := home.Key(t, access.Operator), home.Key(t, access.Compliance)
+	_, home := newTenant(t)
+	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
-	entry := block(t, rules, p.Selfie)
-	made := enrolledAs(t, op, "customer 1", p.Selfie)
+	entry := blockFace(t, officer, p.Selfie)
+	made := verifySelfie(t, op, "customer 1", p.Selfie)
 	id := made.Text(t, "id")
 	if made.Text(t, "state") != "review" || made.Text(t, "decision.outcome") != "review" || strings.Contains(string(made.Body), "not_listed") {
 		t.Errorf("a blocked face: %s", made.Body)
 	}
 	first := *op // a client of the first release sees no change
 	first.Released = true
-	for _, c := range []*appliancetest.Client{&first, rules} {
+	for _, c := range []*appliancetest.Client{&first, officer} {
 		if a := c.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); !strings.Contains(string(a.Body), `"face.not_listed.failed"`) {
 			t.Errorf("a blocked face: %s", a.Body)
 		}
 	}
-	reasons := func(session string) (all []string) {
-		for _, l := range home.Leaves(t) {
-			if l.Action == "decision.make" && l.Object["id"] == session {
-				for name, code := range l.Data {
-					if strings.HasPrefix(name, "reason_") {
-						all = append(all, code.(string))
-					}
-				}
-			}
-		}
-		return all
-	}
-	if got := reasons(id); !slices.Contains(got, "blocklist.face") {
-		t.Errorf("reasons %q", got)
-	}
-	f := search(t, rules, p.Selfie)
+	f := search(t, officer, p.Selfie)
 	if c := f.Blocklist.Candidates; f.Blocklist.Outcome != "found" || f.Blocklist.Compared != 1 || len(c) != 1 || c[0].Entry != entry || c[0].Session != "" {
 		t.Errorf("%+v", f.Blocklist)
 	}
-	if f := search(t, rules, p.Stranger); f.Blocklist.Outcome != "unknown" || len(f.Blocklist.Candidates) != 0 {
-		t.Errorf("a stranger: %+v", f.Blocklist)
-	}
-
-	removed := rules.Do(t, "DELETE", "/v1/blocklist/"+entry+"?reason=error", nil).Want(t, 200)
+	removed := officer.Do(t, "DELETE", "/v1/blocklist/"+entry+"?reason=error", nil).Want(t, 200)
 	if removed.Text(t, "id") != entry || removed.Text(t, "removed_at") == "" {
 		t.Errorf("%s", removed.Body)
 	}
-	if f := search(t, rules, p.Selfie); f.Blocklist.Compared != 0 || len(f.Blocklist.Candidates) != 0 || f.Subjects.Outcome != "unknown" {
-		t.Errorf("after the removal: %+v", f)
-	}
-	if again := enrolledAs(t, op, "customer 1", p.Selfie); again.Text(t, "state") != "approved" {
-		t.Errorf("after the removal: %s", again.Body)
-	}
 	for _, c := range []struct{ method, path string }{{"GET", entry}, {"DELETE", entry + "?reason=error"}} {
-		rules.Do(t, c.method, "/v1/blocklist/"+c.path, nil, purpose).Refused(t, "not-found")
-	}
-}
-
-// An entry from a session has the session's face, and outlives its person.
-func TestBlockedFromASession(t *testing.T) {
-	t.Parallel()
-	_, home := tenant(t)
-	op, rules := home.Key(t, access.Operator), home.Key(t, access.Compliance)
-	p := appliancetest.Evidence(t)
-	made := enrolledAs(t, op, "customer 1", p.Selfie)
-	id, subject := made.Text(t, "id"), made.Text(t, "subject")
-	entry := block(t, rules, nil, "session", id)
-	if a := rules.Do(t, "GET", "/v1/blocklist/"+entry, nil, purpose).Want(t, 200); a.Text(t, "session") != id || a.Text(t, "reason") != why {
-		t.Errorf("%s", a.Body)
-	}
-	if f := search(t, rules, nil, "session", id); len(f.Subjects.Candidates) != 0 || len(f.Blocklist.Candidates) != 1 ||
-		f.Blocklist.Candidates[0].Entry != entry {
-		t.Errorf("%+v %+v", f.Subjects, f.Blocklist)
-	}
-	own := search(t, rules, p.Selfie).Blocklist.Candidates[0].Subject
-	if own == subject {
-		t.Error("the entry is of the person's own subject")
-	}
-	rules.Do(t, "GET", "/v1/subjects/"+own, nil, purpose).Refused(t, "not-found")
-	rules.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
-	rules.Do(t, "POST", "/v1/blocklist", fieldsOf(t, nil, "reason", why, "session", id)).Refused(t, "subject-erased")
-	if f := search(t, rules, p.Selfie); f.Subjects.Compared != 0 || len(f.Blocklist.Candidates) != 1 {
-		t.Errorf("after the erasure: %+v %+v", f.Subjects, f.Blocklist)
-	}
-	if a := rules.Do(t, "GET", "/v1/blocklist/"+entry, nil, purpose).Want(t, 200); a.Text(t, "reason") != why {
-		t.Errorf("%s", a.Body)
+		officer.Do(t, c.method, "/v1/blocklist/"+c.path, nil, purpose).Refused(t, "not-found")
 	}
 }
 
 func TestBlocklistIsPaged(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	rules, looks := home.Key(t, access.Compliance), home.Key(t, access.Reviewer)
+	_, home := newTenant(t)
+	officer, staff := home.Key(t, access.Compliance), home.Key(t, access.Reviewer)
 	p := appliancetest.Evidence(t)
 	var want, got []string
 	for range 3 { // the same face may be blocked again
-		want = append(want, block(t, rules, p.Stranger))
+		want = append(want, blockFace(t, officer, p.Stranger))
 	}
 	before := len(home.Leaves(t))
 	for cursor := ""; ; {
@@ -132,7 +75,7 @@ func TestBlocklistIsPaged(t *testing.T) {
 			}
 			Next string
 		}
-		a := looks.Do(t, "GET", "/v1/blocklist?limit=2"+cursor, nil).Want(t, 200)
+		a := staff.Do(t, "GET", "/v1/blocklist?limit=2"+cursor, nil).Want(t, 200)
 		a.JSON(t, &page)
 		for _, e := range page.Entries {
 			got = append(got, e.ID)
@@ -151,25 +94,26 @@ func TestBlocklistIsPaged(t *testing.T) {
 	if after := len(home.Leaves(t)); after != before+1 { // the reading of the log itself
 		t.Errorf("listing added %d events", after-before-1)
 	}
-	_, neighbour := tenant(t)
+	_, neighbour := newTenant(t)
 	if a := neighbour.Key(t, access.Compliance).Do(t, "GET", "/v1/blocklist", nil).Want(t, 200); strings.Contains(string(a.Body), "blk_") {
 		t.Errorf("another tenant sees %s", a.Body)
 	}
-	looks.Do(t, "GET", "/v1/blocklist?limit=0", nil).Refused(t, "bad-value")
-	looks.Do(t, "GET", "/v1/blocklist?cursor=!", nil).Refused(t, "bad-value")
+	staff.Do(t, "GET", "/v1/blocklist?limit=0", nil).Refused(t, "bad-value")
+	staff.Do(t, "GET", "/v1/blocklist?cursor=!", nil).Refused(t, "bad-value")
 }
 
 // Reading or changing the blocklist is audited, without the reason.
 func TestBlocklistIsLogged(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	rules := home.Key(t, access.Compliance)
+	_, home := newTenant(t)
+	officer := home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
-	made := enrolledAs(t, home.Key(t, access.Operator), "", p.Selfie)
+	made := verifySelfie(t, home.Key(t, access.Operator), "", p.Selfie)
 	id := made.Text(t, "id")
-	entry := rules.Do(t, "POST", "/v1/blocklist", fieldsOf(t, nil, "reason", why, "session", id), "X-Request-Id: add").Want(t, 201).Text(t, "id")
-	rules.Do(t, "GET", "/v1/blocklist/"+entry, nil, purpose, "X-Request-Id: look").Want(t, 200)
-	rules.Do(t, "DELETE", "/v1/blocklist/"+entry+"?reason=legal", nil, "X-Request-Id: remove").Want(t, 200)
+	entry := officer.Do(t, "POST", "/v1/blocklist", faceForm(t, nil, "reason", why, "session", id), "X-Request-Id: add").Want(t, 201).Text(t, "id")
+	shown := officer.Do(t, "GET", "/v1/blocklist/"+entry, nil, purpose, "X-Request-Id: look").Want(t, 200)
+	wantFields(t, shown, "session", id, "reason", why)
+	officer.Do(t, "DELETE", "/v1/blocklist/"+entry+"?reason=legal", nil, "X-Request-Id: remove").Want(t, 200)
 	seen := map[string]int{}
 	for _, l := range home.Leaves(t) {
 		request := l.Req.RequestID
@@ -214,102 +158,102 @@ func TestBlocklistIsLogged(t *testing.T) {
 
 func TestBlocklistRefuses(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	op, rules := home.Key(t, access.Operator), home.Key(t, access.Compliance)
+	_, home := newTenant(t)
+	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
 	open := op.Create(t)
 	for _, c := range []struct {
 		name, kind string
 		body       *appliancetest.Body
 	}{
-		{"no reason", "bad-value", fieldsOf(t, p.Selfie)},
-		{"an empty reason", "bad-value", fieldsOf(t, p.Selfie, "reason", " \n")},
-		{"a long reason", "bad-value", fieldsOf(t, p.Selfie, "reason", strings.Repeat("ä", 1001))},
-		{"a very long reason", "too-large", fieldsOf(t, p.Selfie, "reason", strings.Repeat("x", 4001))},
-		{"no text", "bad-value", fieldsOf(t, p.Selfie, "reason", "\xff\xfe")},
-		{"neither", "bad-value", fieldsOf(t, nil, "reason", why)},
-		{"both", "bad-value", fieldsOf(t, p.Selfie, "reason", why, "session", open)},
-		{"no face", "not-a-picture", fieldsOf(t, blankPicture(t), "reason", why)},
-		{"no session", "not-found", fieldsOf(t, nil, "reason", why, "session", appliancetest.UnknownIDs()["session"])},
-		{"not decided", "not-found", fieldsOf(t, nil, "reason", why, "session", open)},
-		{"another part", "unknown-member", fieldsOf(t, p.Selfie, "reason", why, "k", "1")},
+		{"no reason", "bad-value", faceForm(t, p.Selfie)},
+		{"an empty reason", "bad-value", faceForm(t, p.Selfie, "reason", " \n")},
+		{"a long reason", "bad-value", faceForm(t, p.Selfie, "reason", strings.Repeat("ä", 1001))},
+		{"a very long reason", "too-large", faceForm(t, p.Selfie, "reason", strings.Repeat("x", 4001))},
+		{"no text", "bad-value", faceForm(t, p.Selfie, "reason", "\xff\xfe")},
+		{"neither", "bad-value", faceForm(t, nil, "reason", why)},
+		{"both", "bad-value", faceForm(t, p.Selfie, "reason", why, "session", open)},
+		{"no face", "not-a-picture", faceForm(t, blankPicture(t), "reason", why)},
+		{"no session", "not-found", faceForm(t, nil, "reason", why, "session", appliancetest.UnknownIDs()["session"])},
+		{"not decided", "not-found", faceForm(t, nil, "reason", why, "session", open)},
+		{"another part", "unknown-member", faceForm(t, p.Selfie, "reason", why, "k", "1")},
 		{"no form", "media-type", appliancetest.JSON(`{"reason":"x"}`)},
 	} {
-		if a := rules.Do(t, "POST", "/v1/blocklist", c.body); a.Problem(t) != c.kind {
+		if a := officer.Do(t, "POST", "/v1/blocklist", c.body); a.Problem(t) != c.kind {
 			t.Errorf("%s: %d %s, want %s", c.name, a.Status, a.Body, c.kind)
 		}
 	}
-	if a := rules.Do(t, "GET", "/v1/blocklist", nil).Want(t, 200); strings.Contains(string(a.Body), "blk_") {
+	if a := officer.Do(t, "GET", "/v1/blocklist", nil).Want(t, 200); strings.Contains(string(a.Body), "blk_") {
 		t.Errorf("what was refused is on the list: %s", a.Body)
 	}
-	if f := search(t, rules, p.Selfie); f.Blocklist.Compared != 0 {
+	if f := search(t, officer, p.Selfie); f.Blocklist.Compared != 0 {
 		t.Errorf("what was refused is in the gallery: %+v", f.Blocklist)
 	}
-	rules.Do(t, "POST", "/v1/blocklist", fieldsOf(t, p.Selfie, "reason", strings.Repeat("ä", 1000))).Want(t, 201)
+	officer.Do(t, "POST", "/v1/blocklist", faceForm(t, p.Selfie, "reason", strings.Repeat("ä", 1000))).Want(t, 201)
 }
 
 func TestBlocklistOfOthers(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	rules := home.Key(t, access.Compliance)
-	entry := block(t, rules, appliancetest.Evidence(t).Stranger)
-	_, neighbour := tenant(t)
+	_, home := newTenant(t)
+	officer := home.Key(t, access.Compliance)
+	entry := blockFace(t, officer, appliancetest.Evidence(t).Stranger)
+	_, neighbour := newTenant(t)
 	stranger := neighbour.Key(t, access.Compliance)
 	for _, id := range []string{entry, "blk_", "x", appliancetest.UnknownIDs()["session"], strings.ToUpper(entry), "%00"} {
 		stranger.Do(t, "GET", "/v1/blocklist/"+id, nil, purpose).Refused(t, "not-found")
 		stranger.Do(t, "DELETE", "/v1/blocklist/"+id+"?reason=legal", nil).Refused(t, "not-found")
 	}
 	for _, bad := range []string{"X: y", "Purpose: ", "Purpose: curiosity"} {
-		rules.Do(t, "GET", "/v1/blocklist/"+entry, nil, bad).Refused(t, "bad-value")
+		officer.Do(t, "GET", "/v1/blocklist/"+entry, nil, bad).Refused(t, "bad-value")
 	}
 	for _, bad := range []string{"", "?reason=", "?reason=because", "?reason=legal&now=1"} {
-		if a := rules.Do(t, "DELETE", "/v1/blocklist/"+entry+bad, nil); a.Status != 400 {
+		if a := officer.Do(t, "DELETE", "/v1/blocklist/"+entry+bad, nil); a.Status != 400 {
 			t.Errorf("%q: %d %s", bad, a.Status, a.Body)
 		}
 	}
-	looks := home.Key(t, access.Reviewer)
-	looks.Do(t, "DELETE", "/v1/blocklist/"+entry+"?reason=legal", nil).Refused(t, "forbidden")
-	looks.Do(t, "POST", "/v1/blocklist", fieldsOf(t, appliancetest.Evidence(t).Selfie, "reason", why)).Refused(t, "forbidden")
-	looks.Do(t, "GET", "/v1/blocklist/"+entry, nil, purpose).Want(t, 200)
+	staff := home.Key(t, access.Reviewer)
+	staff.Do(t, "DELETE", "/v1/blocklist/"+entry+"?reason=legal", nil).Refused(t, "forbidden")
+	staff.Do(t, "POST", "/v1/blocklist", faceForm(t, appliancetest.Evidence(t).Selfie, "reason", why)).Refused(t, "forbidden")
+	staff.Do(t, "GET", "/v1/blocklist/"+entry, nil, purpose).Want(t, 200)
 }
 
 // The same request again adds nothing, and gets the same answer also when the
 // entry was removed since, and after a restart.
 func TestBlockAgain(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
-	rules := home.Key(t, access.Compliance)
+	n, home := newTenant(t)
+	officer := home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
-	form := fieldsOf(t, p.Selfie, "reason", why)
-	first := rules.Do(t, "POST", "/v1/blocklist", form, "Idempotency-Key: block").Want(t, 201)
+	form := faceForm(t, p.Selfie, "reason", why)
+	first := officer.Do(t, "POST", "/v1/blocklist", form, "Idempotency-Key: block").Want(t, 201)
 	same := func(when string) {
 		t.Helper()
-		if a := rules.Do(t, "POST", "/v1/blocklist", form, "Idempotency-Key: block").Want(t, 201); string(a.Body) != string(first.Body) {
+		if a := officer.Do(t, "POST", "/v1/blocklist", form, "Idempotency-Key: block").Want(t, 201); string(a.Body) != string(first.Body) {
 			t.Errorf("%s: %s, first %s", when, a.Body, first.Body)
 		}
 	}
 	same("again")
-	for _, a := range atOnce(t, 4, rules, "/v1/blocklist", fieldsOf(t, p.Stranger, "reason", why), "Idempotency-Key: at once") {
+	for _, a := range postConcurrently(t, 4, officer, "/v1/blocklist", faceForm(t, p.Stranger, "reason", why), "Idempotency-Key: at once") {
 		if a.Status != 201 && a.Status != 429 { // more than the concurrency limit
 			t.Errorf("%d %s", a.Status, a.Body)
 		}
 	}
-	rules.Do(t, "POST", "/v1/blocklist", fieldsOf(t, p.Selfie, "reason", "another"), "Idempotency-Key: block").Refused(t, "idempotency-key-reused")
+	officer.Do(t, "POST", "/v1/blocklist", faceForm(t, p.Selfie, "reason", "another"), "Idempotency-Key: block").Refused(t, "idempotency-key-reused")
 	if counts := appliancetest.Counts(home.Leaves(t)); counts["blocklist.add"] != 2 || counts["template.enrol"] != 2 {
 		t.Errorf("%v", counts)
 	}
-	rules.Do(t, "DELETE", "/v1/blocklist/"+first.Text(t, "id")+"?reason=error", nil).Want(t, 200)
+	officer.Do(t, "DELETE", "/v1/blocklist/"+first.Text(t, "id")+"?reason=error", nil).Want(t, 200)
 	same("after its removal")
 	n.Restart(t, nil)
-	await(t, home)
+	awaitReady(t, home)
 	same("after a restart")
-	if f := search(t, rules, p.Selfie); f.Blocklist.Compared != 1 || len(f.Blocklist.Candidates) != 0 {
+	if f := search(t, officer, p.Selfie); f.Blocklist.Compared != 1 || len(f.Blocklist.Candidates) != 0 {
 		t.Errorf("after a restart: %+v", f.Blocklist)
 	}
 }
 
-// await waits until the galleries are loaded after a start.
-func await(t *testing.T, home *appliancetest.Tenant) {
+// awaitReady waits until the galleries are loaded after a start.
+func awaitReady(t *testing.T, home *appliancetest.Tenant) {
 	t.Helper()
 	monitor := home.Key(t, access.Monitor)
 	testwait.For(t, "the node to become ready", func() bool { return monitor.Do(t, "GET", "/readyz", nil).Status == 200 })

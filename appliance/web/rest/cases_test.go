@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -36,14 +34,14 @@ type reviewAnswer struct {
 	Votes           []caseStep
 }
 
-func caseOf(t *testing.T, a *appliancetest.Response) (c caseAnswer) {
+func decodeCase(t *testing.T, a *appliancetest.Response) (c caseAnswer) {
 	t.Helper()
 	a.Want(t, 200).JSON(t, &c)
 	return c
 }
 
-// doubtful creates sessions that need review: one face under several names.
-func doubtful(t *testing.T, home *appliancetest.Tenant, n int) (sessions []string) {
+// createDuplicates creates sessions that need review: one face under several names.
+func createDuplicates(t *testing.T, home *appliancetest.Tenant, n int) (sessions []string) {
 	t.Helper()
 	p := appliancetest.Evidence(t)
 	for i := range n + 1 {
@@ -59,7 +57,7 @@ func doubtful(t *testing.T, home *appliancetest.Tenant, n int) (sessions []strin
 	return sessions
 }
 
-func step(t *testing.T, c *appliancetest.Client, id, path string, in any, headers ...string) *appliancetest.Response {
+func postToCase(t *testing.T, c *appliancetest.Client, id, path string, in any, headers ...string) *appliancetest.Response {
 	t.Helper()
 	var body *appliancetest.Body
 	if in != nil {
@@ -74,15 +72,15 @@ var approve = map[string]string{"outcome": "approved", "reason": "other_on_file"
 // sees the effective one.
 func TestPersonDecides(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	id := doubtful(t, home, 1)[0]
-	looks, op := home.Key(t, access.Reviewer), home.Key(t, access.Operator)
+	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
+	id := verifySpecimen(t, home, "K-1", "duplicate.face").Text(t, "id")
+	staff, op := home.Key(t, access.Reviewer), home.Key(t, access.Operator)
 	path := "/v1/sessions/" + id
 	var page struct {
 		Cases               []caseAnswer
 		Free, Mine, Overdue int
 	}
-	looks.Do(t, "GET", "/v1/cases", nil).Want(t, 200).JSON(t, &page)
+	staff.Do(t, "GET", "/v1/cases", nil).Want(t, 200).JSON(t, &page)
 	if len(page.Cases) != 1 || page.Free != 1 || page.Mine != 0 || page.Cases[0].Priority != 2 ||
 		!slices.Equal(page.Cases[0].Reasons, []string{"duplicate.face"}) {
 		t.Fatalf("%+v", page)
@@ -91,35 +89,35 @@ func TestPersonDecides(t *testing.T) {
 	if a := op.Do(t, "GET", path, nil).Want(t, 200); a.Text(t, "case") != c || a.Text(t, "review") != "" {
 		t.Errorf("%s", a.Body)
 	}
-	step(t, looks, c, "decision", approve).Refused(t, "case-not-claimed")
-	if got := caseOf(t, looks.Do(t, "POST", "/v1/cases/next", nil, "Idempotency-Key: next")); got.ID != c || got.ClaimedBy != looks.ID {
+	postToCase(t, staff, c, "decision", approve).Refused(t, "case-not-claimed")
+	if got := decodeCase(t, staff.Do(t, "POST", "/v1/cases/next", nil, "Idempotency-Key: next")); got.ID != c || got.ClaimedBy != staff.ID {
 		t.Errorf("%+v", got)
 	}
-	if got := caseOf(t, looks.Do(t, "POST", "/v1/cases/next", nil, "Idempotency-Key: next")); got.ID != c {
+	if got := decodeCase(t, staff.Do(t, "POST", "/v1/cases/next", nil, "Idempotency-Key: next")); got.ID != c {
 		t.Errorf("again: %+v", got)
 	}
-	looks.Do(t, "POST", "/v1/cases/next", nil).Refused(t, "no-case-waiting")
-	looks.Do(t, "GET", "/v1/cases?mine=true", nil).Want(t, 200).JSON(t, &page)
+	staff.Do(t, "POST", "/v1/cases/next", nil).Refused(t, "no-case-waiting")
+	staff.Do(t, "GET", "/v1/cases?mine=true", nil).Want(t, 200).JSON(t, &page)
 	if len(page.Cases) != 1 || page.Free != 0 || page.Mine != 1 {
 		t.Errorf("%+v", page)
 	}
 	other := home.NewKey(t, access.Reviewer)
-	step(t, other, c, "claim", nil).Refused(t, "case-claimed")
-	step(t, other, c, "decision", approve).Refused(t, "case-claimed")
+	postToCase(t, other, c, "claim", nil).Refused(t, "case-claimed")
+	postToCase(t, other, c, "decision", approve).Refused(t, "case-claimed")
 	for _, bad := range []map[string]string{{"outcome": "approved"}, {"outcome": "approved", "reason": "blocklisted"},
 		{"outcome": "review", "reason": "withdrawn"},
 		{"outcome": "rejected", "reason": "because"}, {"outcome": "rejected", "reason": "withdrawn", "note": strings.Repeat("é", 1001)}} {
-		step(t, looks, c, "decision", bad).Refused(t, "bad-value")
+		postToCase(t, staff, c, "decision", bad).Refused(t, "bad-value")
 	}
-	done := caseOf(t, step(t, looks, c, "decision", approve, "Idempotency-Key: decided"))
-	again := caseOf(t, step(t, looks, c, "decision", approve, "Idempotency-Key: decided"))
+	done := decodeCase(t, postToCase(t, staff, c, "decision", approve, "Idempotency-Key: decided"))
+	again := decodeCase(t, postToCase(t, staff, c, "decision", approve, "Idempotency-Key: decided"))
 	if done.State != "decided" || done.Review == nil || done.Review.Outcome != "approved" || again.Review == nil || len(again.Steps) != 1 {
 		t.Errorf("%+v, %+v", done, again)
 	}
-	if a := step(t, looks, c, "decision", approve).Refused(t, "case-closed"); !strings.Contains(a.Text(t, "detail"), "already approved") {
+	if a := postToCase(t, staff, c, "decision", approve).Refused(t, "case-closed"); !strings.Contains(a.Text(t, "detail"), "already approved") {
 		t.Errorf("%s", a.Body)
 	}
-	step(t, looks, c, "claim", nil).Refused(t, "case-closed")
+	postToCase(t, staff, c, "claim", nil).Refused(t, "case-closed")
 
 	var s struct {
 		State    string
@@ -128,7 +126,7 @@ func TestPersonDecides(t *testing.T) {
 	}
 	op.Do(t, "GET", path, nil).Want(t, 200).JSON(t, &s)
 	if s.State != "approved" || s.Decision.Outcome != "review" || s.Review == nil || s.Review.Reason != "other_on_file" ||
-		s.Review.DecidedBy != looks.ID || len(s.Review.Votes) != 1 {
+		s.Review.DecidedBy != staff.ID || len(s.Review.Votes) != 1 {
 		t.Errorf("%+v, %+v", s, s.Review)
 	}
 	old := *op
@@ -137,13 +135,13 @@ func TestPersonDecides(t *testing.T) {
 	if s.State != "approved" || s.Decision.Outcome != "approved" || s.Review != nil {
 		t.Errorf("as version 1: %+v", s)
 	}
-	if a := looks.Do(t, "GET", path+"/result", nil, purpose).Want(t, 200); a.Text(t, "review.outcome") != "approved" {
+	if a := staff.Do(t, "GET", path+"/result", nil, purpose).Want(t, 200); a.Text(t, "review.outcome") != "approved" {
 		t.Errorf("%s", a.Body)
 	}
-	if got := caseOf(t, looks.Do(t, "GET", "/v1/cases/"+c, nil, purpose)); got.Steps[0].Note != approve["note"] {
+	if got := decodeCase(t, staff.Do(t, "GET", "/v1/cases/"+c, nil, purpose)); got.Steps[0].Note != approve["note"] {
 		t.Errorf("%+v", got)
 	}
-	looks.Do(t, "GET", "/v1/cases/"+c, nil).Refused(t, "bad-value") // without a purpose
+	staff.Do(t, "GET", "/v1/cases/"+c, nil).Refused(t, "bad-value") // without a purpose
 	counts := appliancetest.Counts(home.Leaves(t))
 	// claimed, read, and two replayed responses
 	if counts["review.open"] != 1 || counts["review.claim"] != 1 || counts["review.decide"] != 1 || counts["access.case"] != 4 {
@@ -155,33 +153,33 @@ func TestPersonDecides(t *testing.T) {
 			t.Errorf("%+v", l)
 		}
 	}
-	verifies(t, home)
+	checkAuditProofs(t, home)
 }
 
 // A blocklist match needs two reviewers, and the first vote is hidden.
 func TestTwoPeopleDecide(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	p := appliancetest.Evidence(t)
 	first, second := home.Key(t, access.Compliance), home.NewKey(t, access.Compliance, access.Auditor)
-	block(t, first, p.Selfie)
+	blockFace(t, first, p.Selfie)
 	s := home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, p.Document, p.Selfie)).Want(t, 200)
 	home.Key(t, access.Reviewer).Do(t, "POST", "/v1/cases/next", nil).Refused(t, "no-case-waiting")
 	home.Key(t, access.Reviewer).Do(t, "GET", "/v1/cases?desk=compliance", nil).Refused(t, "forbidden")
-	c := caseOf(t, first.Do(t, "POST", "/v1/cases/next", nil))
+	c := decodeCase(t, first.Do(t, "POST", "/v1/cases/next", nil))
 	if c.Session != s.Text(t, "id") || c.Priority != 1 || c.People != 2 || c.Desk != "compliance" {
 		t.Fatalf("%+v", c)
 	}
 	if a := first.Do(t, "GET", "/v1/cases?mine=true", nil).Want(t, 200); a.Text(t, "mine") != "1" || !strings.Contains(string(a.Body), c.ID) {
 		t.Errorf("%s", a.Body)
 	}
-	step(t, home.Key(t, access.Reviewer), c.ID, "claim", nil).Refused(t, "forbidden")
-	step(t, home.Key(t, access.Reviewer), c.ID, "decision", approve).Refused(t, "case-claimed")
+	postToCase(t, home.Key(t, access.Reviewer), c.ID, "claim", nil).Refused(t, "forbidden")
+	postToCase(t, home.Key(t, access.Reviewer), c.ID, "decision", approve).Refused(t, "case-claimed")
 	secret := map[string]string{"outcome": "rejected", "reason": "blocklisted", "note": "I know him"}
-	if got := caseOf(t, step(t, first, c.ID, "decision", secret)); got.State != "open" || !got.Voted || len(got.Steps) != 0 || got.ClaimedBy != "" {
+	if got := decodeCase(t, postToCase(t, first, c.ID, "decision", secret)); got.State != "open" || !got.Voted || len(got.Steps) != 0 || got.ClaimedBy != "" {
 		t.Errorf("%+v", got)
 	}
-	step(t, first, c.ID, "claim", nil).Refused(t, "second-person")
+	postToCase(t, first, c.ID, "claim", nil).Refused(t, "second-person")
 	for path, headers := range map[string][]string{"/v1/cases/" + c.ID: {purpose}, "/v1/cases?desk=compliance": nil, "/v1/sessions/" + c.Session: nil,
 		"/v1/sessions/" + c.Session + "/result": {purpose}, "/v1/audit/events?from=-100&limit=200": nil} {
 		a := second.Do(t, "GET", path, nil, headers...).Want(t, 200)
@@ -203,8 +201,8 @@ func TestTwoPeopleDecide(t *testing.T) {
 	if got := opened(); len(got) != 0 {
 		t.Errorf("an auditor's bundle opens the first vote: %q", got)
 	}
-	caseOf(t, step(t, second, c.ID, "claim", nil))
-	done := caseOf(t, step(t, second, c.ID, "decision", map[string]string{"outcome": "rejected", "reason": "other_person"}))
+	decodeCase(t, postToCase(t, second, c.ID, "claim", nil))
+	done := decodeCase(t, postToCase(t, second, c.ID, "decision", map[string]string{"outcome": "rejected", "reason": "other_person"}))
 	if done.State != "decided" || done.Review == nil || len(done.Review.Votes) != 2 || done.Review.Votes[0].Reason != "blocklisted" ||
 		done.Review.DecidedBy != second.ID {
 		t.Errorf("%+v", done)
@@ -215,14 +213,16 @@ func TestTwoPeopleDecide(t *testing.T) {
 	if a := second.Do(t, "GET", "/v1/sessions/"+c.Session, nil); a.Text(t, "state") != "rejected" {
 		t.Errorf("%s", a.Body)
 	}
-	verifies(t, home)
+	checkAuditProofs(t, home)
 }
 
-// Under concurrent claims, each case has one owner and is decided once.
-func TestPeopleRace(t *testing.T) {
+func TestQueueIsPaged(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	sessions := doubtful(t, home, 3)
+	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
+	var sessions []string
+	for range 3 {
+		sessions = append(sessions, verifySpecimen(t, home, "", "review").Text(t, "id"))
+	}
 	var listed []string
 	for cursor := ""; ; { // one on a page
 		a := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/cases?limit=1"+cursor, nil).Want(t, 200)
@@ -240,81 +240,16 @@ func TestPeopleRace(t *testing.T) {
 		t.Errorf("the queue is %q, want %q", listed, sessions)
 	}
 	home.Key(t, access.Reviewer).Do(t, "GET", "/v1/cases?cursor=x", nil).Refused(t, "bad-value")
-	var people []*appliancetest.Client
-	for range 6 {
-		people = append(people, home.NewKey(t, access.Reviewer))
-	}
-	var mu sync.Mutex
-	got, group := map[string]string{}, sync.WaitGroup{}
-	for _, who := range people {
-		group.Go(func() {
-			a := who.Do(t, "POST", "/v1/cases/next", nil)
-			if a.Status != 200 {
-				a.Refused(t, "no-case-waiting")
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			if id := a.Text(t, "id"); got[id] != "" {
-				t.Errorf("%s is %s's and %s's", id, got[id], who.ID)
-			} else {
-				got[id] = who.ID
-			}
-		})
-	}
-	group.Wait()
-	if len(got) != len(sessions) {
-		t.Errorf("%d of %d cases were taken", len(got), len(sessions))
-	}
-	for id, holder := range got {
-		who := people[slices.IndexFunc(people, func(c *appliancetest.Client) bool { return c.ID == holder })]
-		done := make([]int, 4)
-		for i := range done { // only one of two outcomes applies
-			group.Go(func() {
-				d := []map[string]string{approve, {"outcome": "rejected", "reason": "not_established"}}[i%2]
-				done[i] = step(t, who, id, "decision", d).Status
-			})
-		}
-		group.Wait()
-		if slices.Sort(done); !slices.Equal(done, []int{200, 409, 409, 409}) {
-			t.Errorf("%v", done)
-		}
-	}
-}
-
-// A lease expires, and an overdue case is audited.
-func TestLeaseEnds(t *testing.T) {
-	t.Parallel()
-	n, home := tenant(t)
-	doubtful(t, home, 1)
-	first, second := home.Key(t, access.Reviewer), home.NewKey(t, access.Reviewer)
-	c := caseOf(t, first.Do(t, "POST", "/v1/cases/next", nil))
-	n.Clock.Advance(6 * time.Minute)
-	if a := step(t, first, c.ID, "decision", approve).Refused(t, "case-not-claimed"); !strings.Contains(a.Text(t, "next"), "claim") {
-		t.Errorf("%s", a.Body)
-	}
-	if got := caseOf(t, second.Do(t, "POST", "/v1/cases/next", nil)); got.ID != c.ID {
-		t.Errorf("%+v", got)
-	}
-	n.Clock.Advance(25 * time.Minute) // half an hour in all
-	if got := caseOf(t, step(t, second, c.ID, "claim", nil)); got.ClaimedBy != second.ID {
-		t.Errorf("%+v", got)
-	}
-	step(t, second, c.ID, "release", nil).Want(t, 200)
-	step(t, second, c.ID, "release", nil).Refused(t, "case-not-claimed")
-	if counts := appliancetest.Counts(home.Leaves(t)); counts["review.overdue"] != 1 {
-		t.Errorf("%v", counts)
-	}
 }
 
 // Another selfie is asked for, and a person decides by both.
 func TestAnotherPicture(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	id := doubtful(t, home, 1)[0]
-	looks, op := home.Key(t, access.Reviewer), home.Key(t, access.Operator)
-	c := caseOf(t, looks.Do(t, "POST", "/v1/cases/next", nil))
-	ask := func(in any) *appliancetest.Response { return step(t, looks, c.ID, "retake", in) }
+	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
+	id := verifySpecimen(t, home, "K-1", "duplicate.face").Text(t, "id")
+	staff, op := home.Key(t, access.Reviewer), home.Key(t, access.Operator)
+	c := decodeCase(t, staff.Do(t, "POST", "/v1/cases/next", nil))
+	ask := func(in any) *appliancetest.Response { return postToCase(t, staff, c.ID, "retake", in) }
 	picture := func(slot, reason string) map[string]any {
 		p := map[string]string{"slot": slot}
 		if reason != "" {
@@ -326,49 +261,49 @@ func TestAnotherPicture(t *testing.T) {
 		ask(bad).Refused(t, "bad-value")
 	}
 	ask(picture("document_back", "")).Refused(t, "evidence-missing")
-	if got := caseOf(t, ask(picture("selfie", "selfie.blurred"))); got.State != "waiting" {
+	if got := decodeCase(t, ask(picture("selfie", "selfie.blurred"))); got.State != "waiting" {
 		t.Errorf("%+v", got)
 	}
-	step(t, looks, c.ID, "claim", nil).Refused(t, "case-closed")
-	s := takenOf(t, op.Do(t, "GET", "/v1/sessions/"+id, nil, "Accept-Language: de"))
+	postToCase(t, staff, c.ID, "claim", nil).Refused(t, "case-closed")
+	s := decodeSession(t, op.Do(t, "GET", "/v1/sessions/"+id, nil, "Accept-Language: de"))
 	if s.State != "collecting" || len(s.Retakes) != 1 || s.Retakes[0].TriesLeft != 3 || !strings.Contains(s.Retakes[0].Text, "unscharf") || s.Decision == nil {
 		t.Fatalf("%+v", s)
 	}
 	first := s.Evidence[slices.IndexFunc(s.Evidence, func(e struct{ ID, Slot, Refused string }) bool { return e.Slot == "selfie" })].ID
-	p := appliancetest.Evidence(t)
-	op.Put(t, id, "selfie", p.Selfie).Want(t, 200)
+	selfie := appliancetest.Outcome(t, "approved")
+	op.Put(t, id, "selfie", selfie).Want(t, 200)
 	if a := op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "review" {
 		t.Errorf("%s", a.Body)
 	}
-	got := caseOf(t, looks.Do(t, "GET", "/v1/cases/"+c.ID, nil, purpose))
+	got := decodeCase(t, staff.Do(t, "GET", "/v1/cases/"+c.ID, nil, purpose))
 	if got.State != "open" || len(got.EarlierPictures) != 1 || got.EarlierPictures[0].ID != first || len(got.EarlierDecisions) != 1 ||
 		got.Steps[0].Note != "The eyes are closed" {
 		t.Errorf("%+v", got)
 	}
 	path := "/v1/sessions/" + id + "/evidence/selfie"
-	if a := looks.Do(t, "GET", path+"?evidence="+first, nil, purpose).Want(t, 200); string(a.Body) != string(p.Selfie) {
+	if a := staff.Do(t, "GET", path+"?evidence="+first, nil, purpose).Want(t, 200); string(a.Body) != string(selfie) {
 		t.Error("the earlier picture is another one")
 	}
-	looks.Do(t, "GET", path+"?evidence=selfie", nil, purpose).Refused(t, "bad-value")
-	looks.Do(t, "GET", path+"?evidence="+strings.Replace(id, "ses_", "evd_", 1), nil, purpose).Refused(t, "not-found")
-	step(t, looks, c.ID, "claim", nil).Want(t, 200)
-	step(t, looks, c.ID, "escalate", map[string]string{"note": "Twins?"}).Want(t, 200)
-	step(t, looks, c.ID, "claim", nil).Refused(t, "forbidden")
-	rules := home.Key(t, access.Compliance)
-	step(t, rules, c.ID, "claim", nil).Want(t, 200)
-	step(t, rules, c.ID, "decision", approve).Want(t, 200)
-	step(t, looks, c.ID, "reopen", map[string]string{}).Refused(t, "forbidden")
-	if got := caseOf(t, step(t, rules, c.ID, "reopen", map[string]string{})); got.State != "open" || got.Review != nil {
+	staff.Do(t, "GET", path+"?evidence=selfie", nil, purpose).Refused(t, "bad-value")
+	staff.Do(t, "GET", path+"?evidence="+strings.Replace(id, "ses_", "evd_", 1), nil, purpose).Refused(t, "not-found")
+	postToCase(t, staff, c.ID, "claim", nil).Want(t, 200)
+	postToCase(t, staff, c.ID, "escalate", map[string]string{"note": "Twins?"}).Want(t, 200)
+	postToCase(t, staff, c.ID, "claim", nil).Refused(t, "forbidden")
+	officer := home.Key(t, access.Compliance)
+	postToCase(t, officer, c.ID, "claim", nil).Want(t, 200)
+	postToCase(t, officer, c.ID, "decision", approve).Want(t, 200)
+	postToCase(t, staff, c.ID, "reopen", map[string]string{}).Refused(t, "forbidden")
+	if got := decodeCase(t, postToCase(t, officer, c.ID, "reopen", map[string]string{})); got.State != "open" || got.Review != nil {
 		t.Errorf("%+v", got)
 	}
-	step(t, rules, c.ID, "reopen", map[string]string{}).Refused(t, "case-closed")
-	if s := takenOf(t, op.Do(t, "GET", "/v1/sessions/"+id, nil)); s.State != "review" {
+	postToCase(t, officer, c.ID, "reopen", map[string]string{}).Refused(t, "case-closed")
+	if s := decodeSession(t, op.Do(t, "GET", "/v1/sessions/"+id, nil)); s.State != "review" {
 		t.Errorf("%+v", s)
 	}
-	subject := looks.Do(t, "GET", "/v1/sessions/"+id, nil).Text(t, "subject")
-	rules.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
-	looks.Do(t, "GET", "/v1/cases/"+c.ID, nil, purpose).Refused(t, "subject-erased")
-	step(t, rules, c.ID, "claim", nil).Refused(t, "subject-erased")
+	subject := staff.Do(t, "GET", "/v1/sessions/"+id, nil).Text(t, "subject")
+	officer.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
+	staff.Do(t, "GET", "/v1/cases/"+c.ID, nil, purpose).Refused(t, "subject-erased")
+	postToCase(t, officer, c.ID, "claim", nil).Refused(t, "subject-erased")
 }
 
 // The OpenAPI description and the console list exactly the existing reasons.

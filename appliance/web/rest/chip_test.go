@@ -38,7 +38,7 @@ func chipVerification(t *testing.T, parts ...appliancetest.Part) *appliancetest.
 // A chip answers the session's nonce, outlasts a retake, decides the assurance, and is evidence like any other.
 func TestChipExchange(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	staff, p := home.Key(t, access.Compliance), appliancetest.Evidence(t)
 	made := op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 1"))).Want(t, 201)
 	id, nonce := made.Text(t, "id"), made.Text(t, "chip_nonce")
@@ -62,7 +62,7 @@ func TestChipExchange(t *testing.T) {
 		a.Text(t, "decision.assurance.cloning_excluded") != "true" || a.Text(t, "chip.id") != evidence {
 		t.Errorf("%s", a.Body)
 	}
-	if old := released(op).Do(t, "GET", path, nil).Want(t, 200); bytes.Contains(old.Body, []byte(`"slot":"chip"`)) {
+	if old := firstVersion(op).Do(t, "GET", path, nil).Want(t, 200); bytes.Contains(old.Body, []byte(`"slot":"chip"`)) {
 		t.Errorf("a released client sees an unknown slot: %s", old.Body)
 	}
 
@@ -89,7 +89,7 @@ func TestChipExchange(t *testing.T) {
 // A response that was recorded in one session proves nothing in another.
 func TestChipResponseOfAnotherSession(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	id := op.Filled(t)
 	op.PutChip(t, id, appliancetest.Answered(t, appliancetest.Chip(t), nonceOf(t, op, op.Create(t)))).Want(t, 200)
 	a := op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
@@ -101,7 +101,7 @@ func TestChipResponseOfAnotherSession(t *testing.T) {
 // Only a correct response clears a wrong one, whether the checks or a reviewer reopened the session.
 func TestRetakeKeepsASuspectedClone(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	reviewer, p, files := home.Key(t, access.Reviewer), appliancetest.Evidence(t), appliancetest.Chip(t)
 	submit := func(id, state string) *appliancetest.Response {
 		t.Helper()
@@ -138,7 +138,7 @@ func TestRetakeKeepsASuspectedClone(t *testing.T) {
 		t.Errorf("a correct response does not count: %s", a.Body)
 	}
 
-	home, op = operator(t)
+	home, op = newOperator(t)
 	reviewer, id = home.Key(t, access.Reviewer), op.Create(t)
 	op.PutChip(t, id, wrong).Want(t, 200)
 	op.Put(t, id, "document_front", p.Selfie).Want(t, 200)
@@ -152,7 +152,7 @@ func TestRetakeKeepsASuspectedClone(t *testing.T) {
 
 func TestChipInOneCall(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	files := appliancetest.Chip(t)
 	verify := func(parts ...appliancetest.Part) *appliancetest.Response {
 		return op.Do(t, "POST", "/v1/verifications?wait=30s", chipVerification(t, parts...), "Idempotency-Key: visit")
@@ -175,7 +175,7 @@ func TestChipInOneCall(t *testing.T) {
 // A refused upload stores nothing and uses no try.
 func TestChipRefusals(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	op, files := home.Key(t, access.Operator), appliancetest.Chip(t)
 	id := op.Create(t)
 	with := func(name string, data []byte) chip.Files {

@@ -10,7 +10,7 @@ import (
 
 func TestRotateClientKey(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	rotate := func(by *appliancetest.Client, client, body string, headers ...string) *appliancetest.Response {
 		return by.Do(t, "POST", "/v1/clients/"+client+"/keys", appliancetest.JSON(body), headers...)
 	}

@@ -70,7 +70,7 @@ func TestTableIsTheDescription(t *testing.T) {
 
 func TestDescriptionIsServed(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	want, err := os.ReadFile("../../api/openapi.yaml")
 	if err != nil {
 		t.Fatal(err)

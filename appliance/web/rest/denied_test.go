@@ -13,7 +13,7 @@ import (
 // Denials by handlers are audited too, with the same limits.
 func TestDenialsOfHandlersAreBounded(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	auditor := home.NewKey(t, access.Auditor)
 	n.Clock.Stop(t)
 	for range 50 {
@@ -35,7 +35,7 @@ func TestDenialsOfHandlersAreBounded(t *testing.T) {
 // A client that is revoked while it waits receives nothing more.
 func TestRevokedWhileItWaits(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	op := home.Key(t, access.Operator)
 	id := op.Create(t)
 	path := "/v1/sessions/" + id

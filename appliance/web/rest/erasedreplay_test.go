@@ -11,10 +11,10 @@ import (
 // Every idempotent request about a person gets 410 if it is repeated after their erasure.
 func TestReplayAfterErasure(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	c := home.Key(t, access.Operator, access.Reviewer, access.Compliance)
 	p := appliancetest.Evidence(t)
-	doubtful(t, home, 0) // the same face is on file, so the sessions below go to review
+	createDuplicates(t, home, 0) // the same face is on file, so the sessions below go to review
 	replays := map[string]func() *appliancetest.Response{}
 	do := func(path string, body *appliancetest.Body) *appliancetest.Response {
 		t.Helper()
@@ -36,26 +36,26 @@ func TestReplayAfterErasure(t *testing.T) {
 	c.Put(t, id, "document_front", p.Document).Want(t, 200)
 	c.Put(t, id, "selfie", p.Selfie).Want(t, 200)
 	of := "/v1/cases/" + c.Decided(t, do("/v1/sessions/"+id+"/submit?wait=30s", nil)).Text(t, "case")
-	do("/v1/faces/search", fieldsOf(t, nil, "session", id))
+	do("/v1/faces/search", faceForm(t, nil, "session", id))
 	do("/v1/cases/next", nil)
 	do(of+"/release", nil)
 	do(of+"/claim", nil)
 	do(of+"/decision", appliancetest.JSON(`{"outcome":"rejected","reason":"withdrawn"}`))
 	do(of+"/reopen", appliancetest.JSON(`{"note":"a mistake"}`))
-	step(t, c, strings.TrimPrefix(of, "/v1/cases/"), "claim", nil).Want(t, 200)
+	postToCase(t, c, strings.TrimPrefix(of, "/v1/cases/"), "claim", nil).Want(t, 200)
 	do(of+"/escalate", appliancetest.JSON(`{"note":"unsure"}`))
-	step(t, c, strings.TrimPrefix(of, "/v1/cases/"), "claim", nil).Want(t, 200)
+	postToCase(t, c, strings.TrimPrefix(of, "/v1/cases/"), "claim", nil).Want(t, 200)
 	do(of+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"selfie","reason":"selfie.blurred"}]}`))
 	do("/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "anna", p.Document, p.Selfie))
 
 	c.Do(t, "DELETE", "/v1/subjects/"+made.Text(t, "subject")+"?reason=subject_request", nil).Want(t, 200)
-	before := sessions(t, c)
+	before := countSessions(t, c)
 	for path, replay := range replays {
 		if a := replay(); a.Status != 410 || strings.Contains(string(a.Body), "Anna") {
 			t.Errorf("%s: %d %s", path, a.Status, a.Body)
 		}
 	}
-	if after := sessions(t, c); after != before {
+	if after := countSessions(t, c); after != before {
 		t.Errorf("%d sessions after the replays, %d before", after, before)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"gatehouse/appliance/base/access"
 )
 
-// listed returns the sessions that match a query, across all pages.
-func listed(t *testing.T, c *appliancetest.Client, query url.Values) (ids []string) {
+// listSessions returns the sessions that match a query, across all pages.
+func listSessions(t *testing.T, c *appliancetest.Client, query url.Values) (ids []string) {
 	t.Helper()
 	query.Set("limit", "2")
 	for {
@@ -36,7 +36,7 @@ func listed(t *testing.T, c *appliancetest.Client, query url.Values) (ids []stri
 
 func TestFindSessions(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	op := home.Key(t, access.Operator)
 	const composed, decomposed = "M\u00fcller", "Mu\u0308ller"
 	var ids []string
@@ -85,7 +85,7 @@ func TestFindSessions(t *testing.T) {
 		for _, i := range c.want {
 			want = append(want, ids[i])
 		}
-		if got := listed(t, op, query); !slices.Equal(got, want) {
+		if got := listSessions(t, op, query); !slices.Equal(got, want) {
 			t.Errorf("%s: %v, want %v of %v", c.query, got, want, ids)
 		}
 	}
@@ -95,7 +95,7 @@ func TestFindSessions(t *testing.T) {
 		t.Errorf("%s", first.Body)
 	}
 	home.Key(t, access.Compliance).Do(t, "DELETE", "/v1/subjects/"+first.Text(t, "subject")+"?reason=legal", nil).Want(t, 200)
-	if got := listed(t, op, url.Values{"metadata": {"branch:0042"}}); got != nil {
+	if got := listSessions(t, op, url.Values{"metadata": {"branch:0042"}}); got != nil {
 		t.Errorf("erased: %v", got)
 	}
 	if a := op.Do(t, "GET", "/v1/sessions/"+ids[0], nil).Want(t, 200); strings.Contains(string(a.Body), `"0042"`) {
@@ -105,7 +105,7 @@ func TestFindSessions(t *testing.T) {
 
 func TestFindSessionsRefuses(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	op := home.Key(t, access.Operator)
 	for range 2 {
 		op.Create(t)

@@ -24,8 +24,8 @@ import (
 	"gatehouse/appliance/base/access"
 )
 
-// deniedAs checks that a credential gets 401 and one auth.deny event with the reason, and that no log repeats it.
-func deniedAs(t *testing.T, n *appliancetest.Node, credential, reason string) *appliancetest.Response {
+// wantDenied checks that a credential gets 401 and one auth.deny event with the reason, and that no log repeats it.
+func wantDenied(t *testing.T, n *appliancetest.Node, credential, reason string) *appliancetest.Response {
 	t.Helper()
 	n.Clock.Advance(11 * time.Second) // such denials are recorded once in ten seconds
 	request := rand.Text()
@@ -46,7 +46,7 @@ func deniedAs(t *testing.T, n *appliancetest.Node, credential, reason string) *a
 
 func TestForgedTokensAreDeniedAndAudited(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
@@ -88,7 +88,7 @@ func TestForgedTokensAreDeniedAndAudited(t *testing.T) {
 		"another issuer":                   sign(jose.RS256, key, map[string]any{"iss": "https://login.other.example"}),
 		"a refresh token":                  sign(jose.RS256, key, map[string]any{"typ": "Refresh"}),
 	} {
-		t.Run(name, func(t *testing.T) { deniedAs(t, n, token, "invalid_token") })
+		t.Run(name, func(t *testing.T) { wantDenied(t, n, token, "invalid_token") })
 	}
 	n.As(genuine).Do(t, "GET", "/v1/sessions", nil).Want(t, 200)
 }
@@ -96,7 +96,7 @@ func TestForgedTokensAreDeniedAndAudited(t *testing.T) {
 // A key is looked up by its SHA-256, so it makes no difference how much of it is right. The test measures no time.
 func TestNearlyRightKeysAreDeniedAlike(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	op := home.Key(t, access.Operator)
 	secret := secretOfKey(t, op.Key)
 	answers := map[string]bool{}
@@ -107,14 +107,14 @@ func TestNearlyRightKeysAreDeniedAlike(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answers[string(deniedAs(t, n, key, "unknown_credential").Body)] = true
+		answers[string(wantDenied(t, n, key, "unknown_credential").Body)] = true
 	}
 	if len(answers) != 1 {
 		t.Errorf("the answers differ: %v", answers)
 	}
 	mistyped := []byte(op.Key)
 	mistyped[20] ^= 1
-	deniedAs(t, n, string(mistyped), "unknown_credential")
+	wantDenied(t, n, string(mistyped), "unknown_credential")
 }
 
 // secretOfKey returns the random bytes from which an API key was made.

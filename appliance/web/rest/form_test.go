@@ -56,12 +56,12 @@ func FuzzFaceQuery(f *testing.F) {
 		r.Header.Set("Content-Type", "multipart/form-data; boundary=b")
 		in, err := readFields(r, map[string]int{"face": 1 << 10, "session": maxText, "k": maxText, "fpir": maxText, "list": maxText, "engine": maxText})
 		if err != nil {
-			bad(t, err)
+			wantClientError(t, err)
 			return
 		}
 		q, err := parseFaceQuery(in)
 		if err != nil {
-			bad(t, err)
+			wantClientError(t, err)
 			return
 		}
 		if q.K < 1 || q.K > maxCandidates || !(q.FPIR > 0 && q.FPIR <= maxFPIR) || (len(q.Picture) > 0) == (q.Session != "") ||

@@ -14,8 +14,8 @@ import (
 	"gatehouse/appliance/base/problem"
 )
 
-// bad fails unless an error is a client-error problem.
-func bad(t *testing.T, err error) {
+// wantClientError fails unless an error is a client-error problem.
+func wantClientError(t *testing.T, err error) {
 	t.Helper()
 	var p *problem.Problem
 	if !errors.As(err, &p) || p.Kind.Status() < 400 || p.Kind.Status() >= 500 || p.Detail == "" || len(p.Detail) > 1000 {
@@ -34,7 +34,7 @@ func FuzzDecode(f *testing.F) {
 		for _, into := range []any{&api.SessionRequest{}, &api.ClientRequest{}, &api.SetupRequest{}, &api.TenantRequest{},
 			&api.SlotRequest{}, &api.UnsealRequest{}} {
 			if err := decodeStrict(b, into); err != nil {
-				bad(t, err)
+				wantClientError(t, err)
 				continue
 			}
 			// Accepted input loses nothing: it round-trips, and the strict standard decoder accepts it too.
@@ -67,7 +67,7 @@ func FuzzPictures(f *testing.F) {
 		r.Header.Set("Content-Type", "multipart/form-data; boundary=b")
 		all, err := readPictures(r, "a", "b")
 		if err != nil {
-			bad(t, err)
+			wantClientError(t, err)
 			return
 		}
 		if len(all) != 2 || len(all["a"]) == 0 || len(all["b"]) == 0 || len(all["a"])+len(all["b"]) > len(b) {
@@ -83,7 +83,7 @@ func FuzzCursor(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		id, err := decodeCursor(&text)
 		if err != nil {
-			bad(t, err)
+			wantClientError(t, err)
 			return
 		}
 		if id == "" || len(id) > 64 || strings.Contains(id, "\x00") {
@@ -104,7 +104,7 @@ func FuzzDigest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		b, err := parseDigest(&text)
 		if err != nil {
-			bad(t, err)
+			wantClientError(t, err)
 		} else if len(b) != 32 {
 			t.Errorf("%q: %x", text, b)
 		}
@@ -118,7 +118,7 @@ func FuzzWait(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		d, _, err := parseWait(&text, time.Second, nil)
 		if err != nil {
-			bad(t, err)
+			wantClientError(t, err)
 		} else if d < 0 || d > MaxWait {
 			t.Errorf("%q: %v", text, d)
 		}

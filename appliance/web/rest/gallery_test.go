@@ -31,22 +31,22 @@ type stats struct {
 	}
 }
 
-func galleries(t *testing.T, c *appliancetest.Client) (s stats) {
+func getGallery(t *testing.T, c *appliancetest.Client) (s stats) {
 	t.Helper()
 	c.Do(t, "GET", "/v1/gallery", nil).Want(t, 200).JSON(t, &s)
 	return s
 }
 
-// work runs a gallery task to completion.
-func work(t *testing.T, c *appliancetest.Client, body string) stats {
+// rebuildGallery runs a gallery task to completion.
+func rebuildGallery(t *testing.T, c *appliancetest.Client, body string) stats {
 	t.Helper()
 	c.Do(t, "POST", "/v1/gallery/rebuild", appliancetest.JSON(body)).Want(t, 202)
 	var s stats
-	testwait.For(t, "the rebuild to end", func() bool { s = galleries(t, c); return s.Task == nil || !s.Task.Busy })
+	testwait.For(t, "the rebuild to end", func() bool { s = getGallery(t, c); return s.Task == nil || !s.Task.Busy })
 	return s
 }
 
-func verified(t *testing.T, c *appliancetest.Client, templates int) {
+func checkGallery(t *testing.T, c *appliancetest.Client, templates int) {
 	t.Helper()
 	var r struct {
 		OK                                   bool
@@ -61,39 +61,39 @@ func verified(t *testing.T, c *appliancetest.Client, templates int) {
 
 func TestGallery(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	op, rules, keeps := home.Key(t, access.Operator), home.Key(t, access.Compliance), home.Key(t, access.TenantAdmin)
+	_, home := newTenant(t)
+	op, officer, admin := home.Key(t, access.Operator), home.Key(t, access.Compliance), home.Key(t, access.TenantAdmin)
 	p := appliancetest.Evidence(t)
 	monitor := home.Key(t, access.Monitor)
-	empty := galleries(t, monitor)
+	empty := getGallery(t, monitor)
 	if empty.Model == "" || empty.Subjects.Templates != 0 || empty.Subjects.Threshold <= 0 || empty.Subjects.Graph != nil || empty.Task != nil {
 		t.Errorf("%+v", empty)
 	}
-	verified(t, home.Key(t, access.Auditor), 0)
-	enrolledAs(t, op, "customer 1", p.Selfie)
-	enrolledAs(t, op, "customer 2", p.Stranger)
-	gone := enrolledAs(t, op, "customer 3", p.Document)
-	block(t, rules, p.Stranger)
-	rules.Do(t, "DELETE", "/v1/subjects/"+gone.Text(t, "subject")+"?reason=error", nil).Want(t, 200)
-	if s := galleries(t, monitor); s.Subjects.Templates != 1 || s.Applicants.Templates != 1 || s.Blocklist.Templates != 1 ||
+	checkGallery(t, home.Key(t, access.Auditor), 0)
+	verifySelfie(t, op, "customer 1", p.Selfie)
+	verifySelfie(t, op, "customer 2", p.Stranger)
+	gone := verifySelfie(t, op, "customer 3", p.Document)
+	blockFace(t, officer, p.Stranger)
+	officer.Do(t, "DELETE", "/v1/subjects/"+gone.Text(t, "subject")+"?reason=error", nil).Want(t, 200)
+	if s := getGallery(t, monitor); s.Subjects.Templates != 1 || s.Applicants.Templates != 1 || s.Blocklist.Templates != 1 ||
 		s.Subjects.Kernel == "" || s.Subjects.Threshold < empty.Subjects.Threshold {
 		t.Errorf("%+v", s)
 	}
-	verified(t, keeps, 3)
-	if s := work(t, keeps, `{}`); s.Task.Name != "rebuild" || s.Task.Error != "" || s.Task.Done != s.Task.Of ||
+	checkGallery(t, admin, 3)
+	if s := rebuildGallery(t, admin, `{}`); s.Task.Name != "rebuild" || s.Task.Error != "" || s.Task.Done != s.Task.Of ||
 		s.Subjects.Templates != 1 || s.Applicants.Templates != 1 || s.Blocklist.Templates != 1 {
 		t.Errorf("%+v %+v", s, s.Task)
 	}
-	verified(t, rules, 3)
-	if f := search(t, rules, p.Stranger); len(f.Subjects.Candidates) != 0 || len(f.Blocklist.Candidates) != 1 || f.Applicants != nil {
+	checkGallery(t, officer, 3)
+	if f := search(t, officer, p.Stranger); len(f.Subjects.Candidates) != 0 || len(f.Blocklist.Candidates) != 1 || f.Applicants != nil {
 		t.Errorf("after the rebuild: %+v %+v", f.Subjects, f.Blocklist)
 	}
-	if f := search(t, rules, p.Stranger, "list", "applicants"); f.Subjects != nil || f.Blocklist != nil || len(f.Applicants.Candidates) != 1 {
+	if f := search(t, officer, p.Stranger, "list", "applicants"); f.Subjects != nil || f.Blocklist != nil || len(f.Applicants.Candidates) != 1 {
 		t.Errorf("after the rebuild: %+v", f)
 	}
 	// The next is found in the new gallery.
-	enrolledAs(t, op, "customer 4", p.Selfie)
-	if f := search(t, rules, p.Selfie, "list", "applicants"); len(f.Applicants.Candidates) != 1 {
+	verifySelfie(t, op, "customer 4", p.Selfie)
+	if f := search(t, officer, p.Selfie, "list", "applicants"); len(f.Applicants.Candidates) != 1 {
 		t.Errorf("enrolled after the rebuild: %+v", f.Applicants)
 	}
 }
@@ -101,28 +101,29 @@ func TestGallery(t *testing.T) {
 // A search in the HNSW index is marked as such, and reports its recall.
 func TestGraph(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	op, rules := home.Key(t, access.Operator), home.Key(t, access.Compliance)
+	_, home := newTenant(t)
+	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
-	made := enrolledAs(t, op, "customer 1", p.Selfie)
-	again := enrolledAs(t, op, "customer 1", p.Selfie)
+	made := verifySelfie(t, op, "customer 1", p.Selfie)
+	again := verifySelfie(t, op, "customer 1", p.Selfie)
 	sessions := []string{made.Text(t, "id"), again.Text(t, "id")}
-	form := fieldsOf(t, p.Selfie, "engine", "graph")
-	rules.Do(t, "POST", "/v1/faces/search", form, purpose).Want(t, 409).Refused(t, "no-graph")
-	if s := work(t, rules, `{"graph":true}`); s.Task.Name != "graph" || s.Task.Error != "" || s.Subjects.Graph == nil || s.Subjects.Graph.Templates != 2 {
+	form := faceForm(t, p.Selfie, "engine", "graph")
+	officer.Do(t, "POST", "/v1/faces/search", form, purpose).Want(t, 409).Refused(t, "no-graph")
+	if s := rebuildGallery(t, officer, `{"graph":true}`); s.Task.Name != "graph" || s.Task.Error != "" ||
+		s.Subjects.Graph == nil || s.Subjects.Graph.Templates != 2 {
 		t.Fatalf("%+v %+v", s, s.Task)
 	}
-	f := search(t, rules, p.Selfie, "engine", "graph")
+	f := search(t, officer, p.Selfie, "engine", "graph")
 	if f.Subjects.Engine != "graph" || f.Subjects.Recall == nil || *f.Subjects.Recall <= 0 || len(f.Subjects.Candidates) != 2 ||
 		!slices.Contains(sessions, f.Subjects.Candidates[0].Session) {
 		t.Errorf("%+v", f.Subjects)
 	}
-	if f := search(t, rules, p.Selfie, "engine", "graph", "list", "blocklist"); f.Blocklist.Engine != "exact" {
+	if f := search(t, officer, p.Selfie, "engine", "graph", "list", "blocklist"); f.Blocklist.Engine != "exact" {
 		t.Errorf("%+v", f.Blocklist)
 	}
 	// The blocklist is still searched exactly.
-	block(t, rules, p.Selfie)
-	f = search(t, rules, p.Selfie, "engine", "graph")
+	blockFace(t, officer, p.Selfie)
+	f = search(t, officer, p.Selfie, "engine", "graph")
 	if f.Subjects.Engine != "graph" || f.Blocklist.Engine != "exact" || len(f.Blocklist.Candidates) != 1 || len(f.Subjects.Candidates) != 2 {
 		t.Errorf("%+v %+v", f.Subjects, f.Blocklist)
 	}
@@ -130,20 +131,20 @@ func TestGraph(t *testing.T) {
 
 func TestGalleryIsLogged(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	keeps := home.Key(t, access.TenantAdmin)
+	_, home := newTenant(t)
+	admin := home.Key(t, access.TenantAdmin)
 	for range 2 { // the second starts nothing
-		keeps.Do(t, "POST", "/v1/gallery/rebuild", appliancetest.JSON(`{"graph":false}`), "Idempotency-Key: rebuild").Want(t, 202)
+		admin.Do(t, "POST", "/v1/gallery/rebuild", appliancetest.JSON(`{"graph":false}`), "Idempotency-Key: rebuild").Want(t, 202)
 	}
-	keeps.Do(t, "POST", "/v1/gallery/rebuild", appliancetest.JSON(`{"graph":true}`), "Idempotency-Key: rebuild").Refused(t, "idempotency-key-reused")
+	admin.Do(t, "POST", "/v1/gallery/rebuild", appliancetest.JSON(`{"graph":true}`), "Idempotency-Key: rebuild").Refused(t, "idempotency-key-reused")
 	for range 2 { // each looks
-		keeps.Do(t, "POST", "/v1/gallery/verify", nil, "Idempotency-Key: verify").Want(t, 200)
+		admin.Do(t, "POST", "/v1/gallery/verify", nil, "Idempotency-Key: verify").Want(t, 200)
 	}
 	rebuilt, compared := 0, 0
 	for _, l := range home.Leaves(t) {
 		switch l.Action {
 		case "gallery.rebuild":
-			if rebuilt++; l.Data["task"] != "rebuild" || l.Object["id"] != home.ID || l.Actor["id"] != keeps.ID {
+			if rebuilt++; l.Data["task"] != "rebuild" || l.Object["id"] != home.ID || l.Actor["id"] != admin.ID {
 				t.Errorf("%+v", l)
 			}
 		case "gallery.verify":
@@ -159,12 +160,12 @@ func TestGalleryIsLogged(t *testing.T) {
 
 func TestGalleryRefuses(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	keeps := home.Key(t, access.TenantAdmin)
+	_, home := newTenant(t)
+	admin := home.Key(t, access.TenantAdmin)
 	for body, kind := range map[string]string{`{"graph":1}`: "bad-value", `{"tenant":"x"}`: "unknown-member", `[]`: "bad-value", `{`: "malformed"} {
-		keeps.Do(t, "POST", "/v1/gallery/rebuild", appliancetest.JSON(body)).Refused(t, kind)
+		admin.Do(t, "POST", "/v1/gallery/rebuild", appliancetest.JSON(body)).Refused(t, kind)
 	}
-	keeps.Do(t, "POST", "/v1/gallery/verify", appliancetest.JSON(`{}`)).Refused(t, "malformed")
+	admin.Do(t, "POST", "/v1/gallery/verify", appliancetest.JSON(`{}`)).Refused(t, "malformed")
 	for _, role := range []access.Role{access.Operator, access.Reviewer, access.Monitor} {
 		c := home.Key(t, role)
 		c.Do(t, "POST", "/v1/gallery/rebuild", appliancetest.JSON(`{}`)).Refused(t, "forbidden")

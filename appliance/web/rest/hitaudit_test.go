@@ -14,7 +14,7 @@ import (
 // person is erased.
 func TestHitEntryIsErasedWithThePerson(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
 	verify := func() *appliancetest.Response {
@@ -25,22 +25,22 @@ func TestHitEntryIsErasedWithThePerson(t *testing.T) {
 	read := officer.Do(t, "GET", path+"/result", nil, purpose).Want(t, 200)
 	field := func(name string) string { return read.Text(t, "document.mrz.fields."+name) }
 	const entry = "entry-4711"
-	l := imported(t, officer, entry+",person,"+field("given_names")+" "+field("surname")+","+field("birth.iso"))
-	officer.Do(t, "POST", "/v1/lists/watch/activate", l.choice()).Want(t, 200)
+	l := importList(t, officer, entry+",person,"+field("given_names")+" "+field("surname")+","+field("birth.iso"))
+	officer.Do(t, "POST", "/v1/lists/watch/activate", l.versionBody()).Want(t, 200)
 	officer.AwaitRescreening(t, "watch")
 	if got := op.Do(t, "GET", path, nil).Text(t, "state"); got != "review" {
 		t.Fatalf("after the rescreening, the session is %s", got)
 	}
 	of := officer.Do(t, "GET", "/v1/sessions/"+verify().Text(t, "id"), nil).Text(t, "case")
-	step(t, officer, of, "claim", nil).Want(t, 200)
-	step(t, officer, of, "hits", map[string]string{"list": "watch", "entry": entry, "judgement": "other"}).Want(t, 200)
+	postToCase(t, officer, of, "claim", nil).Want(t, 200)
+	postToCase(t, officer, of, "hits", map[string]string{"list": "watch", "entry": entry, "judgement": "other"}).Want(t, 200)
 
 	disclosed := func() []string {
 		a := newAuditor(t, home.Key(t, access.Auditor))
 		a.secret = newSecret(t)
 		b := part{"recipient": a.secret.Recipient().String()}.export(t, officer, "Purpose: audit")
 		a.accepts(t, b, bundle.Options{})
-		for name, content := range members(t, b) {
+		for name, content := range bundleFiles(t, b) {
 			if strings.Contains(content, entry) {
 				t.Errorf("%s names the entry", name)
 			}

@@ -32,7 +32,7 @@ func withFileName(form *appliancetest.Body, name string) *appliancetest.Body {
 
 func TestTextCannotForgeALogLine(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	all := home.Key(t, access.Roles()[1:]...)
 	logged := len(n.Log()) // other tests share the node
 	for _, name := range []string{"a\r\nforged", "a\x1b[2Jforged", "a\u009b2Jforged", "a\u202eforged", "a\u2028forged"} {
@@ -98,7 +98,7 @@ func TestAuditCannotBeSwitchedOff(t *testing.T) {
 // Text that an interpreter would evaluate is stored, found and returned as it was sent.
 func TestTextIsNeverEvaluated(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	all := home.Key(t, access.Operator, access.Compliance)
 	marker := filepath.Join(t.TempDir(), "marker")
 	bystander := all.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("bystander"))).Want(t, 201).Text(t, "subject")
@@ -119,7 +119,7 @@ func TestTextIsNeverEvaluated(t *testing.T) {
 
 func TestNamesAreNeverPaths(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	all := home.Key(t, access.Roles()[1:]...)
 	outside := t.TempDir()
 	target := filepath.Join(outside, "escaped")
@@ -176,7 +176,7 @@ func (e *endless) Read(b []byte) (int, error) {
 
 func TestJSONIsBounded(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	all := home.Key(t, access.Operator, access.Compliance)
 	for _, c := range []struct{ body, kind string }{
 		{strings.Repeat("[", 100_000), "too-large"},
@@ -197,7 +197,7 @@ func TestJSONIsBounded(t *testing.T) {
 // Each body would be valid if it were unpacked.
 func TestUploadsAreNeverUnpacked(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	selfie := appliancetest.Evidence(t).Selfie
 	gzipped := func(b []byte) []byte {
 		var out bytes.Buffer
@@ -227,7 +227,7 @@ func TestUploadsAreNeverUnpacked(t *testing.T) {
 
 func TestPictureOfFiftyGigapixelsIsRefused(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	chunk := func(body []byte) []byte {
 		return binary.BigEndian.AppendUint32(append(binary.BigEndian.AppendUint32(nil, uint32(len(body)-4)), body...), crc32.ChecksumIEEE(body))
 	}

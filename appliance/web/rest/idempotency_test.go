@@ -36,7 +36,7 @@ func withoutHead(t *testing.T, b []byte) string {
 // a different request is refused. Keys are scoped to the credential.
 func TestSameKeySameAnswer(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	op := home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
 	id := op.Filled(t)
@@ -140,18 +140,18 @@ func TestSameKeySameAnswer(t *testing.T) {
 
 func TestBadKeys(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	for _, key := range []string{"", strings.Repeat("k", 256)} {
 		op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("")), "Idempotency-Key: "+key).Refused(t, "bad-value")
 	}
 	op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("")), "Idempotency-Key: a", "Idempotency-Key: b").Refused(t, "bad-value")
-	if n := sessions(t, op); n != 0 {
+	if n := countSessions(t, op); n != 0 {
 		t.Errorf("%d sessions were made", n)
 	}
 }
 
-// atOnce sends a request from many goroutines.
-func atOnce(t *testing.T, many int, c *appliancetest.Client, path string, body *appliancetest.Body, headers ...string) []*appliancetest.Response {
+// postConcurrently sends a request from many goroutines.
+func postConcurrently(t *testing.T, many int, c *appliancetest.Client, path string, body *appliancetest.Body, headers ...string) []*appliancetest.Response {
 	t.Helper()
 	all := make([]*appliancetest.Response, many)
 	var wait sync.WaitGroup
@@ -172,7 +172,7 @@ func atOnce(t *testing.T, many int, c *appliancetest.Client, path string, body *
 
 func TestTheSameAtOnce(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	op := home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
 	filled := op.Filled(t)
@@ -190,7 +190,7 @@ func TestTheSameAtOnce(t *testing.T) {
 		{op, "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, p.Document, p.Selfie), "session.submit", 8},
 	} {
 		before := appliancetest.Counts(home.Leaves(t))
-		all := atOnce(t, c.many, c.c, c.path, c.body, "Idempotency-Key: at once "+c.path)
+		all := postConcurrently(t, c.many, c.c, c.path, c.body, "Idempotency-Key: at once "+c.path)
 		text := func(a *appliancetest.Response) string {
 			if c.adds != "session.submit" || a.Status >= 300 {
 				return string(a.Body)
@@ -212,11 +212,11 @@ func TestTheSameAtOnce(t *testing.T) {
 // An interrupted verification is resumed.
 func TestVerificationCutOff(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	p := appliancetest.Evidence(t)
 	form := appliancetest.VerificationForm(t, p.Document, p.Selfie)
 	half := bytes.Index(form.Bytes, []byte(`name="selfie"`)) + 1000
-	before := sessions(t, op)
+	before := countSessions(t, op)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	body, feed := io.Pipe()
@@ -238,7 +238,7 @@ func TestVerificationCutOff(t *testing.T) {
 	if a.Text(t, "state") != "approved" || a.Text(t, "attempt") != "1" {
 		t.Errorf("%s", a.Body)
 	}
-	if n := sessions(t, op); n != before+1 {
+	if n := countSessions(t, op); n != before+1 {
 		t.Errorf("%d sessions", n-before)
 	}
 	again := op.Do(t, "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: cut off").Want(t, 200)
@@ -259,8 +259,8 @@ func TestVerificationCutOff(t *testing.T) {
 	}
 }
 
-// sessions counts those of the caller's tenant.
-func sessions(t *testing.T, c *appliancetest.Client) int {
+// countSessions counts those of the caller's tenant.
+func countSessions(t *testing.T, c *appliancetest.Client) int {
 	t.Helper()
 	var page struct {
 		Sessions []any

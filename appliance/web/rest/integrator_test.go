@@ -17,7 +17,7 @@ import (
 
 func TestPartsInAnyOrder(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	p := appliancetest.Evidence(t)
 	part := func(name, kind string, b []byte) appliancetest.Part {
 		return appliancetest.Part{Name: name, Kind: kind, Bytes: b}
@@ -41,7 +41,7 @@ func TestPartsInAnyOrder(t *testing.T) {
 // Submitting a session again has no effect, and returns its current state.
 func TestSubmitAgain(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	id := op.Filled(t)
 	submit := "/v1/sessions/" + id + "/submit"
 	op.Do(t, "POST", submit, nil).Want(t, 202)
@@ -65,7 +65,7 @@ func TestSubmitAgain(t *testing.T) {
 // A problem names the field and gives advice.
 func TestFieldsAndAdvice(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	p := appliancetest.Evidence(t)
 	id := op.Create(t)
 	submit := "/v1/sessions/" + id + "/submit"
@@ -81,7 +81,7 @@ func TestFieldsAndAdvice(t *testing.T) {
 	field(home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+id+"/result", nil, purpose).Want(t, 404), "not-decided", "", "wait")
 	field(op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(strings.ReplaceAll(appliancetest.Request(""), "Z\"", "\""))),
 		"bad-value", "consent.given_at", "correct")
-	faceless := appliancetest.Part{Name: "b", Kind: "image/png", Bytes: wall(t)}
+	faceless := appliancetest.Part{Name: "b", Kind: "image/png", Bytes: facelessPicture(t)}
 	field(op.Do(t, "POST", "/v1/faces/compare", appliancetest.Form(t, appliancetest.Part{Name: "a", Kind: "image/jpeg", Bytes: p.Selfie}, faceless)),
 		"not-a-picture", "b", "take another picture")
 	op.Do(t, "POST", "/v1/sessions", appliancetest.JSON("\ufeff"+appliancetest.Request(""))).Want(t, 201)
@@ -90,8 +90,8 @@ func TestFieldsAndAdvice(t *testing.T) {
 		&appliancetest.Body{Kind: "application/octet-stream", Bytes: []byte("hello")}).Refused(t, "not-a-picture")
 }
 
-// wall is a picture without a face.
-func wall(t *testing.T) []byte {
+// facelessPicture is a picture without a face.
+func facelessPicture(t *testing.T) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	if err := png.Encode(&b, image.NewGray(image.Rect(0, 0, 640, 480))); err != nil {
@@ -103,7 +103,7 @@ func wall(t *testing.T) []byte {
 // An unusable picture is named, and can be replaced.
 func TestHalfAPicture(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	p := appliancetest.Evidence(t)
 	a := op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, p.Document, p.Selfie[:len(p.Selfie)/2])).Want(t, 200)
 	if a.Text(t, "state") != "collecting" || !strings.Contains(string(a.Body), `"code":"picture_cut_off","slot":"selfie"`) {
@@ -156,7 +156,7 @@ func TestAuditKeysOfRequests(t *testing.T) {
 // What the description forbids is refused.
 func TestAsTheSchemaSays(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	c := home.Key(t, access.Roles()[1:]...)
 	id := c.Create(t)
 	c.Do(t, "GET", "/v1/audit/events?epoch=0", nil).Refused(t, "bad-value")
@@ -168,7 +168,7 @@ func TestAsTheSchemaSays(t *testing.T) {
 // Callers outside the platform tenant learn nothing about other tenants.
 func TestAnotherTenantsMonitor(t *testing.T) {
 	t.Parallel()
-	n, other := tenant(t)
+	n, other := newTenant(t)
 	monitor := other.Key(t, access.Monitor)
 	look := func() (all string) {
 		for _, path := range []string{"/readyz", "/v1/status", "/v1/cluster"} {

@@ -14,7 +14,7 @@ import (
 // Searches, exports and ids in a body reach no other tenant, and neither tenant's audit log learns of the other.
 func TestSearchesAndExportsStayInTheTenant(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	own, p := home.Key(t, access.Operator, access.Compliance), appliancetest.Evidence(t)
 	verified := own.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 4711", p.Document, p.Selfie)).Want(t, 200)
 	session, subject := verified.Text(t, "id"), verified.Text(t, "subject")
@@ -26,11 +26,11 @@ func TestSearchesAndExportsStayInTheTenant(t *testing.T) {
 		status       int
 	}{
 		{"POST", "/v1/subject-searches", appliancetest.JSON(`{"text":"customer 4711"}`), 200},
-		{"POST", "/v1/faces/search", fieldsOf(t, p.Selfie), 200},
+		{"POST", "/v1/faces/search", faceForm(t, p.Selfie), 200},
 		{"POST", "/v1/audit/search", appliancetest.JSON(`{"reference":"customer 4711"}`), 200},
 		{"POST", "/v1/audit/exports", appliancetest.JSON(`{}`), 200},
-		{"POST", "/v1/faces/search", fieldsOf(t, nil, "session", session), 404},
-		{"POST", "/v1/blocklist", fieldsOf(t, nil, "session", session, "reason", "x"), 404},
+		{"POST", "/v1/faces/search", faceForm(t, nil, "session", session), 404},
+		{"POST", "/v1/blocklist", faceForm(t, nil, "session", session, "reason", "x"), 404},
 		{"GET", "/v1/subjects/" + subject + "/export", nil, 404},
 		{"GET", "/v1/sessions/" + session + "/result", nil, 404},
 	} {
@@ -59,7 +59,7 @@ func TestSearchesAndExportsStayInTheTenant(t *testing.T) {
 // The credential alone decides the tenant and the roles. No header, parameter or member of a body can name them.
 func TestRequestsCannotChooseTheirTenant(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	other, all := n.Tenant(t), n.Home.NewKey(t, access.Roles()...)
 	op, stranger := home.Key(t, access.Operator), other.Key(t, access.Operator)
 	session := "/v1/sessions/" + op.Create(t)
@@ -101,7 +101,7 @@ func TestIdempotencyKeysStayInTheTenant(t *testing.T) {
 	const key = "Idempotency-Key: order 1"
 	seen := map[string]bool{}
 	for _, reference := range []string{"customer 1", "customer 1", "customer 2"} {
-		home, op := operator(t)
+		home, op := newOperator(t)
 		id := op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request(reference)), key).Want(t, 201).Text(t, "id")
 		if created := appliancetest.Counts(home.Leaves(t))["session.create"]; seen[id] || created != 1 {
 			t.Errorf("session %s; earlier ones: %v; %d in the tenant's log", id, seen, created)

@@ -49,7 +49,7 @@ func TestKeyLimitedToItsBranch(t *testing.T) {
 
 func TestMinimumVersion(t *testing.T) {
 	t.Parallel()
-	c := newCounter(t, appliancetest.NodeOf(t).Home)
+	c := newBranchOffice(t, appliancetest.NodeOf(t).Home)
 	oldest := func(of *appliancetest.Client, want int) {
 		t.Helper()
 		client := *of
@@ -63,10 +63,10 @@ func TestMinimumVersion(t *testing.T) {
 	oldest(c.branch, 1)
 	c.tenant.Admin.Do(t, "PUT", "/v1/clients/"+c.branch.ID+"/limits", appliancetest.JSON(`{"minimum_api_version":3}`)).Want(t, 200)
 	oldest(c.branch, 3)
-	oldest(c.anna, 1)
-	c.set("api: {minimum_version: 2}")
+	oldest(c.officer, 1)
+	c.setSettings("api: {minimum_version: 2}")
 	oldest(c.branch, 3)
-	oldest(c.anna, 2)
+	oldest(c.officer, 2)
 }
 
 func TestLastTenantAdminStays(t *testing.T) {
@@ -82,7 +82,7 @@ func TestLastTenantAdminStays(t *testing.T) {
 
 func TestWebhookLimitedToKinds(t *testing.T) {
 	t.Parallel()
-	c := newCounter(t, appliancetest.NodeOf(t).Home)
+	c := newBranchOffice(t, appliancetest.NodeOf(t).Home)
 	add := func(more string) *appliancetest.Response {
 		return c.tenant.Admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/hooks"`+more+`}`))
 	}

@@ -10,20 +10,20 @@ import (
 	"gatehouse/appliance/base/access"
 )
 
-// simulation is a test tenant that changes its policy.
-type simulation struct {
+// specimenTenant is a test tenant that changes its policy.
+type specimenTenant struct {
 	*appliancetest.Tenant
 	admin, op, reviewer *appliancetest.Client
 }
 
-func newSimulation(t *testing.T) *simulation {
+func newSpecimenTenant(t *testing.T) *specimenTenant {
 	t.Helper()
 	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
-	return &simulation{home, home.Key(t, access.TenantAdmin), home.Key(t, access.Operator), home.Key(t, access.Reviewer)}
+	return &specimenTenant{home, home.Key(t, access.TenantAdmin), home.Key(t, access.Operator), home.Key(t, access.Reviewer)}
 }
 
-// comes verifies the specimens, checks the resulting state, and returns the session.
-func (r *simulation) comes(t *testing.T, document, selfie, state string) *appliancetest.Response {
+// verify verifies the specimens, checks the resulting state, and returns the session.
+func (r *specimenTenant) verify(t *testing.T, document, selfie, state string) *appliancetest.Response {
 	t.Helper()
 	id := r.op.Create(t)
 	r.op.Put(t, id, "document_front", appliancetest.Outcome(t, document)).Want(t, 200)
@@ -42,9 +42,9 @@ func document(text string) *appliancetest.Body {
 // An administrator tries a new threshold on past sessions, activates it, and rolls it back.
 func TestSettingsOfATenant(t *testing.T) {
 	t.Parallel()
-	r := newSimulation(t)
-	doubtful := r.comes(t, "approved", "review", "review")
-	r.comes(t, "approved", "approved", "approved")
+	r := newSpecimenTenant(t)
+	doubtful := r.verify(t, "approved", "review", "review")
+	r.verify(t, "approved", "approved", "approved")
 	const stricter = "format: 1\nthresholds: {match_fmr: 0.0001, other_person_fmr: 0.0001}\n"
 	a := r.admin.Do(t, "POST", "/v1/settings/trial", document(stricter)).Want(t, 200)
 	var trial struct {
@@ -63,16 +63,16 @@ func TestSettingsOfATenant(t *testing.T) {
 	if a.Text(t, "current") != "1" || a.Text(t, "document") != stricter {
 		t.Errorf("%s", a.Body)
 	}
-	if a := r.comes(t, "approved", "review", "rejected"); a.Text(t, "decision.settings") != "settings/1" {
+	if a := r.verify(t, "approved", "review", "rejected"); a.Text(t, "decision.settings") != "settings/1" {
 		t.Errorf("%s", a.Body)
 	}
 	r.admin.Do(t, "POST", "/v1/settings/undo", appliancetest.JSON(`{}`)).Want(t, 200)
-	if a := r.comes(t, "approved", "review", "review"); a.Text(t, "decision.settings") != "" {
+	if a := r.verify(t, "approved", "review", "review"); a.Text(t, "decision.settings") != "" {
 		t.Errorf("%s", a.Body)
 	}
 	r.admin.Do(t, "POST", "/v1/settings",
 		document("format: 1\ndocuments: [{type: visa}]\nbranding: {texts: {en: {document.not_taken: 'Your visa, please.'}}}\n")).Want(t, 200)
-	if a := r.comes(t, "approved", "approved", "collecting"); !strings.Contains(string(a.Body), "Your visa, please.") {
+	if a := r.verify(t, "approved", "approved", "collecting"); !strings.Contains(string(a.Body), "Your visa, please.") {
 		t.Errorf("%s", a.Body)
 	}
 	counts := appliancetest.Counts(r.Leaves(t))
@@ -84,7 +84,7 @@ func TestSettingsOfATenant(t *testing.T) {
 // An invalid rule set is refused with all its errors, and the previous one stays active.
 func TestRulesOfATenant(t *testing.T) {
 	t.Parallel()
-	r := newSimulation(t)
+	r := newSpecimenTenant(t)
 	bad := "format: 1\nname: bank\nversion: 1\nextends: default\nrules:\n- {id: x, when: 'failed(\"face.mach\")', outcome: reject, reason: x, text: x}\n"
 	a := r.admin.Do(t, "POST", "/v1/rules", document(bad))
 	a.Refused(t, "bad-document")
@@ -99,7 +99,7 @@ func TestRulesOfATenant(t *testing.T) {
 	}
 	good := strings.NewReplacer("face.mach", "face.match", "outcome: reject,", "outcome: rejected,").Replace(bad)
 	r.admin.Do(t, "POST", "/v1/rules", document(good)).Want(t, 200)
-	if a := r.comes(t, "approved", "review", "rejected"); !strings.HasPrefix(a.Text(t, "decision.rules"), "bank/1 sha256:") {
+	if a := r.verify(t, "approved", "review", "rejected"); !strings.HasPrefix(a.Text(t, "decision.rules"), "bank/1 sha256:") {
 		t.Errorf("%s", a.Body)
 	}
 	r.admin.Do(t, "POST", "/v1/rules", document(strings.Replace(good, "rules:", "without: [selfie.liveness.failed]\nrules:", 1))).Refused(t, "bad-document")
@@ -113,7 +113,7 @@ func TestRulesOfATenant(t *testing.T) {
 
 func TestTwoPeopleChangeRules(t *testing.T) {
 	t.Parallel()
-	r := newSimulation(t)
+	r := newSpecimenTenant(t)
 	other := r.Key(t, access.Compliance)
 	r.admin.Do(t, "POST", "/v1/settings", document("format: 1\nchanges: {second_person: true}\n")).Want(t, 200)
 	a := r.admin.Do(t, "POST", "/v1/settings/undo", appliancetest.JSON(`{}`)).Want(t, 200)
@@ -134,8 +134,8 @@ func TestTwoPeopleChangeRules(t *testing.T) {
 // Reviewers see the reasons and the counterfactual. A branch does not learn which suspicion was raised.
 func TestBranchLearnsNoSuspicion(t *testing.T) {
 	t.Parallel()
-	r := newSimulation(t)
-	full := r.comes(t, "approved", "rejected", "rejected")
+	r := newSpecimenTenant(t)
+	full := r.verify(t, "approved", "rejected", "rejected")
 	if full.Text(t, "decision.nearest.outcome") != "review" || !strings.Contains(string(full.Body), `"signal":"face.match"`) {
 		t.Errorf("%s", full.Body)
 	}
@@ -156,13 +156,13 @@ func TestBranchLearnsNoSuspicion(t *testing.T) {
 
 func TestQuotas(t *testing.T) {
 	t.Parallel()
-	r := newSimulation(t)
+	r := newSpecimenTenant(t)
 	n := appliancetest.NodeOf(t)
 	path := "/v1/tenants/" + r.ID + "/quota"
 	r.admin.Do(t, "PUT", path, appliancetest.JSON(`{}`)).Refused(t, "forbidden")
 	n.Home.Admin.Do(t, "PUT", path, appliancetest.JSON(`{"verifications_per_minute":1}`)).Want(t, 200)
 	id := r.op.Create(t)
-	r.comes(t, "approved", "approved", "approved")
+	r.verify(t, "approved", "approved", "approved")
 	for _, s := range []string{"document_front", "selfie"} {
 		r.op.Put(t, id, s, appliancetest.Outcome(t, "approved")).Want(t, 200)
 	}
@@ -197,7 +197,7 @@ func TestQuotas(t *testing.T) {
 // settings gets its secret by rotation.
 func TestSettingsOfWebhooks(t *testing.T) {
 	t.Parallel()
-	r := newSimulation(t)
+	r := newSpecimenTenant(t)
 	r.admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/a"}`)).Want(t, 201)
 	hooks := func() (id, all string) {
 		t.Helper()

@@ -22,10 +22,10 @@ func TestKYCReport(t *testing.T) {
 	officer, auditor := home.Key(t, access.Compliance), home.Key(t, access.Auditor)
 	activateWatchList(t, officer, "w-1,organisation,Utopia Trading")
 	officer.AwaitRescreening(t, "watch")
-	session := doubtful(t, home, 1)[0]
+	session := createDuplicates(t, home, 1)[0]
 	path := "/v1/sessions/" + session + "/report"
 	of := officer.Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "case")
-	step(t, officer, of, "notes", map[string]string{"note": "\U00013000 is in no built-in font"}).Want(t, 200)
+	postToCase(t, officer, of, "notes", map[string]string{"note": "\U00013000 is in no built-in font"}).Want(t, 200)
 	home.Key(t, access.Operator).Do(t, "GET", path, nil, "Purpose: audit").Want(t, 403)
 	officer.Do(t, "GET", path, nil).Want(t, 400)
 	officer.Do(t, "GET", path+"?format=docx", nil, "Purpose: audit").Refused(t, "bad-value")
@@ -69,10 +69,10 @@ func TestKYCReportPages(t *testing.T) {
 	officer := home.Key(t, access.Compliance)
 	activateWatchList(t, officer, "w-1,organisation,Utopia Trading")
 	officer.AwaitRescreening(t, "watch")
-	session := doubtful(t, home, 1)[0]
+	session := createDuplicates(t, home, 1)[0]
 	of := officer.Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "case")
-	step(t, officer, of, "claim", nil).Want(t, 200)
-	step(t, officer, of, "decision", approve).Want(t, 200)
+	postToCase(t, officer, of, "claim", nil).Want(t, 200)
+	postToCase(t, officer, of, "decision", approve).Want(t, 200)
 	var r reporting.KYC
 	officer.Do(t, "GET", "/v1/sessions/"+session+"/report", nil, "Purpose: audit").Want(t, 200).JSON(t, &r)
 	u, x := r.Customer, r.Sessions[0]

@@ -17,7 +17,7 @@ import (
 
 func TestRetentionTakesTwo(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	one, other := home.Key(t, access.Compliance), home.Key(t, access.TenantAdmin)
 	put := func(c *appliancetest.Client, body string) *appliancetest.Response {
 		return c.Do(t, "PUT", "/v1/retention", appliancetest.JSON(body))
@@ -110,12 +110,12 @@ func TestRetentionHasVersions(t *testing.T) {
 
 func TestHoldsAndRelationships(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
-	op, looks := home.Key(t, access.Operator), home.Key(t, access.Compliance)
+	_, home := newTenant(t)
+	op, staff := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	session := op.Filled(t)
 	subject := op.Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "subject")
 	hold := func(id, body string) *appliancetest.Response {
-		return looks.Do(t, "PUT", "/v1/holds/"+id, appliancetest.JSON(body))
+		return staff.Do(t, "PUT", "/v1/holds/"+id, appliancetest.JSON(body))
 	}
 	for _, bad := range []string{`{"reason":""}`, `{"reason":" "}`, `{"reason":"x","until":"2020-01-01T00:00:00Z"}`} {
 		hold(subject, bad).Refused(t, "bad-value")
@@ -125,35 +125,35 @@ func TestHoldsAndRelationships(t *testing.T) {
 		a.Text(t, "subject") != subject || a.Text(t, "reason") != "" {
 		t.Errorf("%s", a.Body)
 	}
-	if a := looks.Do(t, "GET", "/v1/holds/"+session, nil, "Purpose: legal").Want(t, 200); a.Text(t, "reason") != "4 Js 17/26" {
+	if a := staff.Do(t, "GET", "/v1/holds/"+session, nil, "Purpose: legal").Want(t, 200); a.Text(t, "reason") != "4 Js 17/26" {
 		t.Errorf("%s", a.Body)
 	}
-	if a := looks.Do(t, "GET", "/v1/holds", nil).Want(t, 200); !strings.Contains(string(a.Body), session) {
+	if a := staff.Do(t, "GET", "/v1/holds", nil).Want(t, 200); !strings.Contains(string(a.Body), session) {
 		t.Errorf("%s", a.Body)
 	}
-	looks.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Refused(t, "on-hold")
-	looks.Do(t, "DELETE", "/v1/holds/"+session, nil).Want(t, 200)
-	looks.Do(t, "DELETE", "/v1/holds/"+session, nil).Refused(t, "not-found")
+	staff.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Refused(t, "on-hold")
+	staff.Do(t, "DELETE", "/v1/holds/"+session, nil).Want(t, 200)
+	staff.Do(t, "DELETE", "/v1/holds/"+session, nil).Refused(t, "not-found")
 
 	relation := func(c *appliancetest.Client, body string) *appliancetest.Response {
 		return c.Do(t, "PUT", "/v1/subjects/"+subject+"/relationship", appliancetest.JSON(body))
 	}
 	relation(op, `{"state":"perhaps"}`).Refused(t, "bad-value")
 	relation(op, `{"state":"ended","since":"2020-01-01T00:00:00Z"}`).Refused(t, "forbidden")
-	relation(looks, `{"state":"ended","since":"2200-01-01T00:00:00Z"}`).Refused(t, "bad-value")
-	relation(looks, `{"state":"ended","since":"2020-01-01T00:00:00Z"}`).Want(t, 200)
+	relation(staff, `{"state":"ended","since":"2200-01-01T00:00:00Z"}`).Refused(t, "bad-value")
+	relation(staff, `{"state":"ended","since":"2020-01-01T00:00:00Z"}`).Want(t, 200)
 	preview := "/v1/retention/preview?until=" + time.Now().AddDate(6, 0, 0).UTC().Format(time.RFC3339)
-	if a := looks.Do(t, "GET", preview, nil).Want(t, 200); !strings.Contains(string(a.Body), subject) || !strings.Contains(string(a.Body), `"pictures":2,`) {
+	if a := staff.Do(t, "GET", preview, nil).Want(t, 200); !strings.Contains(string(a.Body), subject) || !strings.Contains(string(a.Body), `"pictures":2,`) {
 		t.Errorf("%s", a.Body)
 	}
 	relation(op, `{"state":"active"}`).Want(t, 200)
-	if a := looks.Do(t, "GET", preview, nil).Want(t, 200); a.Text(t, "subjects") != "[]" {
+	if a := staff.Do(t, "GET", preview, nil).Want(t, 200); a.Text(t, "subjects") != "[]" {
 		t.Errorf("a customer: %s", a.Body)
 	}
 	for _, bad := range []string{"pictures=60", "pictures=0&templates=60&results=60", "until=soon", "until=1900-01-01T00:00:00Z", "cursor=%21"} {
-		looks.Do(t, "GET", "/v1/retention/preview?"+bad, nil).Refused(t, "bad-value")
+		staff.Do(t, "GET", "/v1/retention/preview?"+bad, nil).Refused(t, "bad-value")
 	}
-	looks.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
+	staff.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
 	hold(subject, `{"reason":"x"}`).Refused(t, "subject-erased")
 	relation(op, `{"state":"active"}`).Refused(t, "subject-erased")
 }
@@ -161,7 +161,7 @@ func TestHoldsAndRelationships(t *testing.T) {
 // A subject with more sessions than one log entry can erase is still fully erased before the response.
 func TestEraseManySessions(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	var all []string
 	for range 300 {
 		all = append(all, op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("a probe"))).Want(t, 201).Text(t, "id"))

@@ -15,7 +15,7 @@ var update = flag.Bool("update", false, "write testdata/routing.txt anew")
 // Clients depend on the response for each path and method, whichever router is used.
 func TestRouting(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	c := home.Key(t, access.Roles()[1:]...)
 	id := c.Create(t)
 	var got strings.Builder

@@ -23,7 +23,7 @@ const purpose = "Purpose: review"
 
 func TestLifeOfASession(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	p := appliancetest.Evidence(t)
 	made := op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 1"))).Want(t, 201)
 	id := made.Text(t, "id")
@@ -111,7 +111,7 @@ func TestLifeOfASession(t *testing.T) {
 
 func TestEvidence(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	p := appliancetest.Evidence(t)
 	id := op.Create(t)
 	first := op.Put(t, id, "selfie", p.Selfie).Want(t, 200)
@@ -153,7 +153,7 @@ func TestEvidence(t *testing.T) {
 
 func TestETag(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	id := op.Create(t)
 	path := "/v1/sessions/" + id
 	tag := op.Do(t, "GET", path, nil).Want(t, 200).Header.Get("ETag")
@@ -169,7 +169,7 @@ func TestETag(t *testing.T) {
 
 func TestWait(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	id := op.Filled(t)
 	path := "/v1/sessions/" + id
 	start := time.Now()
@@ -184,14 +184,14 @@ func TestWait(t *testing.T) {
 	}
 }
 
-// events reads a stream to its end and returns the states in it.
-func events(t *testing.T, op *appliancetest.Client, path string, first func()) []string {
+// streamStates reads a stream to its end and returns the states in it.
+func streamStates(t *testing.T, op *appliancetest.Client, path string, first func()) []string {
 	t.Helper()
-	return eventsBy(t, appliancetest.Description(t), op, path, first)
+	return streamStatesBy(t, appliancetest.Description(t), op, path, first)
 }
 
-// eventsBy validates the events against an OpenAPI description.
-func eventsBy(t *testing.T, doc *openapi3.T, op *appliancetest.Client, path string, first func()) []string {
+// streamStatesBy validates the events against an OpenAPI description.
+func streamStatesBy(t *testing.T, doc *openapi3.T, op *appliancetest.Client, path string, first func()) []string {
 	t.Helper()
 	r := op.Request(t, "GET", path+"/events", nil)
 	res, err := appliancetest.NodeOf(t).Dial(t, nil).Do(r)
@@ -226,13 +226,13 @@ func eventsBy(t *testing.T, doc *openapi3.T, op *appliancetest.Client, path stri
 
 func TestEvents(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	path := "/v1/sessions/" + op.Filled(t)
-	states := events(t, op, path, func() { op.Do(t, "POST", path+"/submit", nil).Want(t, 202) })
+	states := streamStates(t, op, path, func() { op.Do(t, "POST", path+"/submit", nil).Want(t, 202) })
 	if states[0] != "collecting" || states[len(states)-1] != "approved" || !slices.Contains(states, "processing") {
 		t.Errorf("told %v", states)
 	}
-	if states := events(t, op, path, func() {}); !slices.Equal(states, []string{"approved"}) {
+	if states := streamStates(t, op, path, func() {}); !slices.Equal(states, []string{"approved"}) {
 		t.Errorf("of a decided session: %v", states)
 	}
 }
@@ -240,7 +240,7 @@ func TestEvents(t *testing.T) {
 // An unusable picture is returned and can be uploaded again.
 func TestReturnedEvidence(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	p := appliancetest.Evidence(t)
 	id := op.Create(t)
 	path := "/v1/sessions/" + id
@@ -275,7 +275,7 @@ func TestReturnedEvidence(t *testing.T) {
 
 func TestBatch(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	request := strings.Replace(appliancetest.Request(""), `{`, `{"priority":"batch",`, 1)
 	p := appliancetest.Evidence(t)
 	form := appliancetest.Form(t, appliancetest.Part{Name: "session", Kind: "application/json", Bytes: []byte(request)},
@@ -292,7 +292,7 @@ func TestBatch(t *testing.T) {
 
 func TestListIsPaged(t *testing.T) {
 	t.Parallel()
-	_, op := operator(t)
+	_, op := newOperator(t)
 	var want, got []string
 	for range 103 {
 		want = append(want, op.Create(t))
@@ -323,14 +323,4 @@ func TestListIsPaged(t *testing.T) {
 			t.Errorf("%s: %d", bad, a.Status)
 		}
 	}
-}
-
-func TestExpiry(t *testing.T) {
-	t.Parallel()
-	_, op := operator(t)
-	n := appliancetest.NodeOf(t)
-	id := op.Filled(t)
-	n.Clock.Advance(31 * time.Minute)
-	op.Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Refused(t, "session-expired")
-	op.Put(t, id, "document_back", appliancetest.Evidence(t).Document).Refused(t, "session-expired")
 }

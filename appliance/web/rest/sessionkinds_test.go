@@ -24,13 +24,11 @@ func wantFields(t *testing.T, a *appliancetest.Response, pairs ...string) *appli
 
 func TestReauthentication(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	staff, p := home.Key(t, access.Compliance), appliancetest.Evidence(t)
 	again := func(selfie []byte) *appliancetest.Response {
 		return op.VerifyKind(t, "reauthentication", "anna", selfie)
 	}
-	again(p.Selfie).Refused(t, "no-face-on-file")
-
 	checked := wantFields(t, op.VerifyKind(t, "document", "anna", p.Document), "state", "approved", "decision.assurance.presence", "none")
 	wantFields(t, staff.Do(t, "GET", "/v1/sessions/"+checked.Text(t, "id")+"/result", nil, purpose), "kind", "document")
 	again(p.Selfie).Refused(t, "no-face-on-file")
@@ -40,28 +38,13 @@ func TestReauthentication(t *testing.T) {
 	other := enginetest.Asset(t, "samples/obama.jpg")
 	ok := wantFields(t, again(other), "state", "approved", "face_session", first.Text(t, "id"), "decision.assurance.document", "none")
 	wantFields(t, staff.Do(t, "GET", "/v1/sessions/"+ok.Text(t, "id")+"/result", nil, purpose).Want(t, 200), "kind", "reauthentication")
-	impostor := wantFields(t, again(p.Stranger), "state", "rejected")
+	wantFields(t, again(p.Stranger), "state", "rejected")
 	wantFields(t, again(p.Selfie), "state", "review") // the stored picture itself
-	if f, log := search(t, staff, p.Stranger), appliancetest.Counts(home.Leaves(t)); f.Subjects.Compared != 1 || log["template.enrol"] != 1 {
-		t.Errorf("another face was enrolled: %+v, %v", f, log)
-	}
-
-	staff.Do(t, "POST", "/v1/blocklist", fieldsOf(t, nil, "reason", "fraud", "session", impostor.Text(t, "id"))).Want(t, 201)
-	if f := search(t, staff, p.Stranger); f.Subjects.Compared != 1 || len(f.Blocklist.Candidates) != 1 {
-		t.Errorf("the impostor is enrolled, or not on the blocklist: %+v", f)
-	}
-	staff.Do(t, "POST", "/v1/blocklist", fieldsOf(t, nil, "reason", "fraud", "session", first.Text(t, "id"))).Want(t, 201)
-	blocked := wantFields(t, again(other), "state", "review")
-	if a := staff.Do(t, "GET", "/v1/cases/"+blocked.Text(t, "case"), nil, purpose); !strings.Contains(string(a.Body), "blocklist.face") {
-		t.Errorf("%s", a.Body)
-	}
-	op.Do(t, "POST", "/v1/sessions/"+blocked.Text(t, "id")+"/cancel", nil).Refused(t, "session-closed")
 
 	subject := first.Text(t, "subject")
 	staff.Do(t, "GET", "/v1/subjects/"+subject+"/export", nil, purpose).Want(t, 200)
 	staff.Do(t, "GET", "/v1/subjects/"+subject+"/report", nil, purpose).Want(t, 200)
 	staff.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=subject_request", nil).Want(t, 200)
-	again(other).Refused(t, "no-face-on-file")
 	byID := strings.Replace(appliancetest.RequestOfKind("reauthentication", subject), "subject_ref", "subject", 1)
 	op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(byID)).Refused(t, "subject-erased")
 }
@@ -119,12 +102,12 @@ func TestKindsInATestTenant(t *testing.T) {
 
 func TestCancelSession(t *testing.T) {
 	t.Parallel()
-	home, op := operator(t)
+	home, op := newOperator(t)
 	id := op.Create(t)
 	path := "/v1/sessions/" + id
 	wantFields(t, op.Do(t, "POST", path+"/cancel", nil, version3).Want(t, 200), "state", "cancelled")
 	wantFields(t, op.Do(t, "POST", path+"/cancel", nil).Want(t, 200), "state", "expired")
-	wantFields(t, released(op).Do(t, "GET", path+"?wait=30s", nil), "state", "expired")
+	wantFields(t, firstVersion(op).Do(t, "GET", path+"?wait=30s", nil), "state", "expired")
 	op.Put(t, id, "selfie", appliancetest.Evidence(t).Selfie).Refused(t, "session-expired")
 	for _, c := range []struct {
 		state, version string

@@ -21,7 +21,7 @@ var incidental = regexp.MustCompile(`[a-z]{3}_[0-9a-z]{26}|\d{4}-\d\d-\d\dT[0-9:
 var finding = regexp.MustCompile(`screening\.(no_hit|hit|sanctions|history)|list_changed|names somebody`)
 
 // operatorsView returns what each route that names a session answers to an operator, in each API version.
-func (c *counter) operatorsView(s *appliancetest.Response) (all []string) {
+func (c *branchOffice) operatorsView(s *appliancetest.Response) (all []string) {
 	c.Helper()
 	paths := []string{"GET /v1/sessions", "GET /v1/sessions?subject_ref=K-1", "GET /v1/sessions?outcome=review"}
 	for _, r := range access.Routes() {
@@ -45,9 +45,9 @@ func (c *counter) operatorsView(s *appliancetest.Response) (all []string) {
 }
 
 // customersCopy returns the data copy of a subject.
-func (c *counter) customersCopy(subject string) string {
+func (c *branchOffice) customersCopy(subject string) string {
 	c.Helper()
-	b := c.anna.Do(c, "GET", "/v1/subjects/"+subject+"/export", nil, "Purpose: subject_request").Want(c, 200).Body
+	b := c.officer.Do(c, "GET", "/v1/subjects/"+subject+"/export", nil, "Purpose: subject_request").Want(c, 200).Body
 	archive, err := zip.NewReader(bytes.NewReader(b), int64(len(b)))
 	if err != nil {
 		c.Fatal(err)
@@ -67,7 +67,7 @@ func (c *counter) customersCopy(subject string) string {
 func TestNobodyIsTippedOff(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	probe := newCounter(t, n.Home)
+	probe := newBranchOffice(t, n.Home)
 	name := probe.nameOn(probe.verify("K-1", 7, "obama", "obama2"))
 	for what, of := range map[string]struct {
 		settings, portrait, selfie string
@@ -83,16 +83,16 @@ func TestNobodyIsTippedOff(t *testing.T) {
 		var views [2][]string
 		var copies [2]string
 		for i, listed := range []string{"Utopia Trading", name} {
-			c := newCounter(t, n.Tenant(t))
-			if c.set(of.settings); !of.later {
-				c.list(listed)
+			c := newBranchOffice(t, n.Tenant(t))
+			if c.setSettings(of.settings); !of.later {
+				c.activateList(listed)
 			}
 			s := c.verify("K-1", 7, of.portrait, of.selfie)
 			if of.later {
-				c.list(listed)
+				c.activateList(listed)
 			}
 			views[i], copies[i] = c.operatorsView(s), c.customersCopy(s.Text(t, "subject"))
-			monitored := c.anna.Do(t, "POST", "/v1/screenings/file", appliancetest.CustomersForm(t, "K-2,"+name)).Want(t, 200)
+			monitored := c.officer.Do(t, "POST", "/v1/screenings/file", appliancetest.CustomersForm(t, "K-2,"+name)).Want(t, 200)
 			copies[i] += c.customersCopy(string(regexp.MustCompile(`sub_\w+`).Find(monitored.Body)))
 			if i == 1 {
 				c.wantSession(s, "review")
@@ -112,10 +112,10 @@ func TestNobodyIsTippedOff(t *testing.T) {
 
 func TestScreeningClosedToOperators(t *testing.T) {
 	t.Parallel()
-	c := newCounter(t, appliancetest.NodeOf(t).Home)
+	c := newBranchOffice(t, appliancetest.NodeOf(t).Home)
 	name := appliancetest.JSON(`{"name":"Utopia Trading"}`)
 	c.branch.Do(t, "POST", "/v1/screenings", name).Want(t, 200)
-	c.set("screening: {closed_to_operators: true}")
+	c.setSettings("screening: {closed_to_operators: true}")
 	c.branch.Do(t, "POST", "/v1/screenings", name).Want(t, 403)
-	c.anna.Do(t, "POST", "/v1/screenings", name).Want(t, 200)
+	c.officer.Do(t, "POST", "/v1/screenings", name).Want(t, 200)
 }

@@ -17,7 +17,7 @@ import (
 
 func TestAccessToken(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public()}}})
 	if err != nil {

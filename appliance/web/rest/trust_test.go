@@ -13,7 +13,7 @@ import (
 // A chip counts once its CSCA is approved, until a CRL revokes its signer, and only for the tenant that imported it.
 func TestChipOfAnImportedCSCA(t *testing.T) {
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	other := n.Tenant(t)
 	anna, ben := home.NewKey(t, access.Compliance), home.NewKey(t, access.Compliance)
 	issuer, err := testissuer.New(testissuer.Options{Seed: "imported"})

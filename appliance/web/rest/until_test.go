@@ -12,10 +12,10 @@ import (
 // With until=final, wait and events outlast a review. Without it they end there.
 func TestUntilFinal(t *testing.T) {
 	t.Parallel()
-	r := newSimulation(t)
-	s := r.comes(t, "review", "approved", "review")
+	r := newSpecimenTenant(t)
+	s := r.verify(t, "review", "approved", "review")
 	path, of := "/v1/sessions/"+s.Text(t, "id"), s.Text(t, "case")
-	if states := events(t, r.op, path, func() {}); len(states) != 1 {
+	if states := streamStates(t, r.op, path, func() {}); len(states) != 1 {
 		t.Errorf("events without until: %v", states)
 	}
 	r.op.Do(t, "POST", path+"/submit?wait=30s&until=decided", nil).Want(t, 200)
@@ -38,8 +38,8 @@ func TestUntilFinal(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer stream.Body.Close()
-	step(t, r.reviewer, of, "claim", nil).Want(t, 200)
-	step(t, r.reviewer, of, "decision", map[string]string{"outcome": "approved", "reason": "same_person"}).Want(t, 200)
+	postToCase(t, r.reviewer, of, "claim", nil).Want(t, 200)
+	postToCase(t, r.reviewer, of, "decision", map[string]string{"outcome": "approved", "reason": "same_person"}).Want(t, 200)
 	for range requests {
 		if a := (<-answers).Want(t, 200); a.Text(t, "state") != "approved" {
 			t.Errorf("%s", a.Body)
@@ -59,12 +59,12 @@ func TestUntilFinal(t *testing.T) {
 // A reviewer who asks for new pictures ends the wait, because the branch must act.
 func TestUntilFinalEndsWithARetake(t *testing.T) {
 	t.Parallel()
-	r := newSimulation(t)
+	r := newSpecimenTenant(t)
 	form := appliancetest.VerificationForm(t, appliancetest.Outcome(t, "review"), appliancetest.Outcome(t, "approved"))
 	first := r.op.Do(t, "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: k").Want(t, 200)
 	r.op.Do(t, "POST", "/v1/verifications?wait=1ms&until=final", form, "Idempotency-Key: k").Want(t, 202)
-	step(t, r.reviewer, first.Text(t, "case"), "claim", nil).Want(t, 200)
-	step(t, r.reviewer, first.Text(t, "case"),
+	postToCase(t, r.reviewer, first.Text(t, "case"), "claim", nil).Want(t, 200)
+	postToCase(t, r.reviewer, first.Text(t, "case"),
 		"retake", map[string]any{"pictures": []map[string]string{{"slot": "selfie", "reason": "selfie.blurred"}}}).Want(t, 200)
 	if a := r.op.Do(t, "POST", "/v1/verifications?wait=30s&until=final", form, "Idempotency-Key: k").Want(t, 200); a.Text(t, "state") != "collecting" {
 		t.Errorf("%s", a.Body)
@@ -73,7 +73,7 @@ func TestUntilFinalEndsWithARetake(t *testing.T) {
 
 func TestUnknownUntil(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	op := home.Key(t, access.Operator)
 	path := "/v1/sessions/" + op.Filled(t)
 	op.Do(t, "GET", path+"?until=never", nil).Refused(t, "bad-value")
@@ -81,7 +81,7 @@ func TestUnknownUntil(t *testing.T) {
 	op.Do(t, "POST", path+"/submit?until=never", nil).Refused(t, "bad-value")
 	p := appliancetest.Evidence(t)
 	op.Do(t, "POST", "/v1/verifications?until=never", appliancetest.VerificationForm(t, p.Document, p.Selfie)).Refused(t, "bad-value")
-	if a := op.Do(t, "GET", path, nil); a.Text(t, "state") != "collecting" || sessions(t, op) != 1 {
+	if a := op.Do(t, "GET", path, nil); a.Text(t, "state") != "collecting" || countSessions(t, op) != 1 {
 		t.Errorf("a refused request had an effect: %s", a.Body)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 func TestWebhooks(t *testing.T) {
 	t.Parallel()
-	_, home := tenant(t)
+	_, home := newTenant(t)
 	admin := home.Admin
 	request := func(s string) *appliancetest.Body { return appliancetest.JSON(s) }
 	added := admin.Do(t, "POST", "/v1/webhooks", request(`{"url":"https://localhost/hooks","events":["session.decided"]}`)).Want(t, 201)
