@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // formWithBack is a verification with the back of the document.
@@ -21,6 +22,7 @@ func formWithBack(t *testing.T, front, back, selfie []byte) *appliancetest.Body 
 
 // A repeated verification matches only with exactly the same pictures.
 func TestVerificationAgainWithOtherPictures(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, op := newOperator(t)
 	p := appliancetest.Evidence(t)

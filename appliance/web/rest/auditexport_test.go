@@ -17,6 +17,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/trust"
+	"gatehouse/store/testtier"
 )
 
 // part is an export request for a range of a log.
@@ -189,6 +190,7 @@ func TestExportOfTheSystemLog(t *testing.T) {
 
 // A range by time has the events whose time lies in it.
 func TestExportByTime(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home, _ := tenantWithEvents(t)
 	c := home.Key(t, access.Auditor)
@@ -283,6 +285,7 @@ func TestExportAnswersANonce(t *testing.T) {
 
 // Exports of the same range are byte-identical, except for the time in the signature.
 func TestExportIsDeterministic(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, home, _ := tenantWithEvents(t)
 	c := home.Key(t, access.Auditor)
@@ -309,6 +312,7 @@ func TestExportIsDeterministic(t *testing.T) {
 
 // Concurrent exports are limited, and each that succeeds is valid.
 func TestExportsAtOnce(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home, _ := tenantWithEvents(t)
 	c := home.Key(t, access.Auditor)

@@ -11,10 +11,12 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // A paginated search matches a full scan, while the log grows.
 func TestAuditSearchIsAFilter(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	const queries = 120
 	_, home, people := tenantWithEvents(t)
@@ -68,6 +70,7 @@ func TestAuditSearchIsAFilter(t *testing.T) {
 // Each term filters correctly. Each search is audited once, with its terms if it found anything, and never
 // with a reference.
 func TestAuditSearchIsLogged(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, home, people := tenantWithEvents(t)
 	c := home.Key(t, access.Auditor)
@@ -218,6 +221,7 @@ func TestAuditSearchAfterErasure(t *testing.T) {
 
 // A search covers only the caller's log. The cluster's log is for its administrators.
 func TestAuditSearchStaysWithin(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, home, people := tenantWithEvents(t)
 	other := n.Tenant(t)

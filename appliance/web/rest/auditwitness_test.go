@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/trust"
+	"gatehouse/store/testtier"
 )
 
 func cosign(t *testing.T, c *appliancetest.Client, w *trust.Witness, checkpoint string) *appliancetest.Response {
@@ -44,6 +45,7 @@ func newWitnessAuditor(t *testing.T, c *appliancetest.Client, w *trust.Witness) 
 
 // A witness's cosignature appears in later exports of the same bundle, and counts towards a policy's quorum.
 func TestCosignedBundle(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, home, _ := tenantWithEvents(t)
 	c, w := home.Key(t, access.Auditor), appliancetest.Witness(t)

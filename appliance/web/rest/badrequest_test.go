@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // webp, png and jpeg have valid signatures and invalid contents.
@@ -16,6 +17,7 @@ var (
 )
 
 func TestBadEvidence(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	home, op := newOperator(t)
 	p := appliancetest.Evidence(t)
@@ -69,6 +71,7 @@ type readCloser struct{ *strings.Reader }
 func (readCloser) Close() error { return nil }
 
 func TestBadForms(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, op := newOperator(t)
 	p := appliancetest.Evidence(t)

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -27,6 +28,7 @@ func blockFace(t *testing.T, c *appliancetest.Client, face []byte, pairs ...stri
 
 // A face that was blocked is found by the next verification and by a search.
 func TestBlockedFaceIsFound(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)

@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/store/audit/bundle"
+	"gatehouse/store/testtier"
 )
 
 // caseAnswer is a case in an API response.
@@ -158,6 +159,7 @@ func TestPersonDecides(t *testing.T) {
 
 // A blocklist match needs two reviewers, and the first vote is hidden.
 func TestTwoPeopleDecide(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	p := appliancetest.Evidence(t)

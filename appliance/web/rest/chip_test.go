@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/chip"
+	"gatehouse/store/testtier"
 )
 
 func openZIP(t *testing.T, b []byte) *zip.Reader {
@@ -100,6 +101,7 @@ func TestChipResponseOfAnotherSession(t *testing.T) {
 
 // Only a correct response clears a wrong one, whether the checks or a reviewer reopened the session.
 func TestRetakeKeepsASuspectedClone(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	home, op := newOperator(t)
 	reviewer, p, files := home.Key(t, access.Reviewer), appliancetest.Evidence(t), appliancetest.Chip(t)
@@ -151,6 +153,7 @@ func TestRetakeKeepsASuspectedClone(t *testing.T) {
 }
 
 func TestChipInOneCall(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, op := newOperator(t)
 	files := appliancetest.Chip(t)

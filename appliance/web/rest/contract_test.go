@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/backup"
+	"gatehouse/store/testtier"
 )
 
 func TestDescriptionIsValid(t *testing.T) {
@@ -101,6 +102,7 @@ func example(doc *openapi3.T, r access.Route) map[string]any {
 // Every example of a request is sent. The test names only those that need earlier steps or are refused on this node.
 // Any other must succeed, or else not find an object that the test has not made.
 func TestExamples(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	doc := appliancetest.Description(t)
 	n := appliancetest.Open(t, appliancetest.Port())

@@ -24,6 +24,7 @@ import (
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/ops/reporting"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -144,6 +145,7 @@ func (b *bank) dataCopy(subject string) map[string]string {
 }
 
 func TestDetachmentIsAnnounced(t *testing.T) {
+	testtier.Full(t)
 	b := newBank(t)
 	own := b.verify("K-1", "obama", 7, "obama2", "approved")
 	stranger := b.verify("K-1", "obama", 101, "obama2", "review")
@@ -168,6 +170,7 @@ func TestDetachmentIsAnnounced(t *testing.T) {
 }
 
 func TestAppealAndRectificationAreAnnounced(t *testing.T) {
+	testtier.Full(t)
 	b := newBank(t)
 	s := b.verify("K-1", "obama", 7, "biden", "rejected")
 	b.post(b.officer, casePath(s.Id)+"/reopen", "note", "appeal").Want(t, 200)
@@ -183,6 +186,7 @@ func TestAppealAndRectificationAreAnnounced(t *testing.T) {
 
 // While two customers are linked, the older one's re-authentication is compared with the newer one's face.
 func TestReauthenticationAfterALinkIsUndone(t *testing.T) {
+	testtier.Full(t)
 	b := newBank(t)
 	first := b.verify("K-1", "obama", 7, "obama2", "approved")
 	second := b.verify("K-2", "obama", 101, "obama2", "review")
@@ -209,6 +213,7 @@ func TestReauthenticationAfterALinkIsUndone(t *testing.T) {
 }
 
 func TestRiskAndReview(t *testing.T) {
+	testtier.Full(t)
 	b := newBank(t)
 	s := b.verify("=K-1", "obama", 7, "obama2", "approved")
 	after := func(months int) string { return s.SubmittedAt.AddDate(0, months, 0).Format(time.DateOnly) }

@@ -6,10 +6,12 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // Every idempotent request about a person gets 410 if it is repeated after their erasure.
 func TestReplayAfterErasure(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	c := home.Key(t, access.Operator, access.Reviewer, access.Compliance)

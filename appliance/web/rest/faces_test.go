@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // found is the search result for one list.
@@ -71,6 +72,7 @@ func search(t *testing.T, c *appliancetest.Client, face []byte, pairs ...string)
 }
 
 func TestSearchFaces(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	op, staff := home.Key(t, access.Operator), home.Key(t, access.Reviewer)
@@ -188,6 +190,7 @@ func TestSearchIsLogged(t *testing.T) {
 }
 
 func TestSearchRefuses(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	op, looks := home.Key(t, access.Operator), home.Key(t, access.Compliance)
@@ -258,6 +261,7 @@ func TestSearchAgain(t *testing.T) {
 
 // The result includes the search candidates from the time of the decision, for callers that may search faces.
 func TestResultHasTheFaceSearch(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	op := home.Key(t, access.Operator)
@@ -289,6 +293,7 @@ func TestResultHasTheFaceSearch(t *testing.T) {
 
 // The search's limits in the description are those of the program.
 func TestSearchLimits(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	staff := home.Key(t, access.Reviewer)

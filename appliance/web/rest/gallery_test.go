@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -60,6 +61,7 @@ func checkGallery(t *testing.T, c *appliancetest.Client, templates int) {
 }
 
 func TestGallery(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	op, officer, admin := home.Key(t, access.Operator), home.Key(t, access.Compliance), home.Key(t, access.TenantAdmin)
@@ -100,6 +102,7 @@ func TestGallery(t *testing.T) {
 
 // A search in the HNSW index is marked as such, and reports its recall.
 func TestGraph(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)

@@ -8,11 +8,13 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/audit/bundle"
+	"gatehouse/store/testtier"
 )
 
 // The audit log does not name the list entry of a person's hit. A disclosure does, until the
 // person is erased.
 func TestHitEntryIsErasedWithThePerson(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)

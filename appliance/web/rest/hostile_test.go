@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/store/testtier"
 )
 
 // withFileName renames the files of a form that appliancetest.Form has built.
@@ -175,6 +176,7 @@ func (e *endless) Read(b []byte) (int, error) {
 }
 
 func TestJSONIsBounded(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	all := home.Key(t, access.Operator, access.Compliance)

@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -171,6 +172,7 @@ func postConcurrently(t *testing.T, many int, c *appliancetest.Client, path stri
 }
 
 func TestTheSameAtOnce(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	op := home.Key(t, access.Operator)
@@ -211,6 +213,7 @@ func TestTheSameAtOnce(t *testing.T) {
 
 // An interrupted verification is resumed.
 func TestVerificationCutOff(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	home, op := newOperator(t)
 	p := appliancetest.Evidence(t)

@@ -11,11 +11,13 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // These tests send what a client written from the OpenAPI description alone would send.
 
 func TestPartsInAnyOrder(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	home, op := newOperator(t)
 	p := appliancetest.Evidence(t)
@@ -102,6 +104,7 @@ func facelessPicture(t *testing.T) []byte {
 
 // An unusable picture is named, and can be replaced.
 func TestHalfAPicture(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, op := newOperator(t)
 	p := appliancetest.Evidence(t)

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // Compliance sees a true match in later cases and in the history. The branch does not see it.
@@ -86,6 +87,7 @@ func TestTrueMatchInResponses(t *testing.T) {
 
 // Clients written for 0.3.0 know neither the reasons of categories nor joined cases.
 func TestJoinedPEPCaseInResponses(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	home, op := newOperator(t)
 	officer := home.Key(t, access.Compliance)

@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 type screeningAnswer struct {
@@ -47,6 +48,7 @@ func (l listAnswer) versionBody() *appliancetest.Body {
 
 // Responses say why nobody is screened until a list is active, and then show the hits.
 func TestScreeningInResponses(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, home := newTenant(t)
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)

@@ -6,6 +6,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -55,6 +56,7 @@ func TestOperatorCannotInferTheSuspicion(t *testing.T) {
 
 // An approved session that a new list sends to review has a reason and a text for the customer.
 func TestLaterHitHasAReason(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)

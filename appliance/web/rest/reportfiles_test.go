@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/reporting"
 	"gatehouse/store/audit"
+	"gatehouse/store/testtier"
 )
 
 // A real verification gives a report whose events and checkpoint are those of the audit log.
@@ -64,6 +65,7 @@ func TestKYCReport(t *testing.T) {
 
 // An ordinary report has at most three pages, and the first says who, which document, what result and who decided.
 func TestKYCReportPages(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	home := appliancetest.NodeOf(t).Tenant(t)
 	officer := home.Key(t, access.Compliance)

@@ -13,6 +13,7 @@ import (
 	"gatehouse/engine"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 // sessionAnswer is a session as the capturing client sees it.
@@ -126,6 +127,7 @@ func TestSelfieIsRefusedOnArrival(t *testing.T) {
 
 // One call keeps the document although the selfie is refused.
 func TestRetakeAfterOneCall(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, op := newOperator(t)
 	p := appliancetest.Evidence(t)
@@ -174,6 +176,7 @@ func TestReleasedSession(t *testing.T) {
 
 // On every route, the response fits the API version that the client knows.
 func TestReleasedAnswers(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Port())
 	all := n.Home.NewKey(t, access.Roles()...)

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -160,6 +161,7 @@ func TestHoldsAndRelationships(t *testing.T) {
 
 // A subject with more sessions than one log entry can erase is still fully erased before the response.
 func TestEraseManySessions(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	home, op := newOperator(t)
 	var all []string

@@ -17,6 +17,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 const purpose = "Purpose: review"
@@ -168,6 +169,7 @@ func TestETag(t *testing.T) {
 }
 
 func TestWait(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, op := newOperator(t)
 	id := op.Filled(t)
@@ -225,6 +227,7 @@ func streamStatesBy(t *testing.T, doc *openapi3.T, op *appliancetest.Client, pat
 }
 
 func TestEvents(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, op := newOperator(t)
 	path := "/v1/sessions/" + op.Filled(t)
@@ -274,6 +277,7 @@ func TestReturnedEvidence(t *testing.T) {
 }
 
 func TestBatch(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, op := newOperator(t)
 	request := strings.Replace(appliancetest.Request(""), `{`, `{"priority":"batch",`, 1)

@@ -7,6 +7,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 )
 
 const version3 = "Gatehouse-Version: 3"
@@ -23,6 +24,7 @@ func wantFields(t *testing.T, a *appliancetest.Response, pairs ...string) *appli
 }
 
 func TestReauthentication(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	home, op := newOperator(t)
 	staff, p := home.Key(t, access.Compliance), appliancetest.Evidence(t)

@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 )
 
 // branchOffice is a tenant of its own, with a branch system and a member of compliance.
@@ -84,6 +85,7 @@ func (c *branchOffice) activateList(name string) {
 }
 
 func TestFaceChangesAreReported(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := newBranchOffice(t, appliancetest.NodeOf(t).Home)
 	c.approve(c.officer, c.verify("K-1", 7, "biden", "biden"), "confirmed") // the samples have only one picture of him
@@ -96,6 +98,7 @@ func TestFaceChangesAreReported(t *testing.T) {
 }
 
 func TestCaseNamesTheSameFace(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := newBranchOffice(t, appliancetest.NodeOf(t).Home)
 	customer := c.verify("K-1", 7, "obama", "obama2")

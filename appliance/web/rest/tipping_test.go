@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // incidental matches what differs between any two sessions: ids, times, durations, the nonce and the size of the audit log.
@@ -65,6 +66,7 @@ func (c *branchOffice) customersCopy(subject string) string {
 // Two tenants verify the same person, who is on the list of only one. Where the outcome is the same, operators get the
 // same answers on every route and in every version. The customer's data copy is the same whatever the outcome.
 func TestNobodyIsTippedOff(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	probe := newBranchOffice(t, n.Home)

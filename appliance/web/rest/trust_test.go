@@ -8,10 +8,12 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/chip/testissuer"
+	"gatehouse/store/testtier"
 )
 
 // A chip counts once its CSCA is approved, until a CRL revokes its signer, and only for the tenant that imported it.
 func TestChipOfAnImportedCSCA(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, home := newTenant(t)
 	other := n.Tenant(t)
