@@ -8,12 +8,14 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/chip/testissuer"
+	"gatehouse/store/testtier"
 )
 
 // A chip counts once its CSCA is approved, until a CRL revokes its signer, and only for the tenant that imported it.
 func TestChipOfAnImportedCSCA(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
-	n, home := tenant(t)
+	n, home := newTenant(t)
 	other := n.Tenant(t)
 	anna, ben := home.NewKey(t, access.Compliance), home.NewKey(t, access.Compliance)
 	issuer, err := testissuer.New(testissuer.Options{Seed: "imported"})
