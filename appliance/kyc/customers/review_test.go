@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/store/command"
@@ -50,9 +52,7 @@ func TestExistingCustomersDoNotFlood(t *testing.T) {
 func TestNoChangeOfTheRulesPostponesADueReview(t *testing.T) {
 	r := verifiedIn(2022, 1)
 	r.schedule([]policy.RiskPeriod{period(t, day(2020), "{}"), period(t, day(2028), "{review_months: {low: 120}}")})
-	if !r.NextReview.Equal(day(2027)) {
-		t.Error(r.NextReview)
-	}
+	assert.WithinDuration(t, day(2027), r.NextReview, 0, "NextReview")
 }
 
 func TestOverrideHidesNoLaterMatch(t *testing.T) {

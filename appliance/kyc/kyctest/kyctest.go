@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/semaphore"
 	"google.golang.org/protobuf/proto"
 
@@ -126,9 +127,8 @@ func Caller(tenant, name string, roles ...access.Role) access.Caller {
 func (c *Cluster) Do(typ command.Type, tenant string, payload proto.Message) {
 	c.t.Helper()
 	event := &command.Event{Action: string(audit.SetupComplete), Result: string(audit.OK)}
-	if _, err := c.Store.Propose(context.Background(), Caller(tenant, "admin"), typ, payload, nil, event); err != nil {
-		c.t.Fatalf("%v: %v", typ, err)
-	}
+	_, err := c.Store.Propose(context.Background(), Caller(tenant, "admin"), typ, payload, nil, event)
+	require.NoError(c.t, err, "%v", typ)
 }
 
 // CreateSession stores a new subject of Bank with one session, and returns the subject's key.
@@ -191,17 +191,14 @@ func WantProblem(t testing.TB, err error, kind problem.Kind) {
 func RequireProblem(t testing.TB, err error, kind problem.Kind) *problem.Problem {
 	t.Helper()
 	p, ok := errors.AsType[*problem.Problem](err)
-	if !ok || p.Kind != kind {
-		t.Fatalf("got error %v, want problem %v", err, kind)
-	}
+	require.True(t, ok, "errors.AsType: %v", err)
+	require.Equal(t, kind, p.Kind, "Kind")
 	return p
 }
 
 func (c *Cluster) must(err error) {
 	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, err)
 }
 
 func hash(s string) []byte { h := sha256.Sum256([]byte(s)); return h[:] }

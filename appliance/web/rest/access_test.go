@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testwait"
@@ -19,9 +22,7 @@ func TestWithoutCredential(t *testing.T) {
 	revoked := home.NewKey(t, access.Roles()[1:]...)
 	home.Admin.Do(t, "DELETE", "/v1/clients/"+revoked.ID, nil).Want(t, 200)
 	unknown, _, err := access.NewKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	mistyped := []byte(home.Admin.Key)
 	mistyped[20] ^= 1
 	wrong := map[string]*appliancetest.Client{"revoked": revoked, "unknown": n.As(unknown), "mistyped": n.As(string(mistyped)), "no key": n.As("x")}
@@ -173,9 +174,9 @@ func TestOtherTenant(t *testing.T) {
 		theirs := stranger.Do(t, r.Method, path, body, append(headers, "X-Request-Id: same")...)
 		path, body, headers = appliancetest.Example(t, r, appliancetest.UnknownIDs())
 		nobodys := stranger.Do(t, r.Method, path, body, append(headers, "X-Request-Id: same")...)
-		if theirs.Status != http.StatusNotFound || string(theirs.Body) != string(nobodys.Body) || nobodys.Status != http.StatusNotFound {
-			t.Errorf("%s: %d %s; of nothing: %d %s", r.Operation, theirs.Status, theirs.Body, nobodys.Status, nobodys.Body)
-		}
+		assert.Equal(t, http.StatusNotFound, theirs.Status, "%s: theirs.Status: %s", r.Operation, theirs.Body)
+		assert.Equal(t, string(nobodys.Body), string(theirs.Body), "%s: theirs.Body", r.Operation)
+		assert.Equal(t, http.StatusNotFound, nobodys.Status, "%s: nobodys.Status: %s", r.Operation, nobodys.Body)
 		for _, h := range []string{"Etag", "Location", "Content-Type"} {
 			if theirs.Header.Get(h) != nobodys.Header.Get(h) {
 				t.Errorf("%s: %s is %q and %q", r.Operation, h, theirs.Header.Get(h), nobodys.Header.Get(h))
@@ -191,10 +192,10 @@ func TestOtherTenant(t *testing.T) {
 	}
 	home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions", nil).Want(t, 200) // still a client
 	for _, path := range []string{"/v1/sessions", "/v1/clients", "/v1/users"} {
-		if a := stranger.Do(t, "GET", path, nil).Want(t, 200); strings.Contains(string(a.Body), id) ||
-			strings.Contains(string(a.Body), have["client"]) || strings.Contains(string(a.Body), have["user"]) {
-			t.Errorf("%s shows another tenant's: %s", path, a.Body)
-		}
+		a := stranger.Do(t, "GET", path, nil).Want(t, 200)
+		assert.NotContains(t, string(a.Body), id, "%s shows another tenant's", path)
+		assert.NotContains(t, string(a.Body), have["client"], "%s shows another tenant's", path)
+		assert.NotContains(t, string(a.Body), have["user"], "%s shows another tenant's", path)
 	}
 	stranger.Do(t, "GET", "/v1/audit/events?log=system", nil).Refused(t, "forbidden")
 	stranger.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"x","roles":["platform_admin"]}`)).Refused(t, "forbidden")
@@ -213,14 +214,14 @@ func TestSealed(t *testing.T) {
 		path, body, headers := appliancetest.Example(t, r, appliancetest.UnknownIDs())
 		a := all.Do(t, r.Method, path, body, headers...)
 		open := slices.Contains([]string{"livez", "getSealStatus", "getSupport", "getCapturePins", "resetHSMLogins"}, r.Operation)
-		if open != (a.Status == 200) || !open && a.Problem(t) != "sealed" {
-			t.Errorf("%s: %d %.300s", r.Operation, a.Status, a.Body)
+		assert.Equal(t, a.Status == 200, open, "%s: open: %d, %.300s", r.Operation, a.Status, a.Body)
+		if !open {
+			assert.Equal(t, "sealed", a.Problem(t), "%s: Problem: %.300s", r.Operation, a.Body)
 		}
 	}
 	n.Anonymous().Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Refused(t, "unauthorized")
-	if a := n.Home.Admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Want(t, 200); a.Text(t, "sealed") != "false" {
-		t.Error(string(a.Body))
-	}
+	response := n.Home.Admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Want(t, 200)
+	assert.Equal(t, "false", response.Text(t, "sealed"), "sealed")
 	n.Home.Admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Refused(t, "not-sealed")
 	// The galleries are loaded again before it is ready.
 	var a *appliancetest.Response
@@ -294,9 +295,7 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			all.Put(t, have["session"], "selfie", appliancetest.Evidence(t).Selfie).Want(t, 200)
 		}
 		a := all.Do(t, r.Method, path, body, append(headers, "X-Request-Id: "+r.Operation+"-1")...)
-		if a.Status >= 300 {
-			t.Fatalf("%s: %d %s", r.Operation, a.Status, a.Body)
-		}
+		require.Less(t, a.Status, 300, "%s: Status: %s", r.Operation, a.Body)
 		switch r.Operation {
 		case "addSlot":
 			have["seal"] = a.Text(t, "slot.id")

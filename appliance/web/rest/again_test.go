@@ -5,6 +5,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -33,9 +35,9 @@ func TestVerificationAgainWithOtherPictures(t *testing.T) {
 		"without the back": less, "another selfie": formWithBack(t, p.Document, p.Document, p.Stranger),
 		"another front": formWithBack(t, p.Selfie, p.Document, p.Selfie), "another back": formWithBack(t, p.Document, p.Selfie, p.Selfie),
 	} {
-		if a := op.Do(t, "POST", "/v1/verifications?wait=30s", other, "Idempotency-Key: whole"); a.Status != 422 || a.Problem(t) != "idempotency-key-reused" {
-			t.Errorf("%s: %d %s", what, a.Status, a.Body)
-		}
+		a := op.Do(t, "POST", "/v1/verifications?wait=30s", other, "Idempotency-Key: whole")
+		assert.Equal(t, 422, a.Status, "%s: Status: %s", what, a.Body)
+		assert.Equal(t, "idempotency-key-reused", a.Problem(t), "%s: Problem", what)
 	}
 	again := op.Do(t, "POST", "/v1/verifications?wait=30s", whole, "Idempotency-Key: whole").Want(t, 200)
 	if withoutHead(t, again.Body) != withoutHead(t, first.Body) {
@@ -82,7 +84,7 @@ func TestOneKeyTwoSelfiesAtOnce(t *testing.T) {
 			a.Want(t, 422).Refused(t, "idempotency-key-reused")
 		}
 	}
-	if got := countSessions(t, op) - before; made != 1 || got != 1 {
-		t.Errorf("%d answers, %d sessions", made, got)
-	}
+	got := countSessions(t, op) - before
+	assert.Equal(t, 1, made, "made")
+	assert.Equal(t, 1, got, "result")
 }

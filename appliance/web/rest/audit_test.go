@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"github.com/transparency-dev/merkle/proof"
 	"github.com/transparency-dev/merkle/rfc6962"
 	"golang.org/x/mod/sumdb/note"
@@ -20,13 +22,9 @@ func fetchCheckpoint(t *testing.T, c *appliancetest.Client, log string) (*audit.
 	t.Helper()
 	key := strings.TrimSpace(string(c.Do(t, "GET", "/v1/audit/key?log="+log, nil).Want(t, 200).Body))
 	v, err := note.NewVerifier(key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	cp, err := audit.VerifyCheckpoint(c.Do(t, "GET", "/v1/audit/checkpoint?log="+log, nil).Want(t, 200).Body, v.Name(), note.VerifierList(v))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return cp, v
 }
 
@@ -36,16 +34,13 @@ func checkAuditProofs(t *testing.T, home *appliancetest.Tenant) {
 	t.Helper()
 	c := home.Key(t, access.Auditor)
 	cp, v := fetchCheckpoint(t, c, "tenant")
-	if cp.Size == 0 || !strings.Contains(cp.Origin, home.ID) {
-		t.Fatalf("%+v", cp)
-	}
+	require.NotZero(t, cp.Size, "Size")
+	require.Contains(t, cp.Origin, home.ID)
 	for seq := range cp.Size {
 		var p struct{ Leaf, Proof string }
 		c.Do(t, "GET", fmt.Sprintf("/v1/audit/proof/%d", seq), nil).Want(t, 200).JSON(t, &p)
 		parsed, err := audit.ParseProof([]byte(p.Proof))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		under, err := parsed.Verify([]byte(p.Leaf), cp.Origin, note.VerifierList(v))
 		if err != nil {
 			t.Fatalf("event %d: %v", seq, err)
@@ -58,9 +53,9 @@ func checkAuditProofs(t *testing.T, home *appliancetest.Tenant) {
 			path, under.Root[:]); err != nil {
 			t.Errorf("event %d: %v", seq, err)
 		}
-		if leaf, err := audit.DecodeLeaf([]byte(p.Leaf)); err != nil || leaf.Seq != seq {
-			t.Errorf("event %d: %+v, %v", seq, leaf, err)
-		}
+		leaf, err := audit.DecodeLeaf([]byte(p.Leaf))
+		require.NoError(t, err, "event %d", seq)
+		assert.Equal(t, seq, leaf.Seq, "event %d: leaf.Seq", seq)
 	}
 	checkLogExtends(t, c, "tenant", cp)
 }
@@ -81,15 +76,13 @@ func checkLogExtends(t *testing.T, c *appliancetest.Client, log string, earlier 
 	var path [][]byte
 	for _, s := range got.Hashes {
 		h, err := tlog.ParseHash(s)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		path = append(path, h[:])
 	}
-	if err := proof.VerifyConsistency(rfc6962.DefaultHasher, uint64(got.From), uint64(got.To), path, earlier.Root[:], now.Root[:]); err != nil ||
-		got.To != now.Size || got.Origin != now.Origin {
-		t.Errorf("%d to %d: %v", got.From, got.To, err)
-	}
+	require.NoError(t, proof.VerifyConsistency(rfc6962.DefaultHasher, uint64(got.From), uint64(got.To), path, earlier.Root[:], now.Root[:]),
+		"%d to %d", got.From, got.To)
+	assert.Equal(t, now.Size, got.To, "%d to %d: To", got.From, got.To)
+	assert.Equal(t, now.Origin, got.Origin, "%d to %d: Origin", got.From, got.To)
 }
 
 func TestAuditProofs(t *testing.T) {
@@ -120,9 +113,8 @@ func TestAuditProofs(t *testing.T) {
 	}
 	var page struct{ Events []appliancetest.Leaf }
 	c.Do(t, "GET", "/v1/audit/events?from=-2&limit=1", nil).Want(t, 200).JSON(t, &page)
-	if len(page.Events) != 1 || page.Events[0].Seq < now.Size-2 {
-		t.Errorf("from the end: %+v", page)
-	}
+	require.Len(t, page.Events, 1, "from the end: page.Events")
+	assert.GreaterOrEqual(t, page.Events[0].Seq, now.Size-2, "from the end: page.Events[0].Seq")
 	c.Do(t, "GET", "/v1/audit/events?from=1000000", nil).Want(t, 200).JSON(t, &page)
 	if len(page.Events) != 0 {
 		t.Errorf("after the end: %+v", page)

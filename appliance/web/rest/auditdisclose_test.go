@@ -4,9 +4,11 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -16,9 +18,7 @@ import (
 func newSecret(t *testing.T) *bundle.Secret {
 	t.Helper()
 	s, err := bundle.NewSecret(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return s
 }
 
@@ -43,13 +43,12 @@ func TestDisclosures(t *testing.T) {
 	b := part{"recipient": key}.export(t, staff, "Purpose: audit", "X-Request-Id: disclosed")
 	v := a.accepts(t, b, bundle.Options{})
 	for field, value := range said {
-		if got := a.opened[field]; !slices.Equal(got, []string{value}) {
-			t.Errorf("%s is %q, the document has %q", field, got, value)
-		}
+		got := a.opened[field]
+		assert.Equal(t, []string{value}, got, "%s is %q, the document has %q", field, got, value)
 	}
-	if !slices.Equal(a.opened["reason"], []string{why}) || v.Disclosed < len(said)+1 || v.Erasures != 0 {
-		t.Errorf("%v, %+v", a.opened, v)
-	}
+	assert.Equal(t, []string{why}, a.opened["reason"], "opened[reason]")
+	assert.GreaterOrEqual(t, v.Disclosed, len(said)+1, "Disclosed")
+	assert.Zero(t, v.Erasures, "Erasures")
 	for name, content := range bundleFiles(t, b) {
 		for _, private := range []string{said["surname"], said["number"], why, "customer 1"} {
 			if strings.Contains(content, private) {
@@ -70,32 +69,31 @@ func TestDisclosures(t *testing.T) {
 	found := 0
 	for _, l := range home.Leaves(t) {
 		if l.Req.RequestID == "disclosed" {
-			if found++; l.Action != "audit.export" || l.Reason != "audit" || l.Data["disclosures"] != "true" ||
-				l.Data["recipient"] != hex.EncodeToString(sum[:]) {
-				t.Errorf("%+v", l)
-			}
+			found++
+			assert.Equal(t, "audit.export", l.Action, "Action")
+			assert.Equal(t, "audit", l.Reason, "Reason")
+			assert.Equal(t, "true", l.Data["disclosures"], "Data[disclosures]")
+			assert.Equal(t, hex.EncodeToString(sum[:]), l.Data["recipient"], "Data[recipient]")
 		}
 	}
-	if found != 1 || strings.Contains(n.Log(), said["surname"]) {
-		t.Errorf("the disclosure is %d times in the log", found)
-	}
+	assert.Equal(t, 1, found, "the disclosure is %d times in the log: found", found)
+	assert.NotContains(t, n.Log(), said["surname"], "the disclosure is %d times in the log", found)
 
 	staff.Do(t, "DELETE", "/v1/subjects/"+people["customer 1"]+"?reason=subject_request", nil).Want(t, 200)
 	since := part{"from": v.To, "recipient": key}.export(t, staff, "Purpose: audit")
-	if v := a.accepts(t, since, bundle.Options{}); v.Erasures != 1 || v.Disclosed != 0 {
-		t.Errorf("after the erasure: %+v, opened %v", v, a.opened)
-	}
+	v = a.accepts(t, since, bundle.Options{})
+	assert.EqualValues(t, 1, v.Erasures, "after the erasure: Erasures: %v", a.opened)
+	assert.Zero(t, v.Disclosed, "after the erasure: Disclosed")
 	again := newAuditor(t, c)
 	again.secret = a.secret
 	w := again.accepts(t, part{"recipient": key}.export(t, staff, "Purpose: audit"), bundle.Options{})
-	if w.Erasures != 1 || len(again.opened) != 1 || !slices.Equal(again.opened["reason"], []string{why}) {
-		t.Errorf("after the erasure %v is opened: %+v", again.opened, w)
-	}
+	assert.EqualValues(t, 1, w.Erasures, "after the erasure %v is opened: Erasures", again.opened)
+	require.Len(t, again.opened, 1, "after the erasure %v is opened: again.opened", again.opened)
+	assert.Equal(t, []string{why}, again.opened["reason"], "after the erasure %v is opened: again.opened[reason]", again.opened)
 	again = newAuditor(t, c)
 	again.secret = a.secret
-	if again.accepts(t, b, bundle.Options{}); !slices.Equal(again.opened["surname"], []string{said["surname"]}) {
-		t.Errorf("the bundle from before opens %v", again.opened)
-	}
+	again.accepts(t, b, bundle.Options{})
+	assert.Equal(t, []string{said["surname"]}, again.opened["surname"], "the bundle from before opens %v", again.opened)
 }
 
 func TestDisclosuresAreRefused(t *testing.T) {
@@ -116,7 +114,7 @@ func TestDisclosuresAreRefused(t *testing.T) {
 	if _, there := bundleFiles(t, part{}.export(t, staff, "Purpose: audit"))["disclosures.jsonl"]; there {
 		t.Error("disclosed to nobody")
 	}
-	if got := appliancetest.Counts(home.Leaves(t)); got["audit.export"] != 1 || got["authz.deny"] != 2 {
-		t.Errorf("%v", got)
-	}
+	got := appliancetest.Counts(home.Leaves(t))
+	assert.Equal(t, 1, got["audit.export"], "Counts[audit.export]")
+	assert.Equal(t, 2, got["authz.deny"], "Counts[authz.deny]")
 }

@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/audit"
@@ -49,9 +52,7 @@ type auditor struct {
 func newAuditor(t *testing.T, c *appliancetest.Client) *auditor {
 	t.Helper()
 	p, err := trust.ParsePolicy(c.Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return &auditor{policy: p, memory: new(trust.AuditorState)}
 }
 
@@ -64,9 +65,7 @@ func (a *auditor) judge(t *testing.T, b []byte, o bundle.Options) *bundle.Verdic
 	a.opened = map[string][]string{}
 	o.Opened = func(_ int64, one audit.Opening) { a.opened[one.Field] = append(a.opened[one.Field], one.Value) }
 	v, err := bundle.Verify(t.Context(), bytes.NewReader(b), o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return v
 }
 
@@ -74,20 +73,16 @@ func (a *auditor) judge(t *testing.T, b []byte, o bundle.Options) *bundle.Verdic
 func (a *auditor) accepts(t *testing.T, b []byte, o bundle.Options) *bundle.Verdict {
 	t.Helper()
 	v := a.judge(t, b, o)
-	if !v.Good {
-		t.Fatalf("%+v", v.Finding)
-	}
-	if err := v.UpdateState(a.memory, time.Now()); err != nil {
-		t.Fatal(err)
-	}
+	require.True(t, v.Good, "Good: %+v", v.Finding)
+	require.NoError(t, v.UpdateState(a.memory, time.Now()))
 	return v
 }
 
 func (a *auditor) refuses(t *testing.T, b []byte, code int, o bundle.Options) {
 	t.Helper()
-	if v := a.judge(t, b, o); v.Good || v.Code != code {
-		t.Errorf("code %d, want %d: %+v", v.Code, code, v.Finding)
-	}
+	v := a.judge(t, b, o)
+	assert.False(t, v.Good, "code %d, want %d: Good: %+v", v.Code, code, v.Finding)
+	assert.Equal(t, code, v.Code, "code %d, want %d: Code", v.Code, code)
 }
 
 // bundleFiles returns a bundle's files by name.
@@ -99,13 +94,9 @@ func bundleFiles(t *testing.T, b []byte) map[string]string {
 		if errors.Is(err, io.EOF) {
 			return all
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		content, err := io.ReadAll(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		all[h.Name] = string(content)
 	}
 }
@@ -129,30 +120,31 @@ func TestExport(t *testing.T) {
 	a := newAuditor(t, c)
 	whole := part{}.export(t, c)
 	v := a.accepts(t, whole, bundle.Options{})
-	if v.From != 0 || v.To < 100 || v.Leaves != v.To || v.Tenant != home.ID || v.End == nil || v.SystemEnd == nil {
-		t.Errorf("%+v", v)
-	}
-	if cp, _ := fetchCheckpoint(t, c, "tenant"); v.Origin != cp.Origin || v.To > cp.Size {
-		t.Errorf("%+v of %+v", v, cp)
-	}
+	assert.Zero(t, v.From, "From")
+	assert.GreaterOrEqual(t, v.To, int64(100), "To")
+	assert.Equal(t, v.To, v.Leaves, "Leaves")
+	assert.Equal(t, home.ID, v.Tenant, "Tenant")
+	require.NotNil(t, v.End, "End")
+	assert.NotNil(t, v.SystemEnd, "SystemEnd")
+	cp, _ := fetchCheckpoint(t, c, "tenant")
+	assert.Equal(t, cp.Origin, v.Origin, "Origin")
+	assert.LessOrEqual(t, v.To, cp.Size, "To")
 	home.Key(t, access.Operator).Create(t)
 	n.Restart(t, nil)
 	second := part{"from": v.To}.export(t, c, "X-Request-Id: second")
 	a.refuses(t, whole, bundle.CodeStart, bundle.Options{})
 	w := a.accepts(t, second, bundle.Options{})
-	if w.From != v.To || w.Leaves != w.To-w.From {
-		t.Errorf("%+v after %+v", w, v)
-	}
+	assert.Equal(t, v.To, w.From, "From")
+	assert.Equal(t, w.To-w.From, w.Leaves, "Leaves")
 	both := bundleLeaves(t, whole) + bundleLeaves(t, second)
 	lines := strings.Split(strings.TrimSuffix(both, "\n"), "\n")
 	for seq, line := range lines {
-		if l, err := audit.DecodeLeaf([]byte(line)); err != nil || l.Seq != int64(seq) {
-			t.Fatalf("event %d: %v, %v", seq, l, err)
-		}
+		l, err := audit.DecodeLeaf([]byte(line))
+		require.NoError(t, err, "event %d", seq)
+		require.Equal(t, int64(seq), l.Seq, "event %d: Seq", seq)
 	}
-	if int64(len(lines)) != w.To || bundleLeaves(t, part{"to": w.To}.export(t, c)) != both {
-		t.Error("the parts are not the whole")
-	}
+	assert.Equal(t, w.To, int64(len(lines)), "the parts are not the whole: length of lines")
+	assert.Equal(t, both, bundleLeaves(t, part{"to": w.To}.export(t, c)), "the parts are not the whole: bundleLeaves")
 	newAuditor(t, c).refuses(t, second, bundle.CodeStart, bundle.Options{}) // this auditor has not seen the start
 	newAuditor(t, c).accepts(t, second, bundle.Options{FirstUse: true})
 	other := n.Tenant(t)
@@ -160,10 +152,13 @@ func TestExport(t *testing.T) {
 	left := 0
 	for _, l := range home.Leaves(t) {
 		if l.Req.RequestID == "second" {
-			if left++; l.Action != "audit.export" || l.Object["id"] != home.ID || l.Actor["id"] != c.ID ||
-				l.Data["from"] != fmt.Sprint(w.From) || l.Data["to"] != fmt.Sprint(w.To) || l.Data["disclosures"] != "false" {
-				t.Errorf("%+v", l)
-			}
+			left++
+			assert.Equal(t, "audit.export", l.Action, "Action")
+			assert.Equal(t, home.ID, l.Object["id"], "Object[id]")
+			assert.Equal(t, c.ID, l.Actor["id"], "Actor[id]")
+			assert.Equal(t, fmt.Sprint(w.From), l.Data["from"], "Data[from]")
+			assert.Equal(t, fmt.Sprint(w.To), l.Data["to"], "Data[to]")
+			assert.Equal(t, "false", l.Data["disclosures"], "Data[disclosures]")
 		}
 	}
 	if left != 1 {
@@ -177,14 +172,13 @@ func TestExportOfTheSystemLog(t *testing.T) {
 	admin := n.Home.Admin
 	a := newAuditor(t, admin)
 	v := a.accepts(t, part{"log": "system"}.export(t, admin), bundle.Options{})
-	if v.Tenant != audit.System || v.Leaves != v.To || v.SystemEnd != nil {
-		t.Errorf("%+v", v)
-	}
+	assert.Equal(t, audit.System, v.Tenant, "Tenant")
+	assert.Equal(t, v.To, v.Leaves, "Leaves")
+	assert.Nil(t, v.SystemEnd, "SystemEnd")
 	nonce := rand.Text()
 	w := a.accepts(t, part{"log": "system", "from": v.To, "nonce": nonce}.export(t, admin), bundle.Options{Nonce: nonce})
-	if w.From != v.To || w.Leaves == 0 {
-		t.Errorf("%+v", w)
-	}
+	assert.Equal(t, v.To, w.From, "From")
+	assert.NotZero(t, w.Leaves, "Leaves")
 	part{"log": "system"}.send(t, home.Key(t, access.Auditor, access.Compliance)).Want(t, 403).Refused(t, "forbidden")
 }
 
@@ -211,14 +205,12 @@ func TestExportByTime(t *testing.T) {
 			p["after"], want[0] = r.after, before(r.after)
 		}
 		v := newAuditor(t, c).accepts(t, p.export(t, c), bundle.Options{FirstUse: true})
-		if v.From != want[0] || v.To != want[1] {
-			t.Errorf("%v: %d to %d, want %v", p, v.From, v.To, want)
-		}
+		assert.Equal(t, want[0], v.From, "%v: From", p)
+		assert.Equal(t, want[1], v.To, "%v: To", p)
 	}
 	v := newAuditor(t, c).accepts(t, part{"after": log[30].At}.export(t, c), bundle.Options{FirstUse: true})
-	if v.From != before(log[30].At) || v.To < int64(len(log)) {
-		t.Errorf("until now: %+v", v)
-	}
+	assert.Equal(t, before(log[30].At), v.From, "until now: From")
+	assert.GreaterOrEqual(t, v.To, int64(len(log)), "until now: To")
 }
 
 func TestExportRefuses(t *testing.T) {
@@ -243,9 +235,9 @@ func TestExportRefuses(t *testing.T) {
 	}
 	part{"size": 1}.send(t, c).Refused(t, "unknown-member")
 	c.Do(t, "POST", "/v1/audit/exports", nil).Refused(t, "media-type")
-	if counts := appliancetest.Counts(home.Leaves(t)); counts["audit.export"] != 0 || counts["audit.challenge"] != 0 {
-		t.Errorf("%v is in the log for what was refused", counts)
-	}
+	counts := appliancetest.Counts(home.Leaves(t))
+	assert.Zero(t, counts["audit.export"], "%v is in the log for what was refused: counts[audit.export]", counts)
+	assert.Zero(t, counts["audit.challenge"], "%v is in the log for what was refused: counts[audit.challenge]", counts)
 }
 
 // A nonce is logged once, and a bundle without it is stale.
@@ -258,9 +250,7 @@ func TestExportAnswersANonce(t *testing.T) {
 	earlier := part{}.export(t, c)
 	b := part{"nonce": nonce}.export(t, c)
 	v := newAuditor(t, c).accepts(t, b, bundle.Options{Nonce: nonce})
-	if v.Nonce != nonce {
-		t.Errorf("%+v", v)
-	}
+	assert.Equal(t, nonce, v.Nonce, "Nonce")
 	newAuditor(t, c).refuses(t, b, bundle.CodeStale, bundle.Options{Nonce: nonce + "x"})
 	newAuditor(t, c).refuses(t, earlier, bundle.CodeStale, bundle.Options{Nonce: nonce})
 	again := part{"nonce": nonce}.export(t, c)
@@ -299,9 +289,8 @@ func TestExportIsDeterministic(t *testing.T) {
 		}
 		n.Restart(t, nil)
 		again := bundleFiles(t, p.export(t, c))
-		if len(first) != len(again) || len(first) < 6 {
-			t.Errorf("%d members, then %d", len(first), len(again))
-		}
+		assert.Len(t, first, len(again), "first")
+		assert.GreaterOrEqual(t, len(first), 6, "length of first")
 		for name, content := range first {
 			if name != "bundle.sig" && again[name] != content {
 				t.Errorf("%v: %s differs", p, name)
@@ -339,8 +328,8 @@ func TestExportsAtOnce(t *testing.T) {
 		}
 		a.Want(t, 409).Refused(t, "busy")
 	}
-	if got := appliancetest.Counts(home.Leaves(t))["audit.export"]; made == 0 || got != made {
-		t.Errorf("%d bundles were made, %d are in the log", made, got)
-	}
+	got := appliancetest.Counts(home.Leaves(t))["audit.export"]
+	assert.NotZero(t, made, "made")
+	assert.Equal(t, made, got, "Counts[audit.export]")
 	part{}.export(t, c) // the slots are free again
 }

@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -52,9 +55,7 @@ func TestAuditSearchIsAFilter(t *testing.T) {
 				want = append(want, e.Seq)
 			}
 		}
-		if !slices.Equal(d.seqs, want) {
-			t.Errorf("%v in %d events: found %v, want %v", d.query, d.first.Size, d.seqs, want)
-		}
+		assert.Equal(t, want, d.seqs, "%v in %d events: found %v, want %v", d.query, d.first.Size, d.seqs, want)
 		if n := int64(len(want)); d.first.Total != n {
 			t.Errorf("%v: a total of %d, want %d", d.query, d.first.Total, n)
 		}
@@ -82,9 +83,7 @@ func TestAuditSearchIsLogged(t *testing.T) {
 		}
 	}
 	person := people["customer 1"]
-	if decided.Subject != person {
-		t.Fatalf("%+v", decided)
-	}
+	require.Equal(t, person, decided.Subject, "decided.Subject")
 	long := strings.Repeat("x", 256)
 	middle := log[len(log)/2].At
 	for i, s := range []struct {
@@ -113,9 +112,10 @@ func TestAuditSearchIsLogged(t *testing.T) {
 		request := fmt.Sprint("search-", i)
 		var got searchPage
 		c.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(s.query), "X-Request-Id: "+request).Want(t, 200).JSON(t, &got)
-		if (len(got.Events) > 0) != s.some || got.Origin == "" || got.Root == "" || got.Size < int64(len(log)) {
-			t.Errorf("%v: %+v", s.query, got)
-		}
+		assert.Equal(t, s.some, len(got.Events) > 0, "%v: length of Events > 0: %+v", s.query, got)
+		assert.NotEmpty(t, got.Origin, "%v: Origin", s.query)
+		assert.NotEmpty(t, got.Root, "%v: Root", s.query)
+		assert.GreaterOrEqual(t, got.Size, int64(len(log)), "%v: Size", s.query)
 		if !slices.IsSortedFunc(got.Events, func(a, b event) int { return int(b.Seq - a.Seq) }) {
 			t.Errorf("%v: %v is not the newest first", s.query, got.seqs())
 		}
@@ -125,34 +125,31 @@ func TestAuditSearchIsLogged(t *testing.T) {
 				left = append(left, l)
 			}
 		}
-		if len(left) != 1 || left[0].Action != "access.audit" || left[0].Object["id"] != home.ID || left[0].Actor["id"] != c.ID ||
-			left[0].Req.Route != "POST /v1/audit/search" {
-			t.Fatalf("%v left %+v", s.query, left)
-		}
+		require.Len(t, left, 1, "left: %v", s.query)
+		require.Equal(t, "access.audit", left[0].Action, "left[0].Action: %v", s.query)
+		require.Equal(t, home.ID, left[0].Object["id"], "left[0].Object[id]: %v", s.query)
+		require.Equal(t, c.ID, left[0].Actor["id"], "left[0].Actor[id]: %v", s.query)
+		require.Equal(t, "POST /v1/audit/search", left[0].Req.Route, "left[0].Req.Route: %v", s.query)
 		facts := left[0].Data
-		if facts["by"] != s.by || facts["matched"] != fmt.Sprint(got.Total) || facts["shown"] != fmt.Sprint(len(got.Events)) {
-			t.Errorf("%v: the log says %v", s.query, facts)
-		}
+		assert.Equal(t, s.by, facts["by"], "%v: facts[by]", s.query)
+		assert.Equal(t, fmt.Sprint(got.Total), facts["matched"], "%v: facts[matched]", s.query)
+		assert.Equal(t, fmt.Sprint(len(got.Events)), facts["shown"], "%v: facts[shown]", s.query)
 		for name, value := range s.query {
 			switch text, isText := value.(string); {
 			case name == "after" || name == "before":
 				at, err := time.Parse(time.RFC3339Nano, fmt.Sprint(facts[name]))
-				if err != nil || !at.Equal(value.(time.Time)) {
-					t.Errorf("%v: the log says %v", s.query, facts)
-				}
+				require.NoError(t, err, "%v: %v", s.query, facts)
+				assert.WithinDuration(t, value.(time.Time), at, 0, "%v: Parse", s.query)
 			case name == "reference":
 			case isText && s.some != (facts[name] == text):
 				t.Errorf("%v: the log says %v", s.query, facts)
 			}
 		}
 		b, err := json.Marshal(left[0])
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		for _, never := range []string{"customer", "Miller", long} {
-			if strings.Contains(string(b), never) || strings.Contains(n.Log(), never) {
-				t.Errorf("%v: a log shows %.20q", s.query, never)
-			}
+			assert.NotContains(t, string(b), never, "%v", s.query)
+			assert.NotContains(t, n.Log(), never, "%v", s.query)
 		}
 	}
 }
@@ -202,20 +199,19 @@ func TestAuditSearchAfterErasure(t *testing.T) {
 	c, person := home.Key(t, access.Auditor), people["customer 1"]
 	_, before := query{"reference": "customer 1"}.all(t, c, func() {})
 	_, same := query{"subject": person}.all(t, c, func() {})
-	if len(before) < 7 || !slices.Equal(before, same) {
-		t.Errorf("by reference %v, by id %v", before, same)
-	}
+	assert.GreaterOrEqual(t, len(before), 7, "length of before")
+	assert.Equal(t, before, same, "same")
 	home.Key(t, access.Compliance).Do(t, "DELETE", "/v1/subjects/"+person+"?reason=subject_request", nil).Want(t, 200)
-	if s := (query{"reference": "customer 1"}).find(t, c); len(s.Events) != 0 || s.Total != 0 || s.Next != "" {
-		t.Errorf("the reference still finds %v", s.seqs())
-	}
+	s := (query{"reference": "customer 1"}).find(t, c)
+	assert.Empty(t, s.Events, "Events")
+	assert.Zero(t, s.Total, "Total")
+	assert.Empty(t, s.Next, "Next")
 	_, after := query{"subject": person}.all(t, c, func() {})
-	if len(after) <= len(before) || !slices.Equal(after[len(after)-len(before):], before) {
-		t.Errorf("by id %v, before the erasure %v", after, before)
-	}
-	if s := (query{"subject": person, "action": "subject.erase.restrict"}).find(t, c); len(s.Events) != 1 || s.Events[0].Seq != after[0] {
-		t.Errorf("the erasure: %+v", s)
-	}
+	require.Greater(t, len(after), len(before), "length of after")
+	assert.Equal(t, before, after[len(after)-len(before):], "after")
+	s = (query{"subject": person, "action": "subject.erase.restrict"}).find(t, c)
+	require.Len(t, s.Events, 1, "the erasure: Events")
+	assert.Equal(t, after[0], s.Events[0].Seq, "the erasure: Events[0].Seq")
 	checkAuditProofs(t, home)
 }
 
@@ -231,9 +227,10 @@ func TestAuditSearchStaysWithin(t *testing.T) {
 	for _, q := range []query{{"session": e.session()}, {"subject": people["customer 1"]}, {"reference": "customer 1"},
 		{"actor": home.Admin.ID}, {"object": e.Object.ID}, {"object": home.ID},
 		{"actor": n.Home.Admin.ID, "action": "client.create"}} {
-		if s := q.find(t, stranger); len(s.Events) != 0 || s.Total != 0 || !strings.Contains(s.Origin, other.ID) {
-			t.Errorf("%v finds another tenant's: %+v", q, s)
-		}
+		s := q.find(t, stranger)
+		assert.Empty(t, s.Events, "%v finds another tenant's: Events", q)
+		assert.Zero(t, s.Total, "%v finds another tenant's: Total", q)
+		assert.Contains(t, s.Origin, other.ID, "%v finds another tenant's", q)
 	}
 	for _, role := range access.Roles() {
 		c := n.Home.NewKey(t, role)
@@ -256,10 +253,9 @@ func TestAuditSearchStaysWithin(t *testing.T) {
 		}
 	}
 	first, seqs := query{"log": "system", "action": "tenant.create", "limit": 2}.all(t, admin, func() {})
-	if len(seqs) != want || first.Total != int64(want) || !strings.Contains(first.Origin, "/system/") {
-		t.Errorf("%d tenants were made, found %v", want, seqs)
-	}
-	if s := (query{"log": "system", "object": "ten_x"}).find(t, admin); len(s.Events) != 0 {
-		t.Errorf("%+v", s)
-	}
+	assert.Len(t, seqs, want, "seqs")
+	assert.Equal(t, int64(want), first.Total, "first.Total")
+	assert.Contains(t, first.Origin, "/system/")
+	s := (query{"log": "system", "object": "ten_x"}).find(t, admin)
+	assert.Empty(t, s.Events, "Events")
 }

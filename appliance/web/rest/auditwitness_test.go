@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -26,9 +28,7 @@ func cosign(t *testing.T, c *appliancetest.Client, w *trust.Witness, checkpoint 
 func cosignedBy(t *testing.T, w *trust.Witness, checkpoint string) string {
 	t.Helper()
 	b, err := w.Cosign([]byte(checkpoint), time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return string(b)
 }
 
@@ -37,9 +37,7 @@ func newWitnessAuditor(t *testing.T, c *appliancetest.Client, w *trust.Witness) 
 	t.Helper()
 	text := strings.Replace(string(c.Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body), "quorum none", "witness one "+w.Vkey()+"\nquorum one", 1)
 	p, err := trust.ParsePolicy([]byte(text))
-	if err != nil {
-		t.Fatalf("%v\n%s", err, text)
-	}
+	require.NoError(t, err, "%s", text)
 	return &auditor{policy: p, memory: new(trust.AuditorState)}
 }
 
@@ -56,10 +54,10 @@ func TestCosignedBundle(t *testing.T) {
 	ends := bundleFiles(t, b)
 	end, system := cosignedBy(t, w, ends["checkpoint-end"]), cosignedBy(t, w, ends["system/checkpoint-end"])
 	a := cosign(t, c, w, end).Want(t, 201)
-	if a.Text(t, "origin") != v.Origin || !strings.Contains(string(a.Body), fmt.Sprintf(`"size":%d`, v.To)) ||
-		a.Text(t, "witness") != w.Vkey() || a.Text(t, "signed_at") == "" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, v.Origin, a.Text(t, "origin"), "origin")
+	assert.Contains(t, string(a.Body), fmt.Sprintf(`"size":%d`, v.To))
+	assert.Equal(t, w.Vkey(), a.Text(t, "witness"), "witness")
+	assert.NotEmpty(t, a.Text(t, "signed_at"), "signed_at")
 	cosign(t, c, w, end).Want(t, 409).Refused(t, "exists")
 	cosign(t, c, w, cosignedBy(t, w, ends["checkpoint-end"])).Want(t, 409) // at another time
 	newWitnessAuditor(t, c, w).refuses(t, same.export(t, c), bundle.CodeQuorum, bundle.Options{})
@@ -71,26 +69,28 @@ func TestCosignedBundle(t *testing.T) {
 	again := same.export(t, c)
 	strict := newWitnessAuditor(t, c, w)
 	u := strict.accepts(t, again, bundle.Options{})
-	if len(u.End.Cosigned) != 1 || u.End.Cosigned[0].Name != "one" || len(u.SystemEnd.Cosigned) != 1 {
-		t.Errorf("%+v, %+v", u.End, u.SystemEnd)
-	}
+	require.Len(t, u.End.Cosigned, 1, "End.Cosigned")
+	assert.Equal(t, "one", u.End.Cosigned[0].Name, "End.Cosigned[0].Name")
+	assert.Len(t, u.SystemEnd.Cosigned, 1, "SystemEnd.Cosigned")
 	line := cosignatureLine(t, w, end)
-	if m := bundleFiles(t, again); !strings.Contains(m["checkpoint-end"], line) || strings.Count(m["checkpoint-end"], "\n— ") != 3 ||
-		!strings.HasPrefix(m["checkpoint-end"], ends["checkpoint-end"]) {
-		t.Errorf("%s", m["checkpoint-end"])
-	}
+	m := bundleFiles(t, again)
+	assert.Contains(t, m["checkpoint-end"], line)
+	assert.Equal(t, 3, strings.Count(m["checkpoint-end"], "\n— "), "count of \\n— ")
+	assert.True(t, strings.HasPrefix(m["checkpoint-end"], ends["checkpoint-end"]), "start of bundleFiles[checkpoint-end]: %s", m["checkpoint-end"])
 	// The next one begins there, under the same signatures.
-	if m := bundleFiles(t, part{"from": v.To}.export(t, c)); !strings.Contains(m["checkpoint-start"], line) || strings.Contains(m["checkpoint-end"], line) {
-		t.Errorf("%s", m["checkpoint-start"])
-	}
+	m = bundleFiles(t, part{"from": v.To}.export(t, c))
+	assert.Contains(t, m["checkpoint-start"], line)
+	assert.NotContains(t, m["checkpoint-end"], line)
 	kept := 0
 	for _, l := range home.Leaves(t) {
 		if l.Action == "audit.cosign" {
-			if kept++; l.Object["id"] != home.ID || l.Data["size"] != fmt.Sprint(v.To) || l.Data["origin"] != v.Origin || l.Data["root"] != v.Root.String() {
-				t.Errorf("%+v", l)
-			}
-			if l.Data["witness"] == w.Vkey() && l.Data["cosignature"] != line {
-				t.Errorf("%+v", l)
+			kept++
+			assert.Equal(t, home.ID, l.Object["id"], "Object[id]")
+			assert.Equal(t, fmt.Sprint(v.To), l.Data["size"], "Data[size]")
+			assert.Equal(t, v.Origin, l.Data["origin"], "Data[origin]")
+			assert.Equal(t, v.Root.String(), l.Data["root"], "Data[root]")
+			if l.Data["witness"] == w.Vkey() {
+				assert.Equal(t, line, l.Data["cosignature"], "Data[cosignature]: %+v", l)
 			}
 		}
 	}
@@ -102,9 +102,7 @@ func TestCosignedBundle(t *testing.T) {
 func cosignatureLine(t *testing.T, w *trust.Witness, checkpoint string) string {
 	t.Helper()
 	line, err := trust.FindSignatureLine(w.Vkey(), []byte(checkpoint))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return line
 }
 
@@ -112,17 +110,11 @@ func cosignatureLine(t *testing.T, w *trust.Witness, checkpoint string) string {
 func forgedCheckpoint(t *testing.T, origin string, size int64, root tlog.Hash) string {
 	t.Helper()
 	skey, _, err := note.GenerateKey(rand.Reader, origin)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	signer, err := note.NewSigner(skey)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	b, err := note.Sign(&note.Note{Text: fmt.Sprintf("%s\n%d\n%s\n", origin, size, root)}, signer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return string(b)
 }
 
@@ -158,13 +150,12 @@ func TestCosignRefuses(t *testing.T) {
 		"an empty log":    {"witness": w.Vkey(), "checkpoint": forgedCheckpoint(t, cp.Origin, 0, tlog.Hash{})},
 		"empty":           {"witness": "", "checkpoint": ""},
 	} {
-		if a := c.Do(t, "POST", "/v1/audit/cosignatures", appliancetest.JSON(q)); a.Status != 400 || a.Problem(t) != "bad-value" {
-			t.Errorf("%s: %d %s", name, a.Status, a.Body)
-		}
+		a := c.Do(t, "POST", "/v1/audit/cosignatures", appliancetest.JSON(q))
+		assert.Equal(t, 400, a.Status, "%s: Status: %s", name, a.Body)
+		assert.Equal(t, "bad-value", a.Problem(t), "%s: Problem", name)
 	}
-	if counts := appliancetest.Counts(home.Leaves(t)); counts["audit.cosign"] != 0 {
-		t.Errorf("%v", counts)
-	}
+	counts := appliancetest.Counts(home.Leaves(t))
+	assert.Zero(t, counts["audit.cosign"], "counts[audit.cosign]")
 	// A checkpoint of what the log was is good; the log's signature is not needed,
 	// as the node has the log.
 	op.Create(t)
@@ -190,9 +181,8 @@ func TestRotation(t *testing.T) {
 		a.Want(t, 200).JSON(t, &got)
 		for _, k := range got.Keys {
 			states, created = states+k.State+" ", append(created, k.Created)
-			if _, err := note.NewVerifier(k.Key); err != nil {
-				t.Errorf("%s: %v", k.Key, err)
-			}
+			_, err := note.NewVerifier(k.Key)
+			assert.NoError(t, err, k.Key)
 		}
 		return states, created
 	}
@@ -210,20 +200,20 @@ func TestRotation(t *testing.T) {
 	retire("?early=true").Want(t, 404)
 	oldest := newAuditor(t, c)
 	v := oldest.accepts(t, part{}.export(t, c), bundle.Options{})
-	if signatures() != 1 || pinned() != 2 || ended() != 0 {
-		t.Errorf("one key: %d signatures, %s", signatures(), policy())
-	}
+	assert.Equal(t, 1, signatures(), "one key: signatures")
+	assert.Equal(t, 2, pinned(), "one key: pinned")
+	assert.Zero(t, ended(), "one key: ended")
 
 	before, _ := fetchCheckpoint(t, c, "tenant")
-	if states, created := keys(rotate()); states != "active overlap " || created[0].Before(created[1]) {
-		t.Errorf("%s %v", states, created)
-	}
+	states, created := keys(rotate())
+	assert.Equal(t, "active overlap ", states, "states")
+	assert.False(t, created[0].Before(created[1]), "created[0].Before: %v", created)
 	rotate().Want(t, 409).Refused(t, "busy")
 	check := func() {
 		t.Helper()
-		if signatures() != 2 || pinned() != 4 || ended() != 0 {
-			t.Errorf("two keys: %d signatures, %s", signatures(), policy())
-		}
+		assert.Equal(t, 2, signatures(), "two keys: signatures")
+		assert.Equal(t, 4, pinned(), "two keys: pinned")
+		assert.Zero(t, ended(), "two keys: ended")
 		checkLogExtends(t, c, "tenant", before)
 	}
 	check()
@@ -239,23 +229,21 @@ func TestRotation(t *testing.T) {
 	n.Clock.Advance(30*24*time.Hour - time.Minute)
 	retire("").Want(t, 409)
 	n.Clock.Advance(2 * time.Minute)
-	if states, _ := keys(retire("")); states != "active " {
-		t.Errorf("%s", states)
-	}
+	states, _ = keys(retire(""))
+	assert.Equal(t, "active ", states, "states")
 	retire("").Want(t, 404)
 	n.Restart(t, nil)
-	if signatures() != 1 || pinned() != 4 || ended() != 2 {
-		t.Errorf("one key again, the other until it ended: %d signatures, %s", signatures(), policy())
-	}
+	assert.Equal(t, 1, signatures(), "one key again, the other until it ended: signatures")
+	assert.Equal(t, 4, pinned(), "one key again, the other until it ended: pinned")
+	assert.Equal(t, 2, ended(), "one key again, the other until it ended: ended")
 	b = part{"from": v.To}.export(t, c)
 	later := bundle.Options{Now: time.Now().Add(31 * 24 * time.Hour)}
 	oldest.refuses(t, b, bundle.CodeUnknownKey, later)
 	both.accepts(t, b, later)
 	newAuditor(t, c).accepts(t, part{}.export(t, c), later) // signed anew from the beginning
 	keys(rotate())
-	if states, _ := keys(retire("?early=true")); states != "active " {
-		t.Errorf("%s", states)
-	}
+	states, _ = keys(retire("?early=true"))
+	assert.Equal(t, "active ", states, "states")
 	both.refuses(t, part{"to": 1}.export(t, c), bundle.CodeUnknownKey, bundle.Options{FirstUse: true})
 
 	story := ""
@@ -263,9 +251,12 @@ func TestRotation(t *testing.T) {
 		switch l.Action {
 		case "log.key.rotate":
 			story += fmt.Sprint(l.Data["phase"], " ")
-			if l.Actor["id"] != admin.ID || l.Req.Route != "POST /v1/audit/keys/rotate" || l.Data["key"] == "" ||
-				l.Data["phase"] == "done" && (l.Data["earlier_key"] == l.Data["key"] || l.Data["earlier_key"] == "") {
-				t.Errorf("%+v", l)
+			assert.Equal(t, admin.ID, l.Actor["id"], "Actor[id]")
+			assert.Equal(t, "POST /v1/audit/keys/rotate", l.Req.Route, "Req.Route")
+			assert.NotEqual(t, "", l.Data["key"], "Data[key]")
+			if l.Data["phase"] == "done" {
+				assert.NotEqual(t, l.Data["key"], l.Data["earlier_key"], "Data[earlier_key]")
+				assert.NotEqual(t, "", l.Data["earlier_key"], "Data[earlier_key]")
 			}
 		case "key.destroy":
 			story += fmt.Sprint("destroyed early=", l.Data["early"], " ")

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 )
 
@@ -70,12 +72,10 @@ func TestBadJSON(t *testing.T) {
 		{"large, of spaces", good + strings.Repeat(" ", 64<<10), "too-large", ""},
 	} {
 		a := op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(c.body), "Idempotency-Key: "+c.name)
-		if got := a.Problem(t); got != c.kind || a.Text(t, "field") != c.field {
-			t.Errorf("%s: %d %s of %q, want %s of %q: %s", c.name, a.Status, got, a.Text(t, "field"), c.kind, c.field, a.Body)
-		}
-		if strings.Contains(string(a.Body), " api.") || strings.Contains(string(a.Body), "json:") {
-			t.Errorf("%s: the answer shows the program's insides: %s", c.name, a.Body)
-		}
+		assert.Equal(t, c.kind, a.Problem(t), "Problem")
+		assert.Equal(t, c.field, a.Text(t, "field"), "field")
+		assert.NotContains(t, string(a.Body), " api.", "%s: the answer shows the program's insides", c.name)
+		assert.NotContains(t, string(a.Body), "json:", "%s: the answer shows the program's insides", c.name)
 		// A refused request does not use up the key.
 		if c.name == "twice" {
 			op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(good), "Idempotency-Key: "+c.name).Want(t, 201)
@@ -111,9 +111,8 @@ func TestBadAdministration(t *testing.T) {
 		`{"name":"x","roles":["operator"],"certificate":""}`, `{"name":"x","roles":["operator"],"certificate":"x"}`,
 		`{"name":"x","roles":["operator"],"certificate":"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"}`,
 	} {
-		if a := home.Admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(body)); a.Problem(t) != "bad-value" {
-			t.Errorf("%d %s: %d %s", i, body, a.Status, a.Body)
-		}
+		a := home.Admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(body))
+		assert.Equal(t, "bad-value", a.Problem(t), "%d %s: Problem: %s", i, body, a.Body)
 	}
 	if after := list(); after != before {
 		t.Errorf("clients before %s, after %s", before, after)
@@ -139,9 +138,8 @@ func TestBadAdministration(t *testing.T) {
 		{"/v1/seal/open", `{"passphrase":""}`, "bad-value"},
 		{"/v1/seal/open", `{"share":"` + strings.Repeat("s", 513) + `"}`, "bad-value"},
 	} {
-		if a := admin.Do(t, "POST", c.path, appliancetest.JSON(c.body)); a.Problem(t) != c.kind {
-			t.Errorf("%s %s: %d %s", c.path, c.body, a.Status, a.Body)
-		}
+		a := admin.Do(t, "POST", c.path, appliancetest.JSON(c.body))
+		assert.Equal(t, c.kind, a.Problem(t), "%s %s: Problem: %s", c.path, c.body, a.Body)
 	}
 	admin.Do(t, "DELETE", "/v1/seal/slots/nothing", nil).Refused(t, "not-found")
 	if after := slots(); after != before {

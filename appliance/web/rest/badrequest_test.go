@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -50,17 +53,17 @@ func TestBadEvidence(t *testing.T) {
 	r := op.Request(t, "PUT", path+"selfie", &appliancetest.Body{Kind: "image/jpeg"})
 	r.Body, r.ContentLength = http.NoBody, -1
 	r.Body = readCloser{strings.NewReader(string(jpegHead) + strings.Repeat("x", 100<<20))}
-	if a, err := op.Send(r); err != nil || a.Problem(t) != "too-large" {
-		t.Errorf("%+v, %v", a, err)
-	}
+	a, err := op.Send(r)
+	require.NoError(t, err)
+	assert.Equal(t, "too-large", a.Problem(t), "Problem")
 	var s struct {
 		State    string
 		Evidence []any
 	}
 	op.Do(t, "GET", "/v1/sessions/"+id, nil).JSON(t, &s)
-	if s.State != "created" || len(s.Evidence) != 0 || countBlobs(t) != before {
-		t.Errorf("refused evidence left something: %+v, %d blobs", s, countBlobs(t)-before)
-	}
+	assert.Equal(t, "created", s.State, "refused evidence left something: State")
+	assert.Empty(t, s.Evidence, "refused evidence left something: Evidence")
+	assert.Equal(t, before, countBlobs(t), "refused evidence left something: countBlobs")
 	if n := appliancetest.Counts(home.Leaves(t))["session.evidence.add"]; n != 0 {
 		t.Errorf("%d pictures in the log", n)
 	}
@@ -141,9 +144,8 @@ func TestBadForms(t *testing.T) {
 	}
 	op.Do(t, "GET", "/v1/sessions?limit=200", nil).JSON(t, &list)
 	for _, s := range list.Sessions {
-		if s.State != "created" && s.State != "collecting" || s.Attempt != 0 {
-			t.Errorf("half a form was submitted: %+v", s)
-		}
+		assert.Contains(t, []string{"created", "collecting"}, s.State, "half a form was submitted: State")
+		assert.Zero(t, s.Attempt, "half a form was submitted: Attempt")
 	}
 	for _, c := range []struct {
 		name, path string
@@ -182,9 +184,8 @@ func TestBadIDs(t *testing.T) {
 		for path, headers := range map[string][]string{"GET /v1/sessions/": nil, "DELETE /v1/clients/": nil,
 			"DELETE /v1/users/": nil, "GET /v1/subjects/": {purpose}} {
 			method, path, _ := strings.Cut(path, " ")
-			if a := c.Do(t, method, path+bad, nil, headers...); a.Problem(t) != "not-found" {
-				t.Errorf("%s %s%.80s: %d %.200s", method, path, bad, a.Status, a.Body)
-			}
+			a := c.Do(t, method, path+bad, nil, headers...)
+			assert.Equal(t, "not-found", a.Problem(t), "%s %s%.80s: Problem: %.200s", method, path, bad, a.Body)
 		}
 		if a := c.Put(t, bad, "selfie", appliancetest.Evidence(t).Selfie); a.Problem(t) != "not-found" {
 			t.Errorf("evidence of %.80s: %d %.200s", bad, a.Status, a.Body)
@@ -205,27 +206,22 @@ func TestBadRequests(t *testing.T) {
 	}
 	for _, q := range []string{"?Wait=1s", "?tenant=x", "?"} {
 		a := c.Do(t, "GET", "/v1/sessions/"+id+q, nil)
-		if (a.Status == 200) != (q == "?") {
-			t.Errorf("%s: %d", q, a.Status)
-		}
+		assert.Equal(t, q == "?", a.Status == 200, "%s: Status == 200: %d", q, a.Status)
 	}
 	for _, q := range []string{"?%zz", "?wait=1s;log=x", "?%", "?a=%f"} {
-		if a := c.Do(t, "GET", "/v1/sessions/"+id+q, nil); a.Status != 400 {
-			t.Errorf("%s: %d %s", q, a.Status, a.Body)
-		}
+		a := c.Do(t, "GET", "/v1/sessions/"+id+q, nil)
+		assert.Equal(t, 400, a.Status, "%s: Status: %s", q, a.Body)
 	}
 	for _, path := range []string{"/v1", "/v1/", "/v2/sessions", "/v1/sessions/", "/v1//sessions", "/v1/../v1/sessions",
 		"/v1/./sessions", "//v1/sessions", "/v1/sessions/" + id + "/", "/favicon.ico",
 		"/v1/sessions/" + id + "/evidence", "/v1/sessions//result", "/debug/pprof/", "/V1/sessions", "/v1/sessions/../clients", "/v1/seal/slots/"} {
-		if a := c.Do(t, "GET", path, nil, purpose); a.Problem(t) != "no-such-route" {
-			t.Errorf("%s: %d %s %s", path, a.Status, a.Header.Get("Location"), a.Body)
-		}
+		a := c.Do(t, "GET", path, nil, purpose)
+		assert.Equal(t, "no-such-route", a.Problem(t), "%s: Problem: %s", path, a.Body)
 	}
 	for _, method := range []string{"PATCH", "TRACE", "OPTIONS", "PUT", "FOO", "DELETE"} {
 		a := c.Do(t, method, "/v1/sessions", nil)
-		if a.Problem(t) != "no-such-method" || a.Header.Get("Allow") != "GET, HEAD, POST" {
-			t.Errorf("%s: %d, Allow %q: %s", method, a.Status, a.Header.Get("Allow"), a.Body)
-		}
+		assert.Equal(t, "no-such-method", a.Problem(t), "Problem: %s", method)
+		assert.Equal(t, "GET, HEAD, POST", a.Header.Get("Allow"), "Allow: %s", method)
 	}
 	if a := c.Do(t, "HEAD", "/v1/sessions/"+id, nil).Want(t, 200); len(a.Body) != 0 {
 		t.Errorf("HEAD has a body: %q", a.Body)

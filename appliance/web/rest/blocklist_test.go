@@ -1,9 +1,11 @@
 package rest_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -20,9 +22,8 @@ func blockFace(t *testing.T, c *appliancetest.Client, face []byte, pairs ...stri
 	if got := a.Header.Get("Location"); got != "/v1/blocklist/"+a.Text(t, "id") {
 		t.Errorf("Location: %s", got)
 	}
-	if strings.Contains(string(a.Body), "forged") || a.Text(t, "created_by") != c.ID {
-		t.Errorf("%s", a.Body)
-	}
+	assert.NotContains(t, string(a.Body), "forged")
+	assert.Equal(t, c.ID, a.Text(t, "created_by"), "created_by")
 	return a.Text(t, "id")
 }
 
@@ -36,9 +37,9 @@ func TestBlockedFaceIsFound(t *testing.T) {
 	entry := blockFace(t, officer, p.Selfie)
 	made := verifySelfie(t, op, "customer 1", p.Selfie)
 	id := made.Text(t, "id")
-	if made.Text(t, "state") != "review" || made.Text(t, "decision.outcome") != "review" || strings.Contains(string(made.Body), "not_listed") {
-		t.Errorf("a blocked face: %s", made.Body)
-	}
+	assert.Equal(t, "review", made.Text(t, "state"), "a blocked face: state")
+	assert.Equal(t, "review", made.Text(t, "decision.outcome"), "a blocked face: decision.outcome")
+	assert.NotContains(t, string(made.Body), "not_listed", "a blocked face")
 	first := *op // a client of the first release sees no change
 	first.Released = true
 	for _, c := range []*appliancetest.Client{&first, officer} {
@@ -47,13 +48,15 @@ func TestBlockedFaceIsFound(t *testing.T) {
 		}
 	}
 	f := search(t, officer, p.Selfie)
-	if c := f.Blocklist.Candidates; f.Blocklist.Outcome != "found" || f.Blocklist.Compared != 1 || len(c) != 1 || c[0].Entry != entry || c[0].Session != "" {
-		t.Errorf("%+v", f.Blocklist)
-	}
+	c := f.Blocklist.Candidates
+	assert.Equal(t, "found", f.Blocklist.Outcome, "Blocklist.Outcome")
+	assert.Equal(t, 1, f.Blocklist.Compared, "Blocklist.Compared")
+	require.Len(t, c, 1, "Blocklist.Candidates")
+	assert.Equal(t, entry, c[0].Entry, "Blocklist.Candidates[0].Entry")
+	assert.Empty(t, c[0].Session, "Blocklist.Candidates[0].Session")
 	removed := officer.Do(t, "DELETE", "/v1/blocklist/"+entry+"?reason=error", nil).Want(t, 200)
-	if removed.Text(t, "id") != entry || removed.Text(t, "removed_at") == "" {
-		t.Errorf("%s", removed.Body)
-	}
+	assert.Equal(t, entry, removed.Text(t, "id"), "id")
+	assert.NotEmpty(t, removed.Text(t, "removed_at"), "removed_at")
 	for _, c := range []struct{ method, path string }{{"GET", entry}, {"DELETE", entry + "?reason=error"}} {
 		officer.Do(t, c.method, "/v1/blocklist/"+c.path, nil, purpose).Refused(t, "not-found")
 	}
@@ -90,9 +93,7 @@ func TestBlocklistIsPaged(t *testing.T) {
 		}
 		cursor = "&cursor=" + page.Next
 	}
-	if !slices.Equal(got, want) {
-		t.Errorf("%q, want %q", got, want)
-	}
+	assert.Equal(t, want, got, "result")
 	if after := len(home.Leaves(t)); after != before+1 { // the reading of the log itself
 		t.Errorf("listing added %d events", after-before-1)
 	}
@@ -125,37 +126,31 @@ func TestBlocklistIsLogged(t *testing.T) {
 		seen[request+" "+l.Action]++
 		switch request + " " + l.Action {
 		case "add blocklist.add":
-			if l.Object["id"] != entry || l.Object["type"] != "blocklist_entry" || l.Data["source"] != id ||
-				l.Data["model"] == nil || l.PII["reason"] == "" || l.Subject == "" {
-				t.Errorf("%+v", l)
-			}
+			assert.Equal(t, entry, l.Object["id"], "Object[id]")
+			assert.Equal(t, "blocklist_entry", l.Object["type"], "Object[type]")
+			assert.Equal(t, id, l.Data["source"], "Data[source]")
+			require.NotNil(t, l.Data["model"], "Data[model]")
+			assert.NotEmpty(t, l.PII["reason"], "PII[reason]")
+			assert.NotEmpty(t, l.Subject, "Subject")
 		case "add template.enrol":
-			if l.Object["id"] != entry {
-				t.Errorf("%+v", l)
-			}
+			assert.Equal(t, entry, l.Object["id"], "Object[id]: %+v", l)
 		case "add access.template":
-			if l.Object["id"] != id || l.Subject != made.Text(t, "subject") {
-				t.Errorf("%+v", l)
-			}
+			assert.Equal(t, id, l.Object["id"], "Object[id]")
+			assert.Equal(t, made.Text(t, "subject"), l.Subject, "Subject")
 		case "look access.subject":
-			if l.Object["id"] != entry || l.Reason != "review" {
-				t.Errorf("%+v", l)
-			}
+			assert.Equal(t, entry, l.Object["id"], "Object[id]")
+			assert.Equal(t, "review", l.Reason, "Reason")
 		case "remove blocklist.remove":
-			if l.Object["id"] != entry || l.Reason != "legal" {
-				t.Errorf("%+v", l)
-			}
+			assert.Equal(t, entry, l.Object["id"], "Object[id]")
+			assert.Equal(t, "legal", l.Reason, "Reason")
 		default:
-			t.Errorf("%s %s", request, l.Action)
+			t.Errorf("request %s has the unexpected action %s", request, l.Action)
 		}
 	}
-	if len(seen) != 5 {
-		t.Errorf("%v", seen)
-	}
+	assert.Len(t, seen, 5, "seen")
 	log := home.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/events?limit=200", nil).Want(t, 200)
-	if strings.Contains(string(log.Body), "forged") || strings.Contains(appliancetest.NodeOf(t).Log(), "forged") {
-		t.Error("a log has the reason")
-	}
+	assert.NotContains(t, string(log.Body), "forged", "a log has the reason")
+	assert.NotContains(t, appliancetest.NodeOf(t).Log(), "forged", "a log has the reason")
 }
 
 func TestBlocklistRefuses(t *testing.T) {
@@ -209,9 +204,8 @@ func TestBlocklistOfOthers(t *testing.T) {
 		officer.Do(t, "GET", "/v1/blocklist/"+entry, nil, bad).Refused(t, "bad-value")
 	}
 	for _, bad := range []string{"", "?reason=", "?reason=because", "?reason=legal&now=1"} {
-		if a := officer.Do(t, "DELETE", "/v1/blocklist/"+entry+bad, nil); a.Status != 400 {
-			t.Errorf("%q: %d %s", bad, a.Status, a.Body)
-		}
+		a := officer.Do(t, "DELETE", "/v1/blocklist/"+entry+bad, nil)
+		assert.Equal(t, 400, a.Status, "%q: Status: %s", bad, a.Body)
 	}
 	staff := home.Key(t, access.Reviewer)
 	staff.Do(t, "DELETE", "/v1/blocklist/"+entry+"?reason=legal", nil).Refused(t, "forbidden")
@@ -236,22 +230,20 @@ func TestBlockAgain(t *testing.T) {
 	}
 	same("again")
 	for _, a := range postConcurrently(t, 4, officer, "/v1/blocklist", faceForm(t, p.Stranger, "reason", why), "Idempotency-Key: at once") {
-		if a.Status != 201 && a.Status != 429 { // more than the concurrency limit
-			t.Errorf("%d %s", a.Status, a.Body)
-		}
+		assert.Contains(t, []int{201, 429}, a.Status, "Status: %s", a.Body) // more than the concurrency limit
 	}
 	officer.Do(t, "POST", "/v1/blocklist", faceForm(t, p.Selfie, "reason", "another"), "Idempotency-Key: block").Refused(t, "idempotency-key-reused")
-	if counts := appliancetest.Counts(home.Leaves(t)); counts["blocklist.add"] != 2 || counts["template.enrol"] != 2 {
-		t.Errorf("%v", counts)
-	}
+	counts := appliancetest.Counts(home.Leaves(t))
+	assert.Equal(t, 2, counts["blocklist.add"], "counts[blocklist.add]")
+	assert.Equal(t, 2, counts["template.enrol"], "counts[template.enrol]")
 	officer.Do(t, "DELETE", "/v1/blocklist/"+first.Text(t, "id")+"?reason=error", nil).Want(t, 200)
 	same("after its removal")
 	n.Restart(t, nil)
 	awaitReady(t, home)
 	same("after a restart")
-	if f := search(t, officer, p.Selfie); f.Blocklist.Compared != 1 || len(f.Blocklist.Candidates) != 0 {
-		t.Errorf("after a restart: %+v", f.Blocklist)
-	}
+	f := search(t, officer, p.Selfie)
+	assert.Equal(t, 1, f.Blocklist.Compared, "after a restart: Blocklist.Compared")
+	assert.Empty(t, f.Blocklist.Candidates, "after a restart: Blocklist.Candidates")
 }
 
 // awaitReady waits until the galleries are loaded after a start.

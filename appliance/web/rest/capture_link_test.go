@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"encoding/base64"
 	"image/png"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -24,9 +25,8 @@ func TestCaptureLink(t *testing.T) {
 	const request = `{"kind":"identity","capture":{"expires_in":7200}}`
 	made := post("/v1/sessions", request, "Idempotency-Key: k").Want(t, 201)
 	id, url := made.Text(t, "id"), made.Text(t, "capture_link.url")
-	if !strings.Contains(url, "/capture/start/") || made.Text(t, "expires_at") != made.Text(t, "capture_link.expires_at") {
-		t.Errorf("%s", made.Body)
-	}
+	assert.Contains(t, url, "/capture/start/")
+	assert.Equal(t, made.Text(t, "capture_link.expires_at"), made.Text(t, "expires_at"), "expires_at")
 	code, err := base64.StdEncoding.DecodeString(made.Text(t, "capture_link.qr_png"))
 	if err == nil {
 		_, err = png.Decode(bytes.NewReader(code))
@@ -38,9 +38,9 @@ func TestCaptureLink(t *testing.T) {
 		t.Errorf("a repeated request gets %s", again.Body)
 	}
 	at := "/v1/sessions/" + id
-	if shown := op.Do(t, "GET", at, nil).Want(t, 200); shown.Text(t, "capture.step") != "consent" || bytes.Contains(shown.Body, []byte("/capture/")) {
-		t.Errorf("%s", shown.Body)
-	}
+	shown := op.Do(t, "GET", at, nil).Want(t, 200)
+	assert.Equal(t, "consent", shown.Text(t, "capture.step"), "capture.step")
+	assert.NotContains(t, string(shown.Body), "/capture/")
 	if post(at+"/capture-link", `{}`).Want(t, 201).Text(t, "url") == url {
 		t.Error("the new link is the old one")
 	}
@@ -54,8 +54,7 @@ func TestCaptureLink(t *testing.T) {
 	post(at+"/consent", `{"text_version":"1","given_at":"2026-03-02T09:00:00Z","channel":"branch"}`).Want(t, 200)
 	op.Put(t, id, "document_front", good).Want(t, 200)
 	op.Put(t, id, "selfie", good).Want(t, 200)
-	if done := op.Do(t, "POST", at+"/submit?wait=30s", nil).Want(t, 200); done.Text(t, "capture.step") != "done" {
-		t.Errorf("%s", done.Body)
-	}
+	done := op.Do(t, "POST", at+"/submit?wait=30s", nil).Want(t, 200)
+	assert.Equal(t, "done", done.Text(t, "capture.step"), "capture.step: %s", done.Body)
 	post(at+"/capture-link", `{}`).Refused(t, "session-closed")
 }

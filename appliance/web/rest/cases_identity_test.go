@@ -3,9 +3,11 @@ package rest_test
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
@@ -48,17 +50,17 @@ func TestEnteredIdentityIsShownOnce(t *testing.T) {
 
 	typed := identity("Xenia  Šimkutė ", "1974-08-12")
 	for range 2 {
-		if got := decodeCase(t, postToCase(t, reviewer, c.ID, "identity", typed, "Idempotency-Key: identity-1")); got.Desk != "review" ||
-			slices.Contains(got.Reasons, "screening.not_screened") {
-			t.Errorf("after the identity was entered: %+v", got)
-		}
+		got := decodeCase(t, postToCase(t, reviewer, c.ID, "identity", typed, "Idempotency-Key: identity-1"))
+		assert.Equal(t, "review", got.Desk, "after the identity was entered: Desk")
+		assert.NotContains(t, got.Reasons, "screening.not_screened", "after the identity was entered")
 	}
 	var shown struct {
 		Identities []struct{ Name, By string }
 	}
-	if get().JSON(t, &shown); len(shown.Identities) != 1 || shown.Identities[0].Name != "Xenia Šimkutė" || shown.Identities[0].By != reviewer.ID {
-		t.Errorf("%+v", shown)
-	}
+	get().JSON(t, &shown)
+	require.Len(t, shown.Identities, 1, "shown.Identities")
+	assert.Equal(t, "Xenia Šimkutė", shown.Identities[0].Name, "shown.Identities[0].Name")
+	assert.Equal(t, reviewer.ID, shown.Identities[0].By, "shown.Identities[0].By")
 	for range 2 {
 		postToCase(t, reviewer, c.ID, "decision", confirmed(), "Idempotency-Key: approval-1").Want(t, 200)
 	}

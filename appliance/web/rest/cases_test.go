@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/review"
@@ -48,9 +51,8 @@ func createDuplicates(t *testing.T, home *appliancetest.Tenant, n int) (sessions
 	for i := range n + 1 {
 		a := home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t,
 			fmt.Sprint("customer ", i), p.Document, p.Selfie)).Want(t, 200)
-		if want := map[bool]string{true: "approved", false: "review"}[i == 0]; a.Text(t, "state") != want {
-			t.Fatalf("%d: %s", i, a.Body)
-		}
+		want := map[bool]string{true: "approved", false: "review"}[i == 0]
+		require.Equal(t, want, a.Text(t, "state"), "%d: state: %s", i, a.Body)
 		if i > 0 {
 			sessions = append(sessions, a.Text(t, "id"))
 		}
@@ -82,26 +84,27 @@ func TestPersonDecides(t *testing.T) {
 		Free, Mine, Overdue int
 	}
 	staff.Do(t, "GET", "/v1/cases", nil).Want(t, 200).JSON(t, &page)
-	if len(page.Cases) != 1 || page.Free != 1 || page.Mine != 0 || page.Cases[0].Priority != 2 ||
-		!slices.Equal(page.Cases[0].Reasons, []string{"duplicate.face"}) {
-		t.Fatalf("%+v", page)
-	}
+	require.Len(t, page.Cases, 1, "page.Cases")
+	require.Equal(t, 1, page.Free, "page.Free")
+	require.Zero(t, page.Mine, "page.Mine")
+	require.Equal(t, 2, page.Cases[0].Priority, "page.Cases[0].Priority")
+	require.Equal(t, []string{"duplicate.face"}, page.Cases[0].Reasons, "page.Cases[0].Reasons")
 	c := page.Cases[0].ID
-	if a := op.Do(t, "GET", path, nil).Want(t, 200); a.Text(t, "case") != c || a.Text(t, "review") != "" {
-		t.Errorf("%s", a.Body)
-	}
+	a := op.Do(t, "GET", path, nil).Want(t, 200)
+	assert.Equal(t, c, a.Text(t, "case"), "case")
+	assert.Empty(t, a.Text(t, "review"), "review")
 	postToCase(t, staff, c, "decision", approve).Refused(t, "case-not-claimed")
-	if got := decodeCase(t, staff.Do(t, "POST", "/v1/cases/next", nil, "Idempotency-Key: next")); got.ID != c || got.ClaimedBy != staff.ID {
-		t.Errorf("%+v", got)
-	}
+	got := decodeCase(t, staff.Do(t, "POST", "/v1/cases/next", nil, "Idempotency-Key: next"))
+	assert.Equal(t, c, got.ID, "ID")
+	assert.Equal(t, staff.ID, got.ClaimedBy, "ClaimedBy")
 	if got := decodeCase(t, staff.Do(t, "POST", "/v1/cases/next", nil, "Idempotency-Key: next")); got.ID != c {
 		t.Errorf("again: %+v", got)
 	}
 	staff.Do(t, "POST", "/v1/cases/next", nil).Refused(t, "no-case-waiting")
 	staff.Do(t, "GET", "/v1/cases?mine=true", nil).Want(t, 200).JSON(t, &page)
-	if len(page.Cases) != 1 || page.Free != 0 || page.Mine != 1 {
-		t.Errorf("%+v", page)
-	}
+	assert.Len(t, page.Cases, 1, "page.Cases")
+	assert.Zero(t, page.Free, "page.Free")
+	assert.Equal(t, 1, page.Mine, "page.Mine")
 	other := home.NewKey(t, access.Reviewer)
 	postToCase(t, other, c, "claim", nil).Refused(t, "case-claimed")
 	postToCase(t, other, c, "decision", approve).Refused(t, "case-claimed")
@@ -112,12 +115,13 @@ func TestPersonDecides(t *testing.T) {
 	}
 	done := decodeCase(t, postToCase(t, staff, c, "decision", approve, "Idempotency-Key: decided"))
 	again := decodeCase(t, postToCase(t, staff, c, "decision", approve, "Idempotency-Key: decided"))
-	if done.State != "decided" || done.Review == nil || done.Review.Outcome != "approved" || again.Review == nil || len(again.Steps) != 1 {
-		t.Errorf("%+v, %+v", done, again)
-	}
-	if a := postToCase(t, staff, c, "decision", approve).Refused(t, "case-closed"); !strings.Contains(a.Text(t, "detail"), "already approved") {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "decided", done.State, "done.State")
+	require.NotNil(t, done.Review, "done.Review")
+	assert.Equal(t, "approved", done.Review.Outcome, "done.Review.Outcome")
+	require.NotNil(t, again.Review, "again.Review")
+	assert.Len(t, again.Steps, 1, "again.Steps")
+	a = postToCase(t, staff, c, "decision", approve).Refused(t, "case-closed")
+	assert.Contains(t, a.Text(t, "detail"), "already approved")
 	postToCase(t, staff, c, "claim", nil).Refused(t, "case-closed")
 
 	var s struct {
@@ -126,32 +130,37 @@ func TestPersonDecides(t *testing.T) {
 		Review   *reviewAnswer
 	}
 	op.Do(t, "GET", path, nil).Want(t, 200).JSON(t, &s)
-	if s.State != "approved" || s.Decision.Outcome != "review" || s.Review == nil || s.Review.Reason != "other_on_file" ||
-		s.Review.DecidedBy != staff.ID || len(s.Review.Votes) != 1 {
-		t.Errorf("%+v, %+v", s, s.Review)
-	}
+	assert.Equal(t, "approved", s.State, "State")
+	assert.Equal(t, "review", s.Decision.Outcome, "Decision.Outcome")
+	require.NotNil(t, s.Review, "Review")
+	assert.Equal(t, "other_on_file", s.Review.Reason, "Review.Reason")
+	assert.Equal(t, staff.ID, s.Review.DecidedBy, "Review.DecidedBy")
+	assert.Len(t, s.Review.Votes, 1, "Review.Votes")
 	old := *op
 	old.Released, s.Review = true, nil
 	old.Do(t, "GET", path, nil).Want(t, 200).JSON(t, &s)
-	if s.State != "approved" || s.Decision.Outcome != "approved" || s.Review != nil {
-		t.Errorf("as version 1: %+v", s)
-	}
-	if a := staff.Do(t, "GET", path+"/result", nil, purpose).Want(t, 200); a.Text(t, "review.outcome") != "approved" {
-		t.Errorf("%s", a.Body)
-	}
-	if got := decodeCase(t, staff.Do(t, "GET", "/v1/cases/"+c, nil, purpose)); got.Steps[0].Note != approve["note"] {
-		t.Errorf("%+v", got)
-	}
+	assert.Equal(t, "approved", s.State, "as version 1: State")
+	assert.Equal(t, "approved", s.Decision.Outcome, "as version 1: Decision.Outcome")
+	assert.Nil(t, s.Review, "as version 1: Review")
+	a = staff.Do(t, "GET", path+"/result", nil, purpose).Want(t, 200)
+	assert.Equal(t, "approved", a.Text(t, "review.outcome"), "review.outcome: %s", a.Body)
+	got = decodeCase(t, staff.Do(t, "GET", "/v1/cases/"+c, nil, purpose))
+	assert.Equal(t, approve["note"], got.Steps[0].Note, "Steps[0].Note")
 	staff.Do(t, "GET", "/v1/cases/"+c, nil).Refused(t, "bad-value") // without a purpose
 	counts := appliancetest.Counts(home.Leaves(t))
 	// claimed, read, and two replayed responses
-	if counts["review.open"] != 1 || counts["review.claim"] != 1 || counts["review.decide"] != 1 || counts["access.case"] != 4 {
-		t.Errorf("%v", counts)
-	}
+	assert.Equal(t, 1, counts["review.open"], "counts[review.open]")
+	assert.Equal(t, 1, counts["review.claim"], "counts[review.claim]")
+	assert.Equal(t, 1, counts["review.decide"], "counts[review.decide]")
+	assert.Equal(t, 4, counts["access.case"], "counts[access.case]")
 	for _, l := range home.Leaves(t) {
-		if l.Action == "review.decide" && (l.Result != "ok" || l.Reason != "other_on_file" || l.Data["outcome"] != "approved" ||
-			l.PII["note"] == "" || l.Data["session"] != id || l.Data["duration_ms"] == nil) {
-			t.Errorf("%+v", l)
+		if l.Action == "review.decide" {
+			assert.Equal(t, "ok", l.Result, "Result")
+			assert.Equal(t, "other_on_file", l.Reason, "Reason")
+			assert.Equal(t, "approved", l.Data["outcome"], "Data[outcome]")
+			assert.NotEmpty(t, l.PII["note"], "PII[note]")
+			assert.Equal(t, id, l.Data["session"], "Data[session]")
+			assert.NotNil(t, l.Data["duration_ms"], "Data[duration_ms]")
 		}
 	}
 	checkAuditProofs(t, home)
@@ -169,31 +178,34 @@ func TestTwoPeopleDecide(t *testing.T) {
 	home.Key(t, access.Reviewer).Do(t, "POST", "/v1/cases/next", nil).Refused(t, "no-case-waiting")
 	home.Key(t, access.Reviewer).Do(t, "GET", "/v1/cases?desk=compliance", nil).Refused(t, "forbidden")
 	c := decodeCase(t, first.Do(t, "POST", "/v1/cases/next", nil))
-	if c.Session != s.Text(t, "id") || c.Priority != 1 || c.People != 2 || c.Desk != "compliance" {
-		t.Fatalf("%+v", c)
-	}
-	if a := first.Do(t, "GET", "/v1/cases?mine=true", nil).Want(t, 200); a.Text(t, "mine") != "1" || !strings.Contains(string(a.Body), c.ID) {
-		t.Errorf("%s", a.Body)
-	}
+	require.Equal(t, s.Text(t, "id"), c.Session, "Session")
+	require.Equal(t, 1, c.Priority, "Priority")
+	require.Equal(t, 2, c.People, "People")
+	require.Equal(t, "compliance", c.Desk, "Desk")
+	a := first.Do(t, "GET", "/v1/cases?mine=true", nil).Want(t, 200)
+	assert.Equal(t, "1", a.Text(t, "mine"), "mine")
+	assert.Contains(t, string(a.Body), c.ID)
 	postToCase(t, home.Key(t, access.Reviewer), c.ID, "claim", nil).Refused(t, "forbidden")
 	postToCase(t, home.Key(t, access.Reviewer), c.ID, "decision", approve).Refused(t, "case-claimed")
 	secret := map[string]string{"outcome": "rejected", "reason": "blocklisted", "note": "I know him"}
-	if got := decodeCase(t, postToCase(t, first, c.ID, "decision", secret)); got.State != "open" || !got.Voted || len(got.Steps) != 0 || got.ClaimedBy != "" {
-		t.Errorf("%+v", got)
-	}
+	got := decodeCase(t, postToCase(t, first, c.ID, "decision", secret))
+	assert.Equal(t, "open", got.State, "State")
+	assert.True(t, got.Voted, "Voted")
+	assert.Empty(t, got.Steps, "Steps")
+	assert.Empty(t, got.ClaimedBy, "ClaimedBy")
 	postToCase(t, first, c.ID, "claim", nil).Refused(t, "second-person")
 	for path, headers := range map[string][]string{"/v1/cases/" + c.ID: {purpose}, "/v1/cases?desk=compliance": nil, "/v1/sessions/" + c.Session: nil,
 		"/v1/sessions/" + c.Session + "/result": {purpose}, "/v1/audit/events?from=-100&limit=200": nil} {
 		a := second.Do(t, "GET", path, nil, headers...).Want(t, 200)
-		if text := string(a.Body); strings.Contains(text, `"blocklisted"`) || strings.Contains(text, `"rejected"`) || strings.Contains(text, "I know him") {
-			t.Errorf("%s shows the first vote: %s", path, text)
-		}
+		text := string(a.Body)
+		assert.NotContains(t, text, `"blocklisted"`, "%s shows the first vote", path)
+		assert.NotContains(t, text, `"rejected"`, "%s shows the first vote", path)
+		assert.NotContains(t, text, "I know him", "%s shows the first vote", path)
 	}
-	if a := second.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(map[string]string{"object": c.ID, "action": "review.decide"})).Want(t,
-		200); a.Text(t, "total") != "1" ||
-		strings.Contains(string(a.Body), "blocklisted") {
-		t.Errorf("%s", a.Body)
-	}
+	a = second.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(map[string]string{"object": c.ID, "action": "review.decide"})).Want(t,
+		200)
+	assert.Equal(t, "1", a.Text(t, "total"), "total")
+	assert.NotContains(t, string(a.Body), "blocklisted")
 	opened := func() []string { // of the outcomes that the log commits to
 		a := newAuditor(t, second)
 		a.secret = newSecret(t)
@@ -205,16 +217,15 @@ func TestTwoPeopleDecide(t *testing.T) {
 	}
 	decodeCase(t, postToCase(t, second, c.ID, "claim", nil))
 	done := decodeCase(t, postToCase(t, second, c.ID, "decision", map[string]string{"outcome": "rejected", "reason": "other_person"}))
-	if done.State != "decided" || done.Review == nil || len(done.Review.Votes) != 2 || done.Review.Votes[0].Reason != "blocklisted" ||
-		done.Review.DecidedBy != second.ID {
-		t.Errorf("%+v", done)
-	}
-	if got := opened(); !slices.Equal(got, []string{"rejected", "rejected"}) {
-		t.Errorf("an auditor's bundle opens %q", got)
-	}
-	if a := second.Do(t, "GET", "/v1/sessions/"+c.Session, nil); a.Text(t, "state") != "rejected" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "decided", done.State, "done.State")
+	require.NotNil(t, done.Review, "done.Review")
+	require.Len(t, done.Review.Votes, 2, "done.Review.Votes")
+	assert.Equal(t, "blocklisted", done.Review.Votes[0].Reason, "done.Review.Votes[0].Reason")
+	assert.Equal(t, second.ID, done.Review.DecidedBy, "done.Review.DecidedBy")
+	result := opened()
+	assert.Equal(t, []string{"rejected", "rejected"}, result, "an auditor's bundle opens %q", result)
+	a = second.Do(t, "GET", "/v1/sessions/"+c.Session, nil)
+	assert.Equal(t, "rejected", a.Text(t, "state"), "state: %s", a.Body)
 	checkAuditProofs(t, home)
 }
 
@@ -238,9 +249,7 @@ func TestQueueIsPaged(t *testing.T) {
 		}
 		cursor = "&cursor=" + a.Text(t, "next")
 	}
-	if !slices.Equal(listed, sessions) {
-		t.Errorf("the queue is %q, want %q", listed, sessions)
-	}
+	assert.Equal(t, sessions, listed, "the queue is %q, want %q", listed, sessions)
 	home.Key(t, access.Reviewer).Do(t, "GET", "/v1/cases?cursor=x", nil).Refused(t, "bad-value")
 }
 
@@ -263,25 +272,26 @@ func TestAnotherPicture(t *testing.T) {
 		ask(bad).Refused(t, "bad-value")
 	}
 	ask(picture("document_back", "")).Refused(t, "evidence-missing")
-	if got := decodeCase(t, ask(picture("selfie", "selfie.blurred"))); got.State != "waiting" {
-		t.Errorf("%+v", got)
-	}
+	got := decodeCase(t, ask(picture("selfie", "selfie.blurred")))
+	assert.Equal(t, "waiting", got.State, "State")
 	postToCase(t, staff, c.ID, "claim", nil).Refused(t, "case-closed")
 	s := decodeSession(t, op.Do(t, "GET", "/v1/sessions/"+id, nil, "Accept-Language: de"))
-	if s.State != "collecting" || len(s.Retakes) != 1 || s.Retakes[0].TriesLeft != 3 || !strings.Contains(s.Retakes[0].Text, "unscharf") || s.Decision == nil {
-		t.Fatalf("%+v", s)
-	}
+	require.Equal(t, "collecting", s.State, "State")
+	require.Len(t, s.Retakes, 1, "Retakes")
+	require.Equal(t, 3, s.Retakes[0].TriesLeft, "Retakes[0].TriesLeft")
+	require.Contains(t, s.Retakes[0].Text, "unscharf")
+	require.NotNil(t, s.Decision, "Decision")
 	first := s.Evidence[slices.IndexFunc(s.Evidence, func(e struct{ ID, Slot, Refused string }) bool { return e.Slot == "selfie" })].ID
 	selfie := appliancetest.Outcome(t, "approved")
 	op.Put(t, id, "selfie", selfie).Want(t, 200)
-	if a := op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "review" {
-		t.Errorf("%s", a.Body)
-	}
-	got := decodeCase(t, staff.Do(t, "GET", "/v1/cases/"+c.ID, nil, purpose))
-	if got.State != "open" || len(got.EarlierPictures) != 1 || got.EarlierPictures[0].ID != first || len(got.EarlierDecisions) != 1 ||
-		got.Steps[0].Note != "The eyes are closed" {
-		t.Errorf("%+v", got)
-	}
+	a := op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
+	assert.Equal(t, "review", a.Text(t, "state"), "state: %s", a.Body)
+	got = decodeCase(t, staff.Do(t, "GET", "/v1/cases/"+c.ID, nil, purpose))
+	assert.Equal(t, "open", got.State, "State")
+	require.Len(t, got.EarlierPictures, 1, "EarlierPictures")
+	assert.Equal(t, first, got.EarlierPictures[0].ID, "EarlierPictures[0].ID")
+	require.Len(t, got.EarlierDecisions, 1, "EarlierDecisions")
+	assert.Equal(t, "The eyes are closed", got.Steps[0].Note, "Steps[0].Note")
 	path := "/v1/sessions/" + id + "/evidence/selfie"
 	if a := staff.Do(t, "GET", path+"?evidence="+first, nil, purpose).Want(t, 200); string(a.Body) != string(selfie) {
 		t.Error("the earlier picture is another one")
@@ -295,13 +305,12 @@ func TestAnotherPicture(t *testing.T) {
 	postToCase(t, officer, c.ID, "claim", nil).Want(t, 200)
 	postToCase(t, officer, c.ID, "decision", approve).Want(t, 200)
 	postToCase(t, staff, c.ID, "reopen", map[string]string{}).Refused(t, "forbidden")
-	if got := decodeCase(t, postToCase(t, officer, c.ID, "reopen", map[string]string{})); got.State != "open" || got.Review != nil {
-		t.Errorf("%+v", got)
-	}
+	got = decodeCase(t, postToCase(t, officer, c.ID, "reopen", map[string]string{}))
+	assert.Equal(t, "open", got.State, "State")
+	assert.Nil(t, got.Review, "Review")
 	postToCase(t, officer, c.ID, "reopen", map[string]string{}).Refused(t, "case-closed")
-	if s := decodeSession(t, op.Do(t, "GET", "/v1/sessions/"+id, nil)); s.State != "review" {
-		t.Errorf("%+v", s)
-	}
+	s = decodeSession(t, op.Do(t, "GET", "/v1/sessions/"+id, nil))
+	assert.Equal(t, "review", s.State, "State")
 	subject := staff.Do(t, "GET", "/v1/sessions/"+id, nil).Text(t, "subject")
 	officer.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
 	staff.Do(t, "GET", "/v1/cases/"+c.ID, nil, purpose).Refused(t, "subject-erased")
@@ -324,8 +333,6 @@ func TestReasonsAreDescribed(t *testing.T) {
 		}
 	}
 	for schema, codes := range want {
-		if got := doc.Components.Schemas[schema].Value.Enum; !slices.Equal(got, codes) {
-			t.Errorf("%s: %v, want %v", schema, got, codes)
-		}
+		assert.Equal(t, codes, doc.Components.Schemas[schema].Value.Enum, schema)
 	}
 }

@@ -5,10 +5,11 @@ import (
 	"bytes"
 	"io/fs"
 	"maps"
-	"reflect"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -19,9 +20,7 @@ import (
 func openZIP(t *testing.T, b []byte) *zip.Reader {
 	t.Helper()
 	z, err := zip.NewReader(bytes.NewReader(b), int64(len(b)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return z
 }
 
@@ -44,14 +43,14 @@ func TestChipExchange(t *testing.T) {
 	made := op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 1"))).Want(t, 201)
 	id, nonce := made.Text(t, "id"), made.Text(t, "chip_nonce")
 	path := "/v1/sessions/" + id
-	if len(nonce) != 2*chip.NonceSize || nonce != nonceOf(t, op, id) || nonce == nonceOf(t, op, op.Create(t)) {
-		t.Fatalf("the nonce %q is not the session's own", nonce)
-	}
+	require.Len(t, nonce, 2*chip.NonceSize, "the nonce %q is not the session's own: nonce", nonce)
+	require.Equal(t, nonceOf(t, op, id), nonce, "the nonce %q is not the session's own: nonce", nonce)
+	require.NotEqual(t, nonceOf(t, op, op.Create(t)), nonce, "the nonce %q is not the session's own: nonce", nonce)
 	files := appliancetest.Answered(t, appliancetest.Chip(t), nonce)
 	evidence := op.PutChip(t, id, files).Want(t, 200).Text(t, "id")
-	if again := op.PutChip(t, id, files).Want(t, 200); again.Text(t, "id") != evidence || again.Number(t, "tries") != 1 {
-		t.Errorf("the same reading counts again: %s", again.Body)
-	}
+	again := op.PutChip(t, id, files).Want(t, 200)
+	assert.Equal(t, evidence, again.Text(t, "id"), "the same reading counts again: id")
+	assert.Equal(t, 1.0, again.Number(t, "tries"), "the same reading counts again: tries")
 	op.Put(t, id, "document_front", p.Document[:len(p.Document)/2]).Want(t, 200)
 	op.Put(t, id, "selfie", p.Selfie).Want(t, 200)
 	if a := op.Do(t, "POST", path+"/submit?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "collecting" {
@@ -59,10 +58,10 @@ func TestChipExchange(t *testing.T) {
 	}
 	op.Put(t, id, "document_front", p.Document).Want(t, 200)
 	a := op.Do(t, "POST", path+"/submit?wait=30s", nil).Want(t, 200)
-	if a.Text(t, "state") != "approved" || a.Text(t, "decision.assurance.document") != "chip" ||
-		a.Text(t, "decision.assurance.cloning_excluded") != "true" || a.Text(t, "chip.id") != evidence {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "approved", a.Text(t, "state"), "state")
+	assert.Equal(t, "chip", a.Text(t, "decision.assurance.document"), "decision.assurance.document")
+	assert.Equal(t, "true", a.Text(t, "decision.assurance.cloning_excluded"), "decision.assurance.cloning_excluded")
+	assert.Equal(t, evidence, a.Text(t, "chip.id"), "chip.id")
 	if old := firstVersion(op).Do(t, "GET", path, nil).Want(t, 200); bytes.Contains(old.Body, []byte(`"slot":"chip"`)) {
 		t.Errorf("a released client sees an unknown slot: %s", old.Body)
 	}
@@ -70,20 +69,19 @@ func TestChipExchange(t *testing.T) {
 	staff.Do(t, "GET", path+"/evidence/chip", nil, purpose).Refused(t, "not-found")
 	staff.Do(t, "GET", path+"/evidence/selfie?evidence="+evidence, nil, purpose).Refused(t, "not-found")
 	kept := staff.Do(t, "GET", path+"/chip", nil, purpose).Want(t, 200).Body
-	if got, err := chip.ReadDir(openZIP(t, kept)); err != nil || !reflect.DeepEqual(got, files) {
-		t.Errorf("other files came back: %v", err)
-	}
-	if counts := appliancetest.Counts(home.Leaves(t)); counts["session.evidence.add"] != 4 || counts["access.evidence"] != 1 {
-		t.Errorf("the log has %v", counts)
-	}
+	got, err := chip.ReadDir(openZIP(t, kept))
+	require.NoError(t, err, "other files came back")
+	assert.Equal(t, files, got, "other files came back: ReadDir")
+	counts := appliancetest.Counts(home.Leaves(t))
+	assert.Equal(t, 4, counts["session.evidence.add"], "the log has %v: counts[session.evidence.add]", counts)
+	assert.Equal(t, 1, counts["access.evidence"], "the log has %v: counts[access.evidence]", counts)
 	subject := "/v1/subjects/" + a.Text(t, "subject")
 	copied := openZIP(t, staff.Do(t, "GET", subject+"/export", nil, purpose).Want(t, 200).Body)
-	if b, err := fs.ReadFile(copied, id+"/chip.zip"); err != nil || !bytes.Equal(b, kept) {
-		t.Errorf("the data copy lacks the chip: %v", err)
-	}
-	if erased := staff.Do(t, "DELETE", subject+"?reason=subject_request", nil).Want(t, 200); erased.Number(t, "evidence_removed") != 3 {
-		t.Errorf("%s", erased.Body)
-	}
+	b, err := fs.ReadFile(copied, id+"/chip.zip")
+	require.NoError(t, err, "the data copy lacks the chip")
+	assert.Equal(t, kept, b, "the data copy lacks the chip: ReadFile")
+	erased := staff.Do(t, "DELETE", subject+"?reason=subject_request", nil).Want(t, 200)
+	assert.Equal(t, 3.0, erased.Number(t, "evidence_removed"), "evidence_removed: %s", erased.Body)
 	staff.Do(t, "GET", path+"/chip", nil, purpose).Refused(t, "subject-erased")
 }
 
@@ -94,9 +92,8 @@ func TestChipResponseOfAnotherSession(t *testing.T) {
 	id := op.Filled(t)
 	op.PutChip(t, id, appliancetest.Answered(t, appliancetest.Chip(t), nonceOf(t, op, op.Create(t)))).Want(t, 200)
 	a := op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
-	if a.Text(t, "state") != "review" || a.Text(t, "decision.assurance.cloning_excluded") == "true" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "review", a.Text(t, "state"), "state")
+	assert.NotEqual(t, "true", a.Text(t, "decision.assurance.cloning_excluded"), "decision.assurance.cloning_excluded")
 }
 
 // Only a correct response clears a wrong one, whether the checks or a reviewer reopened the session.
@@ -124,9 +121,8 @@ func TestRetakeKeepsASuspectedClone(t *testing.T) {
 	wantSuspected := func(a *appliancetest.Response) {
 		t.Helper()
 		c := reviewer.Do(t, "GET", "/v1/cases/"+a.Text(t, "case"), nil, purpose).Want(t, 200)
-		if a.Text(t, "decision.assurance.document") != "visual" || !bytes.Contains(c.Body, []byte("chip.copy")) {
-			t.Errorf("the suspicion is gone: %s\n%s", a.Body, c.Body)
-		}
+		assert.Equal(t, "visual", a.Text(t, "decision.assurance.document"), "the suspicion is gone: decision.assurance.document")
+		assert.Contains(t, string(c.Body), "chip.copy", "the suspicion is gone")
 	}
 	wrong := appliancetest.Answered(t, files, "0102030405060708")
 
@@ -166,12 +162,10 @@ func TestChipInOneCall(t *testing.T) {
 		t.Errorf("half a chip was judged: %s", all.Body)
 	}
 	a := verify(appliancetest.ChipParts(files)...).Want(t, 200)
-	if a.Text(t, "decision.assurance.document") != "chip" || a.Text(t, "decision.assurance.cloning_excluded") != "false" {
-		t.Errorf("%s", a.Body)
-	}
-	if again := verify(appliancetest.ChipParts(files)...).Want(t, 200); again.Text(t, "chip.id") != a.Text(t, "chip.id") {
-		t.Errorf("%s", again.Body)
-	}
+	assert.Equal(t, "chip", a.Text(t, "decision.assurance.document"), "decision.assurance.document")
+	assert.Equal(t, "false", a.Text(t, "decision.assurance.cloning_excluded"), "decision.assurance.cloning_excluded")
+	again := verify(appliancetest.ChipParts(files)...).Want(t, 200)
+	assert.Equal(t, a.Text(t, "chip.id"), again.Text(t, "chip.id"), "chip.id: %s", again.Body)
 	verify().Refused(t, "idempotency-key-reused")
 }
 
@@ -202,16 +196,15 @@ func TestChipRefusals(t *testing.T) {
 	op.Put(t, id, "chip", files.Data[chip.SOD]).Refused(t, "bad-value")
 	for _, tag := range []byte{0x63, 0x76} { // DG3 and DG4
 		biometric := slices.Concat([]byte{tag}, files.Data[chip.DG2][1:])
-		if a := op.PutChip(t, id, with("other", biometric)).Refused(t, "not-a-chip"); !strings.Contains(a.Text(t, "detail"), "fingerprints") {
-			t.Errorf("%s", a.Body)
-		}
+		a := op.PutChip(t, id, with("other", biometric)).Refused(t, "not-a-chip")
+		assert.Contains(t, a.Text(t, "detail"), "fingerprints")
 		op.PutChip(t, id, files, appliancetest.Part{Name: "chip_response", Bytes: biometric}).Refused(t, "not-a-chip")
 		op.Put(t, id, "selfie", biometric).Refused(t, "not-a-picture")
 		op.Do(t, "POST", "/v1/verifications", chipVerification(t, appliancetest.ChipParts(with("other", biometric))...)).Refused(t, "not-a-chip")
 	}
-	if counts := appliancetest.Counts(home.Leaves(t)); counts["session.evidence.add"] != 0 || counts["session.create"] != 1 {
-		t.Errorf("something was stored: %v", counts)
-	}
+	counts := appliancetest.Counts(home.Leaves(t))
+	assert.Zero(t, counts["session.evidence.add"], "something was stored: counts[session.evidence.add]")
+	assert.Equal(t, 1, counts["session.create"], "something was stored: counts[session.create]")
 	for _, nonce := range []string{"0000000000000001", "0000000000000002", "0000000000000003"} {
 		op.PutChip(t, id, appliancetest.Answered(t, files, nonce)).Want(t, 200)
 	}

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -24,9 +26,7 @@ import (
 
 func TestDescriptionIsValid(t *testing.T) {
 	t.Parallel()
-	if err := appliancetest.Description(t).Validate(context.Background(), openapi3.EnableExamplesValidation()); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, appliancetest.Description(t).Validate(context.Background(), openapi3.EnableExamplesValidation()))
 }
 
 // The route table matches the OpenAPI description.
@@ -45,9 +45,10 @@ func TestTableIsTheDescription(t *testing.T) {
 	}
 	for _, r := range access.Routes() {
 		pattern := r.Method + " " + r.Path
-		if w, ok := want[pattern]; !ok || w.id != r.Operation || w.open != (len(r.Roles) == 0) {
-			t.Errorf("%s is %s for %v, the description says %+v", pattern, r.Operation, r.Roles, w)
-		}
+		w, ok := want[pattern]
+		require.True(t, ok, "want[pattern]: %s", pattern)
+		assert.Equal(t, r.Operation, w.id, "id")
+		assert.Equal(t, len(r.Roles) == 0, w.open, "open")
 		if r.Method == "POST" || r.Method == "PUT" || r.Method == "DELETE" {
 			if r.Audit == "" {
 				t.Errorf("%s changes something, and leaves nothing in the log", pattern)
@@ -73,9 +74,7 @@ func TestDescriptionIsServed(t *testing.T) {
 	t.Parallel()
 	_, home := newTenant(t)
 	want, err := os.ReadFile("../../api/openapi.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if a := home.Admin.Do(t, "GET", "/v1/openapi.yaml", nil).Want(t, 200); string(a.Body) != string(want) {
 		t.Error("another description is served")
 	}
@@ -194,9 +193,7 @@ func TestExamples(t *testing.T) {
 	send(admin, "transferLeadership", nil).Refused(t, "cluster-state") // the cluster has one node
 	self := admin.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).Text(t, "leader")
 	secret, err := backup.NewSecret(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	send(admin, "enableBackup", map[string]string{"target": t.TempDir(), "keys_target": t.TempDir(), "secret": secret.Text()}).Want(t, 200)
 	send(admin, "changeBackupSecret", map[string]string{"secret": secret.Text()}).Want(t, 200)
 	send(admin, "enableTier", map[string]string{"target": t.TempDir()}).Want(t, 200)
@@ -213,8 +210,10 @@ func TestExamples(t *testing.T) {
 			params[m[1]], known = cmp.Or(have[m[1]], appliancetest.UnknownIDs()[m[1]], "nothing"), known && have[m[1]] != ""
 		}
 		// The client checks that the description lists the status.
-		if a := send(all, r.Operation, params); a.Status >= 300 && (known || a.Status != 404) {
-			t.Errorf("%s: %d %s", r.Operation, a.Status, a.Body)
+		a := send(all, r.Operation, params)
+		if a.Status >= 300 {
+			require.False(t, known, "%s: known", r.Operation)
+			assert.Equal(t, 404, a.Status, "%s: Status: %s", r.Operation, a.Body)
 		}
 	}
 	admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
@@ -244,13 +243,12 @@ func TestExampleOfAProblem(t *testing.T) {
 	}
 	kind := problem.Kind(strings.TrimPrefix(example["type"].(string), "urn:gatehouse:problem:"))
 	b, err := json.Marshal(example["status"])
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !slices.Contains(problem.Kinds(), kind) || example["title"] != kind.Title() || string(b) != "409" || kind.Status() != 409 ||
-		example["next"] != problem.New(kind, "").Advice() {
-		t.Errorf("example %v of %s", example, kind)
-	}
+	require.NoError(t, err)
+	assert.Contains(t, problem.Kinds(), kind)
+	assert.Equal(t, kind.Title(), example["title"], "example[title]")
+	assert.Equal(t, "409", string(b), "Marshal")
+	assert.Equal(t, 409, kind.Status(), "Status")
+	assert.Equal(t, problem.New(kind, "").Advice(), example["next"], "example[next]")
 }
 
 // Generators omit a response whose media types they do not know, and their clients then parse a download as a

@@ -122,9 +122,8 @@ func (b *bank) wantCustomers(query string, want ...string) {
 	for _, c := range page.Customers {
 		got = append(got, c.Subject)
 	}
-	if !slices.Equal(got, want) || page.Total != len(want) {
-		b.Errorf("%s: %+v, want %v", query, page, want)
-	}
+	assert.Equal(b, want, got, "%s: result", query)
+	assert.Equal(b, len(want), page.Total, "%s: page.Total", query)
 }
 
 // dataCopy returns the files of a data copy by name.
@@ -132,9 +131,7 @@ func (b *bank) dataCopy(subject string) map[string]string {
 	b.Helper()
 	body := b.officer.Do(b, "GET", "/v1/subjects/"+subject+"/export", nil, "Purpose: subject_request").Want(b, 200).Body
 	z, err := zip.NewReader(bytes.NewReader(body), int64(len(body)))
-	if err != nil {
-		b.Fatal(err)
-	}
+	require.NoError(b, err)
 	files := map[string]string{}
 	for _, f := range z.File {
 		r, _ := f.Open()
@@ -218,9 +215,10 @@ func TestRiskAndReview(t *testing.T) {
 	s := b.verify("=K-1", "obama", 7, "obama2", "approved")
 	after := func(months int) string { return s.SubmittedAt.AddDate(0, months, 0).Format(time.DateOnly) }
 	c := b.record(s.Subject)
-	if c.Risk != "low" || *c.NextReview != after(60) || c.DocumentExpiry == nil || *c.DocumentType != "passport" {
-		t.Fatalf("%+v", c)
-	}
+	require.Equal(t, "low", c.Risk, "Risk")
+	require.Equal(t, after(60), *c.NextReview, "NextReview")
+	require.NotNil(t, c.DocumentExpiry, "DocumentExpiry")
+	require.Equal(t, "passport", *c.DocumentType, "DocumentType")
 	b.teller.Do(t, "GET", "/v1/customers", nil, forCompliance).Refused(t, "forbidden")
 	b.wantCustomers("risk=low&country="+strings.ToLower(*c.Country), s.Subject)
 	b.wantCustomers("risk=medium")
@@ -230,13 +228,13 @@ func TestRiskAndReview(t *testing.T) {
 	b.wantCustomers("due=review&risk=high", s.Subject)
 	b.awaitEvent("type", "subject.due", "subject", s.Subject, "review_due", soon, "subject_ref", "=K-1")
 	csv := string(b.officer.Do(t, "GET", "/v1/customers/csv?due=review", nil, forCompliance).Want(t, 200).Body)
-	if !strings.Contains(csv, "'=K-1") || !strings.Contains(csv, "high,set by compliance: Cash deposits,false,false,"+soon) {
-		t.Error(csv)
-	}
+	assert.Contains(t, csv, "'=K-1")
+	assert.Contains(t, csv, "high,set by compliance: Cash deposits,false,false,"+soon)
 	b.post(b.Key(t, access.Reviewer), path+"/reviews", "note", "Income confirmed").Want(t, 200).JSON(t, &c)
-	if b.wantCustomers("due=review"); *c.NextReview < after(12) || *c.NextReview > after(13) || len(*c.Notes) != 2 {
-		t.Errorf("%+v", c)
-	}
+	b.wantCustomers("due=review")
+	assert.GreaterOrEqual(t, *c.NextReview, after(12), "NextReview")
+	assert.LessOrEqual(t, *c.NextReview, after(13), "NextReview")
+	assert.Len(t, *c.Notes, 2, "Notes")
 	assert.Equal(t, new("set by compliance: Cash deposits"), c.RiskReason, "risk_reason")
 }
 
@@ -244,10 +242,10 @@ func TestAttachmentsAndConsent(t *testing.T) {
 	b := newBank(t)
 	s := b.verify("K-1", "obama", 7, "obama2", "approved")
 	path := "/v1/sessions/" + s.Id
-	if b.teller.Do(t, "GET", path, nil).Want(t, 200).Text(t, "subject_ref") != "" ||
-		b.teller.Do(t, "GET", path, nil, "Purpose: support").Want(t, 200).Text(t, "subject_ref") != "K-1" {
-		t.Error("the reference comes without a purpose, or not with one")
-	}
+	assert.Empty(t, b.teller.Do(t, "GET", path, nil).Want(t, 200).Text(t, "subject_ref"),
+		"the reference comes without a purpose, or not with one: subject_ref")
+	assert.Equal(t, "K-1", b.teller.Do(t, "GET", path, nil, "Purpose: support").Want(t, 200).Text(t, "subject_ref"),
+		"the reference comes without a purpose, or not with one: subject_ref")
 	attach := func(query, content string) *appliancetest.Response {
 		return b.officer.Do(t, "POST", path+"/attachments"+query, &appliancetest.Body{Kind: "application/octet-stream", Bytes: []byte(content)},
 			"File-Name: Geh%C3%A4lter.html")
@@ -256,17 +254,17 @@ func TestAttachmentsAndConsent(t *testing.T) {
 	funds := attach("", "%PDF-1.7 funds").Want(t, 201).Text(t, "id")
 	press := attach("?internal=true", "%PDF-1.7 press").Want(t, 201).Text(t, "id")
 	got := b.officer.Do(t, "GET", path+"/attachments/"+funds, nil, forCompliance).Want(t, 200)
-	if string(got.Body) != "%PDF-1.7 funds" || got.Header.Get("Content-Disposition") != "attachment; filename*=utf-8''Geh%C3%A4lter.html.pdf" {
-		t.Errorf("%q, %v", got.Body, got.Header)
-	}
+	assert.Equal(t, "%PDF-1.7 funds", string(got.Body), "Body")
+	assert.Equal(t, "attachment; filename*=utf-8''Geh%C3%A4lter.html.pdf", got.Header.Get("Content-Disposition"), "Content-Disposition")
 	if seen := b.teller.Do(t, "GET", path, nil).Want(t, 200).Body; bytes.Contains(seen, []byte(funds)) {
 		t.Errorf("the teller learns of the attachment: %s", seen)
 	}
 	files := b.dataCopy(s.Subject)
-	if page := files["your-data.html"]; files[s.Id+"/attachment-1.pdf"] != "%PDF-1.7 funds" || files[s.Id+"/attachment-2.pdf"] != "" ||
-		!strings.Contains(page, "Recipients") || !strings.Contains(page, "K-1") {
-		t.Errorf("%s", page)
-	}
+	page := files["your-data.html"]
+	assert.Equal(t, "%PDF-1.7 funds", files[s.Id+"/attachment-1.pdf"], "files[s.Id+/attachment-1.pdf]")
+	assert.Empty(t, files[s.Id+"/attachment-2.pdf"], "files[s.Id+/attachment-2.pdf]")
+	assert.Contains(t, page, "Recipients")
+	assert.Contains(t, page, "K-1")
 	b.officer.Do(t, "DELETE", path+"/attachments/"+press, nil).Want(t, 200)
 	b.officer.Do(t, "GET", path+"/attachments/"+press, nil, forCompliance).Want(t, 404)
 

@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 )
@@ -22,9 +25,10 @@ func TestDenialsOfHandlersAreBounded(t *testing.T) {
 	denied := 0
 	for _, l := range home.Leaves(t) {
 		if l.Action == "authz.deny" && l.Actor["id"] == auditor.ID {
-			if denied++; l.Result != "denied" || l.Reason != "role" || l.Req.Route != "GET /v1/audit/events" {
-				t.Errorf("%+v", l)
-			}
+			denied++
+			assert.Equal(t, "denied", l.Result, "Result")
+			assert.Equal(t, "role", l.Reason, "Reason")
+			assert.Equal(t, "GET /v1/audit/events", l.Req.Route, "Req.Route")
 		}
 	}
 	if denied != 5 {
@@ -41,9 +45,7 @@ func TestRevokedWhileItWaits(t *testing.T) {
 	path := "/v1/sessions/" + id
 	gone := home.NewKey(t, access.Operator)
 	res, err := appliancetest.NodeOf(t).Dial(t, nil).Do(gone.Request(t, "GET", path+"/events", nil))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer res.Body.Close()
 	lines := bufio.NewScanner(res.Body)
 	told := 0
@@ -78,9 +80,9 @@ func TestRevokedWhileItWaits(t *testing.T) {
 	// A decision ends the long poll, which a short wait could do before the revocation.
 	op.Put(t, id, "document_front", appliancetest.Evidence(t).Document).Want(t, 200)
 	op.Do(t, "POST", path+"/submit?wait=30s", nil).Want(t, 200)
-	if a := <-waited; a.Status != 401 || a.Problem(t) != "unauthorized" {
-		t.Errorf("who waits is answered %d %s", a.Status, a.Body)
-	}
+	a := <-waited
+	assert.Equal(t, 401, a.Status, "Status: %s", a.Body)
+	assert.Equal(t, "unauthorized", a.Problem(t), "Problem")
 }
 
 // Only a platform_admin can revoke that role, and never from its last holder.

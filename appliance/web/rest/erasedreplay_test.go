@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -22,15 +25,11 @@ func TestReplayAfterErasure(t *testing.T) {
 		t.Helper()
 		replays[path] = func() *appliancetest.Response {
 			a, err := c.Send(c.Request(t, "POST", path, body, "Idempotency-Key: "+path, purpose))
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			return a
 		}
 		a := replays[path]()
-		if a.Status >= 300 {
-			t.Fatalf("%s: %d %s", path, a.Status, a.Body)
-		}
+		require.Less(t, a.Status, 300, "%s: Status: %s", path, a.Body)
 		return a
 	}
 	made := do("/v1/sessions", appliancetest.JSON(strings.Replace(appliancetest.Request("anna"), "{", `{"metadata":{"name":"Anna Example"},`, 1)))
@@ -53,9 +52,9 @@ func TestReplayAfterErasure(t *testing.T) {
 	c.Do(t, "DELETE", "/v1/subjects/"+made.Text(t, "subject")+"?reason=subject_request", nil).Want(t, 200)
 	before := countSessions(t, c)
 	for path, replay := range replays {
-		if a := replay(); a.Status != 410 || strings.Contains(string(a.Body), "Anna") {
-			t.Errorf("%s: %d %s", path, a.Status, a.Body)
-		}
+		a := replay()
+		assert.Equal(t, 410, a.Status, "%s: Status: %s", path, a.Body)
+		assert.NotContains(t, string(a.Body), "Anna", path)
 	}
 	if after := countSessions(t, c); after != before {
 		t.Errorf("%d sessions after the replays, %d before", after, before)

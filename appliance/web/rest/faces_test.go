@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -45,9 +48,7 @@ func verifySelfie(t *testing.T, c *appliancetest.Client, reference string, selfi
 func blankPicture(t *testing.T) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	if err := jpeg.Encode(&b, image.NewGray(image.Rect(0, 0, 640, 480)), nil); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, jpeg.Encode(&b, image.NewGray(image.Rect(0, 0, 640, 480)), nil))
 	return b.Bytes()
 }
 
@@ -77,74 +78,80 @@ func TestSearchFaces(t *testing.T) {
 	_, home := newTenant(t)
 	op, staff := home.Key(t, access.Operator), home.Key(t, access.Reviewer)
 	p := appliancetest.Evidence(t)
-	if f := search(t, staff, p.Selfie); f.Subjects.Outcome != "unknown" || f.Subjects.Compared != 0 || f.Subjects.Candidates == nil ||
-		f.Blocklist.Compared != 0 {
-		t.Errorf("among nobody: %+v %+v", f.Subjects, f.Blocklist)
-	}
+	f := search(t, staff, p.Selfie)
+	assert.Equal(t, "unknown", f.Subjects.Outcome, "among nobody: Subjects.Outcome")
+	assert.Zero(t, f.Subjects.Compared, "among nobody: Subjects.Compared")
+	require.NotNil(t, f.Subjects.Candidates, "among nobody: Subjects.Candidates")
+	assert.Zero(t, f.Blocklist.Compared, "among nobody: Blocklist.Compared")
 	made := verifySelfie(t, op, "customer 1", p.Selfie)
 	id, subject := made.Text(t, "id"), made.Text(t, "subject")
 
-	f := search(t, staff, p.Selfie)
-	if f.Subjects.Outcome != "found" || f.Subjects.Compared != 1 || f.Subjects.Engine != "exact" || f.Subjects.Recall != nil ||
-		f.Subjects.FPIR != 0.01 || f.Model == "" {
-		t.Fatalf("%s %+v", f.Model, f.Subjects)
-	}
-	if c := f.Subjects.Candidates; len(c) != 1 || c[0].Session != id || c[0].Entry != "" || c[0].Subject != subject ||
-		c[0].Similarity < 0.999 || c[0].Similarity < f.Subjects.Threshold || c[0].FPIR > 0.01 {
-		t.Errorf("%+v", c)
-	}
-	if f.Blocklist.Outcome != "unknown" || len(f.Blocklist.Candidates) != 0 {
-		t.Errorf("%+v", f.Blocklist)
-	}
+	f = search(t, staff, p.Selfie)
+	require.Equal(t, "found", f.Subjects.Outcome, "Subjects.Outcome")
+	require.Equal(t, 1, f.Subjects.Compared, "Subjects.Compared")
+	require.Equal(t, "exact", f.Subjects.Engine, "Subjects.Engine")
+	require.Nil(t, f.Subjects.Recall, "Subjects.Recall")
+	require.Equal(t, 0.01, f.Subjects.FPIR, "Subjects.FPIR")
+	require.NotEmpty(t, f.Model, "Model")
+	c := f.Subjects.Candidates
+	require.Len(t, c, 1, "Subjects.Candidates")
+	assert.Equal(t, id, c[0].Session, "Subjects.Candidates[0].Session")
+	assert.Empty(t, c[0].Entry, "Subjects.Candidates[0].Entry")
+	assert.Equal(t, subject, c[0].Subject, "Subjects.Candidates[0].Subject")
+	assert.GreaterOrEqual(t, c[0].Similarity, 0.999, "Subjects.Candidates[0].Similarity")
+	assert.GreaterOrEqual(t, c[0].Similarity, f.Subjects.Threshold, "Subjects.Candidates[0].Similarity")
+	assert.LessOrEqual(t, c[0].FPIR, 0.01, "Subjects.Candidates[0].FPIR")
+	assert.Equal(t, "unknown", f.Blocklist.Outcome, "Blocklist.Outcome")
+	assert.Empty(t, f.Blocklist.Candidates, "Blocklist.Candidates")
 	// No candidate below the threshold is returned, however many are requested.
-	if f := search(t, staff, p.Stranger, "k", "100", "fpir", "0.05"); f.Subjects.Outcome != "unknown" ||
-		len(f.Subjects.Candidates) != 0 || f.Subjects.Compared != 1 {
-		t.Errorf("a stranger: %+v", f.Subjects)
-	}
-	if strict := search(t, staff, p.Selfie, "fpir", "0.000001"); strict.Subjects.Threshold <= f.Subjects.Threshold ||
-		strict.Subjects.FPIR != 0.000001 || strict.Subjects.FMR >= f.Subjects.FMR {
-		t.Errorf("%+v is no stricter than %+v", strict.Subjects, f.Subjects)
-	}
-	if f := search(t, staff, p.Selfie, "list", "blocklist", "k", "1"); f.Subjects != nil || f.Blocklist == nil {
-		t.Errorf("%+v", f)
-	}
-	if f := search(t, staff, p.Selfie, "list", "subjects"); f.Subjects == nil || f.Blocklist != nil {
-		t.Errorf("%+v", f)
-	}
+	got := search(t, staff, p.Stranger, "k", "100", "fpir", "0.05")
+	assert.Equal(t, "unknown", got.Subjects.Outcome, "a stranger: Subjects.Outcome")
+	assert.Empty(t, got.Subjects.Candidates, "a stranger: Subjects.Candidates")
+	assert.Equal(t, 1, got.Subjects.Compared, "a stranger: Subjects.Compared")
+	strict := search(t, staff, p.Selfie, "fpir", "0.000001")
+	assert.Greater(t, strict.Subjects.Threshold, f.Subjects.Threshold, "strict.Subjects.Threshold")
+	assert.Equal(t, 0.000001, strict.Subjects.FPIR, "strict.Subjects.FPIR")
+	assert.Less(t, strict.Subjects.FMR, f.Subjects.FMR, "strict.Subjects.FMR")
+	f = search(t, staff, p.Selfie, "list", "blocklist", "k", "1")
+	assert.Nil(t, f.Subjects, "Subjects")
+	assert.NotNil(t, f.Blocklist, "Blocklist")
+	f = search(t, staff, p.Selfie, "list", "subjects")
+	require.NotNil(t, f.Subjects, "Subjects")
+	assert.Nil(t, f.Blocklist, "Blocklist")
 
 	// A session finds the person under another name, and not under its own.
-	if f := search(t, staff, nil, "session", id); f.Subjects.Compared != 1 || len(f.Subjects.Candidates) != 0 {
-		t.Errorf("its own face: %+v", f.Subjects)
-	}
+	f = search(t, staff, nil, "session", id)
+	assert.Equal(t, 1, f.Subjects.Compared, "its own face: Subjects.Compared")
+	assert.Empty(t, f.Subjects.Candidates, "its own face: Subjects.Candidates")
 	other := verifySelfie(t, op, "customer 2", p.Selfie).Text(t, "id")
-	if f := search(t, staff, nil, "session", id, "list", "applicants"); len(f.Applicants.Candidates) != 1 ||
-		f.Applicants.Candidates[0].Session != other || f.Applicants.Outcome != "found" {
-		t.Errorf("another name: %+v", f.Applicants)
-	}
-	if f := search(t, staff, nil, "session", other); len(f.Subjects.Candidates) != 1 || f.Subjects.Candidates[0].Session != id {
-		t.Errorf("from the other name: %+v", f.Subjects)
-	}
+	f = search(t, staff, nil, "session", id, "list", "applicants")
+	require.Len(t, f.Applicants.Candidates, 1, "another name: Applicants.Candidates")
+	assert.Equal(t, other, f.Applicants.Candidates[0].Session, "another name: Applicants.Candidates[0].Session")
+	assert.Equal(t, "found", f.Applicants.Outcome, "another name: Applicants.Outcome")
+	f = search(t, staff, nil, "session", other)
+	require.Len(t, f.Subjects.Candidates, 1, "from the other name: Subjects.Candidates")
+	assert.Equal(t, id, f.Subjects.Candidates[0].Session, "from the other name: Subjects.Candidates[0].Session")
 	verifySelfie(t, op, "customer 1", p.Selfie)
-	if f := search(t, staff, p.Selfie, "k", "1"); f.Subjects.Compared != 2 || len(f.Subjects.Candidates) != 1 {
-		t.Errorf("k is 1: %+v", f.Subjects)
-	}
+	f = search(t, staff, p.Selfie, "k", "1")
+	assert.Equal(t, 2, f.Subjects.Compared, "k is 1: Subjects.Compared")
+	assert.Len(t, f.Subjects.Candidates, 1, "k is 1: Subjects.Candidates")
 	// Another tenant finds none of them.
 	_, neighbour := newTenant(t)
 	stranger := neighbour.Key(t, access.Reviewer)
-	if f := search(t, stranger, p.Selfie); f.Subjects.Compared != 0 || f.Subjects.Outcome != "unknown" {
-		t.Errorf("in another tenant: %+v", f.Subjects)
-	}
+	f = search(t, stranger, p.Selfie)
+	assert.Zero(t, f.Subjects.Compared, "in another tenant: Subjects.Compared")
+	assert.Equal(t, "unknown", f.Subjects.Outcome, "in another tenant: Subjects.Outcome")
 	stranger.Do(t, "POST", "/v1/faces/search", faceForm(t, nil, "session", id), purpose).Refused(t, "not-found")
 
 	// The person who was erased is in no search.
 	compliance := home.Key(t, access.Compliance)
 	compliance.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
-	if f := search(t, staff, p.Selfie); f.Subjects.Compared != 0 || len(f.Subjects.Candidates) != 0 {
-		t.Errorf("after an erasure: %+v", f.Subjects)
-	}
-	if f := search(t, staff, p.Selfie, "list", "applicants"); len(f.Applicants.Candidates) != 1 || f.Applicants.Candidates[0].Session != other {
-		t.Errorf("after another's erasure: %+v", f.Applicants)
-	}
+	f = search(t, staff, p.Selfie)
+	assert.Zero(t, f.Subjects.Compared, "after an erasure: Subjects.Compared")
+	assert.Empty(t, f.Subjects.Candidates, "after an erasure: Subjects.Candidates")
+	f = search(t, staff, p.Selfie, "list", "applicants")
+	require.Len(t, f.Applicants.Candidates, 1, "after another's erasure: Applicants.Candidates")
+	assert.Equal(t, other, f.Applicants.Candidates[0].Session, "after another's erasure: Applicants.Candidates[0].Session")
 	staff.Do(t, "POST", "/v1/faces/search", faceForm(t, nil, "session", id), purpose).Refused(t, "subject-erased")
 }
 
@@ -164,29 +171,32 @@ func TestSearchIsLogged(t *testing.T) {
 			continue
 		}
 		seen[l.Req.RequestID+" "+l.Action]++
-		if l.Reason != "review" || l.Actor["id"] != staff.ID || l.Result != "ok" {
-			t.Errorf("%+v", l)
-		}
+		assert.Equal(t, "review", l.Reason, "Reason")
+		assert.Equal(t, staff.ID, l.Actor["id"], "Actor[id]")
+		assert.Equal(t, "ok", l.Result, "Result")
 		switch l.Req.RequestID + " " + l.Action {
 		case "picture face.search":
-			if text, _ := l.Data["subjects"].(string); !strings.HasPrefix(text, "compared 1 threshold ") ||
-				!strings.HasSuffix(text, "engine exact found 1") || l.Data["blocklist"] != nil || l.Data["probe"] != "picture" || l.Subject != "" {
-				t.Errorf("%+v", l)
-			}
+			text, _ := l.Data["subjects"].(string)
+			assert.Regexp(t, `^compared 1 threshold `, text)
+			assert.Regexp(t, `engine exact found 1$`, text)
+			assert.Nil(t, l.Data["blocklist"], "Data[blocklist]")
+			assert.Equal(t, "picture", l.Data["probe"], "Data[probe]")
+			assert.Empty(t, l.Subject, "Subject")
 		case "session face.search":
-			if text, _ := l.Data["subjects"].(string); !strings.HasSuffix(text, "found 0") || l.Data["blocklist"] == nil ||
-				l.Data["probe"] != id || l.Subject != subject {
-				t.Errorf("%+v", l)
-			}
+			text, _ := l.Data["subjects"].(string)
+			assert.Regexp(t, `found 0$`, text)
+			require.NotNil(t, l.Data["blocklist"], "Data[blocklist]")
+			assert.Equal(t, id, l.Data["probe"], "Data[probe]")
+			assert.Equal(t, subject, l.Subject, "Subject")
 		case "session access.template":
-			if l.Subject != subject || l.Object["id"] != id {
-				t.Errorf("%+v", l)
-			}
+			assert.Equal(t, subject, l.Subject, "Subject")
+			assert.Equal(t, id, l.Object["id"], "Object[id]")
 		}
 	}
-	if len(seen) != 3 || seen["picture face.search"] != 1 || seen["session face.search"] != 1 || seen["session access.template"] != 1 {
-		t.Errorf("%v", seen)
-	}
+	require.Len(t, seen, 3, "seen")
+	assert.Equal(t, 1, seen["picture face.search"], "seen[picture face.search]")
+	assert.Equal(t, 1, seen["session face.search"], "seen[session face.search]")
+	assert.Equal(t, 1, seen["session access.template"], "seen[session access.template]")
 }
 
 func TestSearchRefuses(t *testing.T) {
@@ -284,9 +294,9 @@ func TestResultHasTheFaceSearch(t *testing.T) {
 		l := r.Likeness.Subjects
 		if l == nil || l.Compared != want || len(l.Candidates) != want || (l.Outcome == "found") != (want == 1) ||
 			r.Likeness.Blocklist == nil || l.FPIR != 0.01 {
-			t.Errorf("%d: %+v", want, r.Likeness)
+			t.Errorf("want %d candidates: %+v", want, r.Likeness)
 		} else if want == 1 && l.Candidates[0].Session != first {
-			t.Errorf("%+v", l.Candidates)
+			t.Errorf("candidates %+v, want the first session", l.Candidates)
 		}
 	}
 }

@@ -3,9 +3,11 @@ package rest_test
 import (
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -78,22 +80,18 @@ func TestFindSessions(t *testing.T) {
 		{"created_after=" + at + "&created_before=" + at, nil},
 	} {
 		query, err := url.ParseQuery(c.query)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		var want []string
 		for _, i := range c.want {
 			want = append(want, ids[i])
 		}
-		if got := listSessions(t, op, query); !slices.Equal(got, want) {
-			t.Errorf("%s: %v, want %v of %v", c.query, got, want, ids)
-		}
+		got := listSessions(t, op, query)
+		assert.Equal(t, want, got, "%s: %v, want %v of %v", c.query, got, want, ids)
 	}
 	// It is shown with its session, and erased with its subject.
 	first := op.Do(t, "GET", "/v1/sessions/"+ids[0], nil).Want(t, 200)
-	if first.Text(t, "metadata.branch") != "0042" || first.Text(t, "metadata.case") != "a:b" {
-		t.Errorf("%s", first.Body)
-	}
+	assert.Equal(t, "0042", first.Text(t, "metadata.branch"), "metadata.branch")
+	assert.Equal(t, "a:b", first.Text(t, "metadata.case"), "metadata.case")
 	home.Key(t, access.Compliance).Do(t, "DELETE", "/v1/subjects/"+first.Text(t, "subject")+"?reason=legal", nil).Want(t, 200)
 	if got := listSessions(t, op, url.Values{"metadata": {"branch:0042"}}); got != nil {
 		t.Errorf("erased: %v", got)

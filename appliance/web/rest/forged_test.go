@@ -19,6 +19,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -34,9 +36,10 @@ func wantDenied(t *testing.T, n *appliancetest.Node, credential, reason string) 
 	log := n.Home.Admin.Do(t, "GET", "/v1/audit/events?log=system&from=-50&limit=50", nil).Want(t, 200)
 	log.JSON(t, &page)
 	events := slices.DeleteFunc(page.Events, func(l appliancetest.Leaf) bool { return l.Req.RequestID != request })
-	if len(events) != 1 || events[0].Action != "auth.deny" || events[0].Result != "denied" || events[0].Reason != reason {
-		t.Errorf("the log has %+v, want auth.deny for %s", events, reason)
-	}
+	require.Len(t, events, 1, "events")
+	assert.Equal(t, "auth.deny", events[0].Action, "events[0].Action")
+	assert.Equal(t, "denied", events[0].Result, "events[0].Result")
+	assert.Equal(t, reason, events[0].Reason, "events[0].Reason")
 	if strings.Contains(string(a.Body)+string(log.Body)+n.Log(), credential) {
 		t.Error("the credential is in the response or in a log")
 	}
@@ -48,29 +51,21 @@ func TestForgedTokensAreDeniedAndAudited(t *testing.T) {
 	t.Parallel()
 	n, home := newTenant(t)
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	forger, err1 := rsa.GenerateKey(rand.Reader, 2048)
 	keys, err2 := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public()}}})
 	public, err3 := x509.MarshalPKIXPublicKey(key.Public())
-	if err := errors.Join(err1, err2, err3); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(err1, err2, err3))
 	home.Admin.Do(t, "PUT", "/v1/token-issuer", appliancetest.JSON(fmt.Sprintf(
 		`{"issuer":"https://login.bank.example","audience":%q,"roles":[{"name":"verify","role":"operator"}],"keys":%q}`, home.ID, keys))).Want(t, 200)
 	now := n.Clock.Now()
 	sign := func(alg jose.SignatureAlgorithm, key any, changes map[string]any) string {
 		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: alg, Key: key}, &jose.SignerOptions{EmbedJWK: key == forger})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		claims := map[string]any{"iss": "https://login.bank.example", "aud": home.ID, "sub": "core", "exp": now.Add(2 * time.Hour).Unix(), "roles": "verify"}
 		maps.Copy(claims, changes)
 		token, err := jwt.Signed(signer).Claims(claims).Serialize()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return token
 	}
 	genuine := sign(jose.RS256, key, nil)
@@ -104,9 +99,7 @@ func TestNearlyRightKeysAreDeniedAlike(t *testing.T) {
 		near := bytes.Clone(secret)
 		near[at] ^= 1
 		key, _, err := access.NewKey(bytes.NewReader(near)) // with a valid checksum, so that it is looked up
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		answers[string(wantDenied(t, n, key, "unknown_credential").Body)] = true
 	}
 	if len(answers) != 1 {
@@ -121,11 +114,9 @@ func TestNearlyRightKeysAreDeniedAlike(t *testing.T) {
 func secretOfKey(t *testing.T, key string) []byte {
 	t.Helper()
 	b, err := base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding).DecodeString(strings.TrimPrefix(key, access.Prefix))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if again, _, err := access.NewKey(bytes.NewReader(b)); err != nil || again != key {
-		t.Fatalf("the bytes give another key: %v", err)
-	}
+	require.NoError(t, err)
+	again, _, err := access.NewKey(bytes.NewReader(b))
+	require.NoError(t, err, "the bytes give another key")
+	require.Equal(t, key, again, "the bytes give another key: again")
 	return b[:32]
 }

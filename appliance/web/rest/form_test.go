@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/engine/gallery"
@@ -25,14 +27,13 @@ func TestProblemsOfAGallery(t *testing.T) {
 		{gallery.ErrNoGraph, problem.NoGraph, 0}, {gallery.ErrClosed, problem.Sealed, 0},
 	} {
 		p := ToProblem(fmt.Errorf("a search: %w", c.err))
-		if p.Kind != c.kind || p.After != c.wait || p.Detail == "" {
-			t.Errorf("%v: %+v", c.err, p)
-		}
+		assert.Equal(t, c.kind, p.Kind, "Kind")
+		assert.Equal(t, c.wait, p.After, "After")
+		assert.NotEmpty(t, p.Detail, "Detail")
 		w := httptest.NewRecorder()
 		WriteProblem(w, "req_1", c.err)
-		if w.Code != c.kind.Status() || (w.Header().Get("Retry-After") == "5") != (c.wait > 0) {
-			t.Errorf("%v: %d %v", c.err, w.Code, w.Header())
-		}
+		assert.Equal(t, c.kind.Status(), w.Code, "Code")
+		assert.Equal(t, c.wait > 0, w.Header().Get("Retry-After") == "5", "Retry-After == 5: %v, %d", c.err, w.Code)
 	}
 }
 
@@ -64,9 +65,14 @@ func FuzzFaceQuery(f *testing.F) {
 			wantClientError(t, err)
 			return
 		}
-		if q.K < 1 || q.K > maxCandidates || !(q.FPIR > 0 && q.FPIR <= maxFPIR) || (len(q.Picture) > 0) == (q.Session != "") ||
-			len(q.Session) > maxText || !q.Subjects && !q.Blocklist && !q.Applicants {
-			t.Errorf("%q: %+v", b, q)
+		assert.GreaterOrEqual(t, q.K, 1, "%q: parseFaceQuery.K", b)
+		assert.LessOrEqual(t, q.K, maxCandidates, "%q: parseFaceQuery.K", b)
+		assert.Positive(t, q.FPIR, "%q: FPIR", b)
+		assert.LessOrEqual(t, q.FPIR, maxFPIR, "%q: FPIR", b)
+		assert.NotEqual(t, q.Session != "", len(q.Picture) > 0, "%q: length of Picture > 0: %+v", b, q)
+		assert.LessOrEqual(t, len(q.Session), maxText, "%q: length of Session", b)
+		if !q.Subjects && !q.Blocklist {
+			assert.True(t, q.Applicants, "%q: Applicants", b)
 		}
 		if q.Engine != gallery.Exact && q.Engine != gallery.Graph {
 			t.Errorf("%q: engine %q", b, q.Engine)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 )
@@ -43,22 +45,20 @@ func TestListUndoWaitsForSecondPerson(t *testing.T) {
 	for range 2 { // a replay gets the same response
 		other.Do(t, "POST", "/v1/lists/watch/undo", version, "Idempotency-Key: undo-of-the-first-version").Refused(t, "second-person")
 	}
-	if a := one.Do(t, "GET", "/v1/lists/watch", nil).Want(t, 200); a.Text(t, "undo.proposed_by") != other.ID || a.Text(t, "active.id") == "" {
-		t.Errorf("%s", a.Body)
-	}
-	if a := one.Do(t, "POST", "/v1/lists/watch/undo", version).Want(t, 200); a.Text(t, "undo") != "" || a.Text(t, "active") != "" {
-		t.Errorf("%s", a.Body)
-	}
-	if n := appliancetest.Counts(home.Leaves(t)); n["config.propose"] != 1 || n["list.rollback"] != 1 {
-		t.Errorf("%v", n)
-	}
+	a := one.Do(t, "GET", "/v1/lists/watch", nil).Want(t, 200)
+	assert.Equal(t, other.ID, a.Text(t, "undo.proposed_by"), "undo.proposed_by")
+	assert.NotEmpty(t, a.Text(t, "active.id"), "active.id")
+	a = one.Do(t, "POST", "/v1/lists/watch/undo", version).Want(t, 200)
+	assert.Empty(t, a.Text(t, "undo"), "undo")
+	assert.Empty(t, a.Text(t, "active"), "active")
+	n := appliancetest.Counts(home.Leaves(t))
+	assert.Equal(t, 1, n["config.propose"], "Counts[config.propose]")
+	assert.Equal(t, 1, n["list.rollback"], "Counts[list.rollback]")
 }
 
 func TestLoadTenantHasNoRetention(t *testing.T) {
 	t.Parallel()
 	admin := appliancetest.NodeOf(t).TestTenant(t, "load").Admin
 	a := admin.Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":1,"templates":1,"results":60}`)).Refused(t, "forbidden")
-	if !strings.Contains(string(a.Body), "load-test tenant") {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Contains(t, string(a.Body), "load-test tenant")
 }

@@ -3,12 +3,14 @@ package rest
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"net/http/httptest"
 	"reflect"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/problem"
@@ -18,9 +20,11 @@ import (
 func wantClientError(t *testing.T, err error) {
 	t.Helper()
 	var p *problem.Problem
-	if !errors.As(err, &p) || p.Kind.Status() < 400 || p.Kind.Status() >= 500 || p.Detail == "" || len(p.Detail) > 1000 {
-		t.Errorf("%v", err)
-	}
+	require.ErrorAs(t, err, &p)
+	assert.GreaterOrEqual(t, p.Kind.Status(), 400, "Status")
+	assert.Less(t, p.Kind.Status(), 500, "Status")
+	assert.NotEmpty(t, p.Detail, "Detail")
+	assert.LessOrEqual(t, len(p.Detail), 1000, "length of Detail")
 }
 
 func FuzzDecode(f *testing.F) {
@@ -41,13 +45,10 @@ func FuzzDecode(f *testing.F) {
 			d := json.NewDecoder(bytes.NewReader(b))
 			d.DisallowUnknownFields()
 			again := reflect.New(reflect.TypeOf(into).Elem()).Interface()
-			if err := d.Decode(again); err != nil || !reflect.DeepEqual(into, again) {
-				t.Errorf("%q: %+v, then %+v, %v", b, into, again, err)
-			}
+			require.NoError(t, d.Decode(again), "%q", b)
+			assert.Equal(t, again, into, "%q: into", b)
 			text, err := json.Marshal(into)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			if err := decodeStrict(text, again); err != nil {
 				t.Errorf("%q was taken, %q not: %v", b, text, err)
 			}
@@ -70,9 +71,10 @@ func FuzzPictures(f *testing.F) {
 			wantClientError(t, err)
 			return
 		}
-		if len(all) != 2 || len(all["a"]) == 0 || len(all["b"]) == 0 || len(all["a"])+len(all["b"]) > len(b) {
-			t.Errorf("%q: %q", b, all)
-		}
+		require.Len(t, all, 2, "%q: readPictures", b)
+		require.NotEmpty(t, all["a"], "%q: readPictures[a]", b)
+		require.NotEmpty(t, all["b"], "%q: readPictures[b]", b)
+		assert.LessOrEqual(t, len(all["a"])+len(all["b"]), len(b), "%q: length of readPictures[a] + length of readPictures[b]", b)
 	})
 }
 
@@ -86,13 +88,13 @@ func FuzzCursor(f *testing.F) {
 			wantClientError(t, err)
 			return
 		}
-		if id == "" || len(id) > 64 || strings.Contains(id, "\x00") {
-			t.Errorf("%q is %q", text, id)
-		}
+		assert.NotEmpty(t, id, "decodeCursor: %q", text)
+		assert.LessOrEqual(t, len(id), 64, "length of decodeCursor")
+		assert.NotContains(t, id, "\x00")
 		again := encodeCursor(id)
-		if back, err := decodeCursor(&again); err != nil || back != id {
-			t.Errorf("%q: %q, %v", id, back, err)
-		}
+		back, err := decodeCursor(&again)
+		require.NoError(t, err, "%q", id)
+		assert.Equal(t, id, back, "back")
 	})
 }
 
@@ -106,7 +108,7 @@ func FuzzDigest(f *testing.F) {
 		if err != nil {
 			wantClientError(t, err)
 		} else if len(b) != 32 {
-			t.Errorf("%q: %x", text, b)
+			t.Errorf("%q: %x, want 32 bytes", text, b)
 		}
 	})
 }
@@ -120,7 +122,7 @@ func FuzzWait(f *testing.F) {
 		if err != nil {
 			wantClientError(t, err)
 		} else if d < 0 || d > MaxWait {
-			t.Errorf("%q: %v", text, d)
+			t.Errorf("%q: %v, want at most MaxWait", text, d)
 		}
 	})
 }

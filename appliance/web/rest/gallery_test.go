@@ -1,8 +1,10 @@
 package rest_test
 
 import (
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -55,9 +57,10 @@ func checkGallery(t *testing.T, c *appliancetest.Client, templates int) {
 		First                                *string
 	}
 	c.Do(t, "POST", "/v1/gallery/verify", nil).Want(t, 200).JSON(t, &r)
-	if !r.OK || r.Templates != templates || r.Missing+r.Different+r.Extra != 0 || r.First != nil {
-		t.Errorf("%+v, want %d templates", r, templates)
-	}
+	assert.True(t, r.OK, "OK")
+	assert.Equal(t, templates, r.Templates, "Templates")
+	assert.Zero(t, r.Missing+r.Different+r.Extra, "Missing + Different + Extra")
+	assert.Nil(t, r.First, "First")
 }
 
 func TestGallery(t *testing.T) {
@@ -68,31 +71,40 @@ func TestGallery(t *testing.T) {
 	p := appliancetest.Evidence(t)
 	monitor := home.Key(t, access.Monitor)
 	empty := getGallery(t, monitor)
-	if empty.Model == "" || empty.Subjects.Templates != 0 || empty.Subjects.Threshold <= 0 || empty.Subjects.Graph != nil || empty.Task != nil {
-		t.Errorf("%+v", empty)
-	}
+	assert.NotEmpty(t, empty.Model, "empty.Model")
+	assert.Zero(t, empty.Subjects.Templates, "empty.Subjects.Templates")
+	assert.Positive(t, empty.Subjects.Threshold, "empty.Subjects.Threshold")
+	assert.Nil(t, empty.Subjects.Graph, "empty.Subjects.Graph")
+	assert.Nil(t, empty.Task, "empty.Task")
 	checkGallery(t, home.Key(t, access.Auditor), 0)
 	verifySelfie(t, op, "customer 1", p.Selfie)
 	verifySelfie(t, op, "customer 2", p.Stranger)
 	gone := verifySelfie(t, op, "customer 3", p.Document)
 	blockFace(t, officer, p.Stranger)
 	officer.Do(t, "DELETE", "/v1/subjects/"+gone.Text(t, "subject")+"?reason=error", nil).Want(t, 200)
-	if s := getGallery(t, monitor); s.Subjects.Templates != 1 || s.Applicants.Templates != 1 || s.Blocklist.Templates != 1 ||
-		s.Subjects.Kernel == "" || s.Subjects.Threshold < empty.Subjects.Threshold {
-		t.Errorf("%+v", s)
-	}
+	s := getGallery(t, monitor)
+	assert.Equal(t, 1, s.Subjects.Templates, "Subjects.Templates")
+	assert.Equal(t, 1, s.Applicants.Templates, "Applicants.Templates")
+	assert.Equal(t, 1, s.Blocklist.Templates, "Blocklist.Templates")
+	assert.NotEmpty(t, s.Subjects.Kernel, "Subjects.Kernel")
+	assert.GreaterOrEqual(t, s.Subjects.Threshold, empty.Subjects.Threshold, "Subjects.Threshold")
 	checkGallery(t, admin, 3)
-	if s := rebuildGallery(t, admin, `{}`); s.Task.Name != "rebuild" || s.Task.Error != "" || s.Task.Done != s.Task.Of ||
-		s.Subjects.Templates != 1 || s.Applicants.Templates != 1 || s.Blocklist.Templates != 1 {
-		t.Errorf("%+v %+v", s, s.Task)
-	}
+	s = rebuildGallery(t, admin, `{}`)
+	assert.Equal(t, "rebuild", s.Task.Name, "Task.Name")
+	assert.Empty(t, s.Task.Error, "Task.Error")
+	assert.Equal(t, s.Task.Of, s.Task.Done, "Task.Done")
+	assert.Equal(t, 1, s.Subjects.Templates, "Subjects.Templates")
+	assert.Equal(t, 1, s.Applicants.Templates, "Applicants.Templates")
+	assert.Equal(t, 1, s.Blocklist.Templates, "Blocklist.Templates")
 	checkGallery(t, officer, 3)
-	if f := search(t, officer, p.Stranger); len(f.Subjects.Candidates) != 0 || len(f.Blocklist.Candidates) != 1 || f.Applicants != nil {
-		t.Errorf("after the rebuild: %+v %+v", f.Subjects, f.Blocklist)
-	}
-	if f := search(t, officer, p.Stranger, "list", "applicants"); f.Subjects != nil || f.Blocklist != nil || len(f.Applicants.Candidates) != 1 {
-		t.Errorf("after the rebuild: %+v", f)
-	}
+	f := search(t, officer, p.Stranger)
+	assert.Empty(t, f.Subjects.Candidates, "after the rebuild: Subjects.Candidates")
+	assert.Len(t, f.Blocklist.Candidates, 1, "after the rebuild: Blocklist.Candidates")
+	assert.Nil(t, f.Applicants, "after the rebuild: Applicants")
+	f = search(t, officer, p.Stranger, "list", "applicants")
+	assert.Nil(t, f.Subjects, "after the rebuild: Subjects")
+	assert.Nil(t, f.Blocklist, "after the rebuild: Blocklist")
+	assert.Len(t, f.Applicants.Candidates, 1, "after the rebuild: Applicants.Candidates")
 	// The next is found in the new gallery.
 	verifySelfie(t, op, "customer 4", p.Selfie)
 	if f := search(t, officer, p.Selfie, "list", "applicants"); len(f.Applicants.Candidates) != 1 {
@@ -112,24 +124,26 @@ func TestGraph(t *testing.T) {
 	sessions := []string{made.Text(t, "id"), again.Text(t, "id")}
 	form := faceForm(t, p.Selfie, "engine", "graph")
 	officer.Do(t, "POST", "/v1/faces/search", form, purpose).Want(t, 409).Refused(t, "no-graph")
-	if s := rebuildGallery(t, officer, `{"graph":true}`); s.Task.Name != "graph" || s.Task.Error != "" ||
-		s.Subjects.Graph == nil || s.Subjects.Graph.Templates != 2 {
-		t.Fatalf("%+v %+v", s, s.Task)
-	}
+	s := rebuildGallery(t, officer, `{"graph":true}`)
+	require.Equal(t, "graph", s.Task.Name, "Task.Name")
+	require.Empty(t, s.Task.Error, "Task.Error")
+	require.NotNil(t, s.Subjects.Graph, "Subjects.Graph")
+	require.Equal(t, 2, s.Subjects.Graph.Templates, "Subjects.Graph.Templates")
 	f := search(t, officer, p.Selfie, "engine", "graph")
-	if f.Subjects.Engine != "graph" || f.Subjects.Recall == nil || *f.Subjects.Recall <= 0 || len(f.Subjects.Candidates) != 2 ||
-		!slices.Contains(sessions, f.Subjects.Candidates[0].Session) {
-		t.Errorf("%+v", f.Subjects)
-	}
-	if f := search(t, officer, p.Selfie, "engine", "graph", "list", "blocklist"); f.Blocklist.Engine != "exact" {
-		t.Errorf("%+v", f.Blocklist)
-	}
+	assert.Equal(t, "graph", f.Subjects.Engine, "Subjects.Engine")
+	require.NotNil(t, f.Subjects.Recall, "Subjects.Recall")
+	assert.Positive(t, *f.Subjects.Recall, "Subjects.Recall")
+	require.Len(t, f.Subjects.Candidates, 2, "Subjects.Candidates")
+	assert.Contains(t, sessions, f.Subjects.Candidates[0].Session)
+	f = search(t, officer, p.Selfie, "engine", "graph", "list", "blocklist")
+	assert.Equal(t, "exact", f.Blocklist.Engine, "Blocklist.Engine")
 	// The blocklist is still searched exactly.
 	blockFace(t, officer, p.Selfie)
 	f = search(t, officer, p.Selfie, "engine", "graph")
-	if f.Subjects.Engine != "graph" || f.Blocklist.Engine != "exact" || len(f.Blocklist.Candidates) != 1 || len(f.Subjects.Candidates) != 2 {
-		t.Errorf("%+v %+v", f.Subjects, f.Blocklist)
-	}
+	assert.Equal(t, "graph", f.Subjects.Engine, "Subjects.Engine")
+	assert.Equal(t, "exact", f.Blocklist.Engine, "Blocklist.Engine")
+	assert.Len(t, f.Blocklist.Candidates, 1, "Blocklist.Candidates")
+	assert.Len(t, f.Subjects.Candidates, 2, "Subjects.Candidates")
 }
 
 func TestGalleryIsLogged(t *testing.T) {
@@ -147,18 +161,19 @@ func TestGalleryIsLogged(t *testing.T) {
 	for _, l := range home.Leaves(t) {
 		switch l.Action {
 		case "gallery.rebuild":
-			if rebuilt++; l.Data["task"] != "rebuild" || l.Object["id"] != home.ID || l.Actor["id"] != admin.ID {
-				t.Errorf("%+v", l)
-			}
+			rebuilt++
+			assert.Equal(t, "rebuild", l.Data["task"], "Data[task]")
+			assert.Equal(t, home.ID, l.Object["id"], "Object[id]")
+			assert.Equal(t, admin.ID, l.Actor["id"], "Actor[id]")
 		case "gallery.verify":
-			if compared++; l.Data["templates"] != "0" || l.Data["missing"] != "0" || l.Result != "ok" {
-				t.Errorf("%+v", l)
-			}
+			compared++
+			assert.Equal(t, "0", l.Data["templates"], "Data[templates]")
+			assert.Equal(t, "0", l.Data["missing"], "Data[missing]")
+			assert.Equal(t, "ok", l.Result, "Result")
 		}
 	}
-	if rebuilt != 1 || compared != 2 {
-		t.Errorf("%d rebuilds and %d comparisons in the log", rebuilt, compared)
-	}
+	assert.Equal(t, 1, rebuilt, "rebuilt")
+	assert.Equal(t, 2, compared, "compared")
 }
 
 func TestGalleryRefuses(t *testing.T) {

@@ -1,9 +1,10 @@
 package rest_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -49,9 +50,9 @@ func TestHitEntryIsErasedWithThePerson(t *testing.T) {
 		}
 		return a.opened["entries"]
 	}
-	if got := disclosed(); !slices.Equal(got, []string{entry, entry, entry}) { // rescreening, verification, judgement
-		t.Errorf("disclosed %q", got)
-	}
+	// rescreening, verification, judgement
+	got := disclosed()
+	assert.Equal(t, []string{entry, entry, entry}, got, "disclosed %q", got)
 	officer.Do(t, "DELETE", "/v1/subjects/"+first.Text(t, "subject")+"?reason=subject_request", nil).Want(t, 200)
 	if got := disclosed(); len(got) > 0 {
 		t.Errorf("disclosed %q after the erasure", got)

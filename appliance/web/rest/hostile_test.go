@@ -19,6 +19,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/usertext"
@@ -49,14 +52,10 @@ func TestTextCannotForgeALogLine(t *testing.T) {
 	const quoted = `a","forged":"b`
 	made := all.Do(t, "POST", "/v1/clients", appliancetest.JSON(map[string]any{"name": quoted, "roles": []string{"monitor"}}),
 		"User-Agent: "+strings.Repeat("forged\u202e", 1000), "X-Request-Id: "+quoted, "Purpose: "+quoted).Want(t, 201)
-	if made.Text(t, "client.name") != quoted {
-		t.Errorf("%s", made.Body)
-	}
+	assert.Equal(t, quoted, made.Text(t, "client.name"), "client.name: %s", made.Body)
 	// The name of a published list's file is repeated in its event.
 	list, err := os.ReadFile("../../kyc/screening/list/testdata/un.xml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	imported := all.Do(t, "POST", "/v1/lists",
 		withFileName(appliancetest.Form(t, appliancetest.Part{Name: "file", Bytes: list}), "un\u202e\u009b\",\"x\":\".xml")).Want(t, 201)
 
@@ -67,17 +66,17 @@ func TestTextCannotForgeALogLine(t *testing.T) {
 			t.Errorf("the audit log has %+v", l)
 		}
 	}
-	if got := events[made.Header.Get("X-Request-Id")]; len(got) != 1 || got[0].Action != "client.create" {
-		t.Errorf("the new client's events: %+v", got)
-	}
-	if got := events[imported.Header.Get("X-Request-Id")]; len(got) != 1 || got[0].Data["x"] != nil ||
-		!strings.HasPrefix(fmt.Sprint(got[0].Data["file_1"]), `un  ","x":".xml sha256:`) {
-		t.Errorf("the import's events: %+v", got)
-	}
+	got := events[made.Header.Get("X-Request-Id")]
+	require.Len(t, got, 1, "the new client's events: events[made.Header.Get(X-Request-Id)]")
+	assert.Equal(t, "client.create", got[0].Action, "the new client's events: events[made.Header.Get(X-Request-Id)][0].Action")
+	got = events[imported.Header.Get("X-Request-Id")]
+	require.Len(t, got, 1, "the import's events: events[imported.Header.Get(X-Request-Id)]")
+	assert.Nil(t, got[0].Data["x"], "the import's events: events[imported.Header.Get(X-Request-Id)][0].Data[x]")
+	assert.Regexp(t, `^un  ","x":"\.xml sha256:`, fmt.Sprint(got[0].Data["file_1"]), "the import's events")
 	for line := range strings.Lines(n.Log()[logged:]) {
-		if !json.Valid([]byte(line)) || !usertext.IsOneLine(strings.TrimSuffix(line, "\n")) || strings.Contains(line, "forged") {
-			t.Errorf("the process log has %.300q", line)
-		}
+		assert.True(t, json.Valid([]byte(line)), "the process log has %.300q: Valid", line)
+		assert.True(t, usertext.IsOneLine(strings.TrimSuffix(line, "\n")), "the process log has %.300q: IsOneLine", line)
+		assert.NotContains(t, line, "forged", "the process log has %.300q", line)
 	}
 }
 
@@ -109,9 +108,8 @@ func TestTextIsNeverEvaluated(t *testing.T) {
 			t.Errorf("%q became %q", text, got)
 		}
 		found := all.Do(t, "POST", "/v1/subject-searches", appliancetest.JSON(map[string]string{"text": text}), purpose).Want(t, 200)
-		if !bytes.Contains(found.Body, []byte(subject)) || bytes.Contains(found.Body, []byte(bystander)) {
-			t.Errorf("%q finds %s", text, found.Body)
-		}
+		assert.Contains(t, string(found.Body), subject, "%q", text)
+		assert.NotContains(t, string(found.Body), bystander, "%q", text)
 	}
 	if _, err := os.Stat(marker); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("a text was run: %v", err)
@@ -133,9 +131,7 @@ func TestNamesAreNeverPaths(t *testing.T) {
 			n.Home.Admin.Do(t, "GET", "/v1/tenants/"+segment+"/exports", nil), all.Do(t, "GET", "/v1/lists/"+segment, nil),
 			all.Do(t, "GET", "/v1/subjects/"+segment+"/export", nil, purpose), all.Do(t, "GET", "/v1/sessions/"+session+"/evidence/"+segment, nil, purpose),
 		} {
-			if kind := a.Problem(t); kind != "not-found" && kind != "bad-value" {
-				t.Errorf("%q: %d %s", name, a.Status, a.Body)
-			}
+			assert.Contains(t, []string{"not-found", "bad-value"}, a.Problem(t), "%q: kind: %d, %s", name, a.Status, a.Body)
 		}
 		form := appliancetest.ListForm(t, "watch", fmt.Sprintf("w-%d,organisation,Utopia Trading", i))
 		a := all.Do(t, "POST", "/v1/lists", withFileName(form, name))
@@ -156,9 +152,7 @@ func TestNamesAreNeverPaths(t *testing.T) {
 			}
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 	}
 }
 
@@ -191,9 +185,9 @@ func TestJSONIsBounded(t *testing.T) {
 	}
 	r := all.Request(t, "POST", "/v1/sessions", appliancetest.JSON("{}"))
 	r.Body, r.GetBody, r.ContentLength = io.NopCloser(&endless{}), nil, -1
-	if a, err := all.Send(r); err != nil || a.Problem(t) != "too-large" {
-		t.Errorf("an endless body: %+v, %v", a, err)
-	}
+	a, err := all.Send(r)
+	require.NoError(t, err, "an endless body")
+	assert.Equal(t, "too-large", a.Problem(t), "an endless body: Problem")
 }
 
 // Each body would be valid if it were unpacked.
@@ -215,9 +209,8 @@ func TestUploadsAreNeverUnpacked(t *testing.T) {
 	if err == nil {
 		_, err = w.Write(selfie)
 	}
-	if err = errors.Join(err, z.Close()); err != nil {
-		t.Fatal(err)
-	}
+	err = errors.Join(err, z.Close())
+	require.NoError(t, err)
 	const encoded = "Content-Encoding: gzip"
 	op.Do(t, "POST", "/v1/sessions", &appliancetest.Body{Kind: "application/json", Bytes: gzipped([]byte(appliancetest.Request("")))}, encoded).
 		Refused(t, "malformed")

@@ -4,13 +4,15 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -22,14 +24,10 @@ import (
 func withoutHead(t *testing.T, b []byte) string {
 	t.Helper()
 	var m map[string]any
-	if err := json.Unmarshal(b, &m); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, json.Unmarshal(b, &m))
 	delete(m, "audit")
 	out, err := json.Marshal(m)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return string(out)
 }
 
@@ -96,9 +94,7 @@ func TestSameKeySameAnswer(t *testing.T) {
 		if name == "submitSession" || name == "verify" {
 			got = withoutHead(t, a.Body)
 		}
-		if a.Status >= 300 {
-			t.Fatalf("%s, %s: %d %s", name, when, a.Status, a.Body)
-		}
+		require.Less(t, a.Status, 300, "%s, %s: Status: %s", name, when, a.Body)
 		if first[name] == "" {
 			first[name] = got
 		}
@@ -112,8 +108,11 @@ func TestSameKeySameAnswer(t *testing.T) {
 		compare("again", name, do(name, c, c.body))
 		added := appliancetest.Without(before, log(c))
 		delete(added, "access.audit")
-		if c.adds != "" && len(added) != 0 || c.adds == "" && len(added) != 1 {
-			t.Errorf("%s: a repeated call added %v", name, added)
+		if c.adds != "" {
+			assert.Empty(t, added, name)
+		}
+		if c.adds == "" {
+			assert.Len(t, added, 1, name)
 		}
 		if c.other != nil {
 			do(name, c, c.other).Want(t, 422).Refused(t, "idempotency-key-reused")
@@ -200,14 +199,13 @@ func TestTheSameAtOnce(t *testing.T) {
 			return withoutHead(t, a.Body)
 		}
 		for _, a := range all {
-			if a.Status >= 300 || text(a) != text(all[0]) {
-				t.Fatalf("%s: %d %s, another %s", c.path, a.Status, a.Body, all[0].Body)
-			}
+			require.Less(t, a.Status, 300, "%s: Status: %s", c.path, a.Body)
+			require.Equal(t, text(all[0]), text(a), "%s: text", c.path)
 		}
 		added := appliancetest.Without(before, appliancetest.Counts(home.Leaves(t)))
-		if added[c.adds] != made[c.adds] || added["decision.make"] > 1 || added["session.evidence.add"] > 2 {
-			t.Errorf("%s: %d calls added %v", c.path, c.many, added)
-		}
+		assert.Equal(t, made[c.adds], added[c.adds], "%s: added[c.adds]", c.path)
+		assert.LessOrEqual(t, added["decision.make"], 1, "%s: added[decision.make]", c.path)
+		assert.LessOrEqual(t, added["session.evidence.add"], 2, "%s: added[session.evidence.add]", c.path)
 	}
 }
 
@@ -227,20 +225,16 @@ func TestVerificationCutOff(t *testing.T) {
 	r.Body, r.ContentLength = body, int64(len(form.Bytes))
 	ended := make(chan error, 1)
 	go func() { _, err := op.Send(r); ended <- err }()
-	if _, err := feed.Write(form.Bytes[:half]); err != nil {
-		t.Fatal(err)
-	}
+	_, err := feed.Write(form.Bytes[:half])
+	require.NoError(t, err)
 	testwait.For(t, "the first picture to be stored", func() bool {
 		return strings.Contains(string(op.Do(t, "GET", "/v1/sessions", nil).Want(t, 200).Body), `"document_front"`)
 	})
 	cancel()
-	if err := <-ended; !errors.Is(err, context.Canceled) {
-		t.Fatal(err)
-	}
+	require.ErrorIs(t, <-ended, context.Canceled)
 	a := op.Do(t, "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: cut off").Want(t, 200)
-	if a.Text(t, "state") != "approved" || a.Text(t, "attempt") != "1" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "approved", a.Text(t, "state"), "state")
+	assert.Equal(t, "1", a.Text(t, "attempt"), "attempt")
 	if n := countSessions(t, op); n != before+1 {
 		t.Errorf("%d sessions", n-before)
 	}

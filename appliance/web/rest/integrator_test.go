@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -27,9 +30,7 @@ func TestPartsInAnyOrder(t *testing.T) {
 	session := part("session", "application/json", []byte(appliancetest.Request("")))
 	front, selfie := part("document_front", "image/jpeg", p.Document), part("selfie", "application/octet-stream", p.Selfie)
 	a := op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.Form(t, selfie, session, front), "Idempotency-Key: any order").Want(t, 200)
-	if a.Text(t, "state") != "approved" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "approved", a.Text(t, "state"), "state: %s", a.Body)
 	again := op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.Form(t, session, front, selfie), "Idempotency-Key: any order").Want(t, 200)
 	if withoutHead(t, again.Body) != withoutHead(t, a.Body) {
 		t.Errorf("another order is another request: %s, %s", again.Body, a.Body)
@@ -47,21 +48,18 @@ func TestSubmitAgain(t *testing.T) {
 	id := op.Filled(t)
 	submit := "/v1/sessions/" + id + "/submit"
 	op.Do(t, "POST", submit, nil).Want(t, 202)
-	if a := op.Do(t, "POST", submit, nil); a.Status != 202 && a.Status != 200 {
-		t.Errorf("%d %s", a.Status, a.Body)
-	}
+	a := op.Do(t, "POST", submit, nil)
+	assert.Contains(t, []int{202, 200}, a.Status, "Status: %s", a.Body)
 	op.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Want(t, 200)
-	if a := op.Do(t, "POST", submit, nil, "Idempotency-Key: late").Want(t, 200); a.Text(t, "state") != "approved" || a.Text(t, "attempt") != "1" {
-		t.Errorf("%s", a.Body)
-	}
+	a = op.Do(t, "POST", submit, nil, "Idempotency-Key: late").Want(t, 200)
+	assert.Equal(t, "approved", a.Text(t, "state"), "state")
+	assert.Equal(t, "1", a.Text(t, "attempt"), "attempt")
 	counts := appliancetest.Counts(home.Leaves(t))
-	if counts["session.submit"] != 1 || counts["command.refused"] != 0 {
-		t.Errorf("%v", counts)
-	}
-	if a := op.Put(t, id, "selfie", appliancetest.Evidence(t).Stranger); a.Problem(t) != "session-closed" ||
-		!strings.Contains(a.Text(t, "detail"), "already approved") {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, 1, counts["session.submit"], "counts[session.submit]")
+	assert.Zero(t, counts["command.refused"], "counts[command.refused]")
+	a = op.Put(t, id, "selfie", appliancetest.Evidence(t).Stranger)
+	assert.Equal(t, "session-closed", a.Problem(t), "Problem")
+	assert.Contains(t, a.Text(t, "detail"), "already approved")
 }
 
 // A problem names the field and gives advice.
@@ -73,9 +71,9 @@ func TestFieldsAndAdvice(t *testing.T) {
 	submit := "/v1/sessions/" + id + "/submit"
 	field := func(a *appliancetest.Response, kind, field, next string) {
 		t.Helper()
-		if a.Problem(t) != kind || a.Text(t, "field") != field || !strings.Contains(a.Text(t, "next"), next) {
-			t.Errorf("%d %s, want %s in %q", a.Status, a.Body, kind, field)
-		}
+		assert.Equal(t, kind, a.Problem(t), "Problem")
+		assert.Equal(t, field, a.Text(t, "field"), "field")
+		assert.Contains(t, a.Text(t, "next"), next)
 	}
 	field(op.Do(t, "POST", submit, nil), "evidence-missing", "document_front", "upload")
 	op.Put(t, id, "document_front", p.Document).Want(t, 200)
@@ -96,9 +94,7 @@ func TestFieldsAndAdvice(t *testing.T) {
 func facelessPicture(t *testing.T) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	if err := png.Encode(&b, image.NewGray(image.Rect(0, 0, 640, 480))); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, png.Encode(&b, image.NewGray(image.Rect(0, 0, 640, 480))))
 	return b.Bytes()
 }
 
@@ -109,15 +105,13 @@ func TestHalfAPicture(t *testing.T) {
 	_, op := newOperator(t)
 	p := appliancetest.Evidence(t)
 	a := op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, p.Document, p.Selfie[:len(p.Selfie)/2])).Want(t, 200)
-	if a.Text(t, "state") != "collecting" || !strings.Contains(string(a.Body), `"code":"picture_cut_off","slot":"selfie"`) {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "collecting", a.Text(t, "state"), "state")
+	assert.Contains(t, string(a.Body), `"code":"picture_cut_off","slot":"selfie"`)
 	id := a.Text(t, "id")
 	op.Put(t, id, "selfie", p.Selfie).Want(t, 200)
-	if a := op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "approved" ||
-		strings.Contains(string(a.Body), "retakes") {
-		t.Errorf("%s", a.Body)
-	}
+	a = op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
+	assert.Equal(t, "approved", a.Text(t, "state"), "state")
+	assert.NotContains(t, string(a.Body), "retakes")
 }
 
 // Audit log requests honour idempotency keys like all others.
@@ -142,9 +136,7 @@ func TestAuditKeysOfRequests(t *testing.T) {
 			return appliancetest.Counts(n.Home.Admin.Leaves(t, "system"))[c.once] + appliancetest.Counts(n.Home.Leaves(t))[c.once]
 		}
 		first := admin.Do(t, "POST", c.path, c.body, key)
-		if first.Status >= 300 {
-			t.Fatalf("%s: %d %s", c.path, first.Status, first.Body)
-		}
+		require.Less(t, first.Status, 300, "%s: first.Status: %s", c.path, first.Body)
 		before := count()
 		again := admin.Do(t, "POST", c.path, c.body, key).Want(t, first.Status)
 		if c.once != "" && (string(again.Body) != string(first.Body) || count() != before || before == 0) {
@@ -193,9 +185,8 @@ func TestAnotherTenantsMonitor(t *testing.T) {
 		}
 	}
 	monitor.Do(t, "GET", "/v1/status", nil).JSON(t, &status)
-	if status.Disk.Free != status.Disk.Total || status.Disk.Total == 0 {
-		t.Errorf("%+v", status)
-	}
+	assert.Equal(t, status.Disk.Total, status.Disk.Free, "status.Disk.Free")
+	assert.NotZero(t, status.Disk.Total, "status.Disk.Total")
 	if a := n.Home.Key(t, access.Monitor).Do(t, "GET", "/v1/cluster", nil).Want(t, http.StatusOK); !strings.Contains(string(a.Body), "disk_free_bytes") {
 		t.Errorf("the platform's monitor: %s", a.Body)
 	}
@@ -205,13 +196,9 @@ func TestAnotherTenantsMonitor(t *testing.T) {
 func TestEverySchemaHasAName(t *testing.T) {
 	t.Parallel()
 	b, err := json.Marshal(appliancetest.Description(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var doc map[string]any
-	if err := json.Unmarshal(b, &doc); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, json.Unmarshal(b, &doc))
 	var walk func(at string, v any, named bool)
 	walk = func(at string, v any, named bool) {
 		switch v := v.(type) {

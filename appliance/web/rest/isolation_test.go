@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 )
@@ -48,12 +50,12 @@ func TestSearchesAndExportsStayInTheTenant(t *testing.T) {
 			t.Errorf("%s does not show the tenant's own customer", c.path)
 		}
 	}
-	if log := fmt.Sprint(home.Leaves(t)); strings.Contains(log, stranger.ID) || strings.Contains(log, other.ID) {
-		t.Errorf("the log names another tenant: %s", log)
-	}
-	if log := fmt.Sprint(other.Leaves(t)); strings.Contains(log, own.ID) || strings.Contains(log, home.ID) {
-		t.Errorf("the stranger's log names another tenant: %s", log)
-	}
+	log := fmt.Sprint(home.Leaves(t))
+	assert.NotContains(t, log, stranger.ID, "the log names another tenant")
+	assert.NotContains(t, log, other.ID, "the log names another tenant")
+	log = fmt.Sprint(other.Leaves(t))
+	assert.NotContains(t, log, own.ID, "the stranger's log names another tenant")
+	assert.NotContains(t, log, home.ID, "the stranger's log names another tenant")
 }
 
 // The credential alone decides the tenant and the roles. No header, parameter or member of a body can name them.
@@ -85,9 +87,9 @@ func TestRequestsCannotChooseTheirTenant(t *testing.T) {
 				rest = "," + rest
 			}
 			a := all.Do(t, r.Method, path, appliancetest.JSON(fmt.Sprintf(`{%q:%q%s`, member, home.ID, rest)), headers...)
-			if a.Status != 400 || a.Problem(t) != "unknown-member" || a.Text(t, "field") != member {
-				t.Errorf("%s with %s: %d %s", r.Operation, member, a.Status, a.Body)
-			}
+			assert.Equal(t, 400, a.Status, "%s with %s: Status: %s", r.Operation, member, a.Body)
+			assert.Equal(t, "unknown-member", a.Problem(t), "%s with %s: Problem", r.Operation, member)
+			assert.Equal(t, member, a.Text(t, "field"), "%s with %s: field", r.Operation, member)
 		}
 	}
 	if tried < 50 {
@@ -103,9 +105,9 @@ func TestIdempotencyKeysStayInTheTenant(t *testing.T) {
 	for _, reference := range []string{"customer 1", "customer 1", "customer 2"} {
 		home, op := newOperator(t)
 		id := op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request(reference)), key).Want(t, 201).Text(t, "id")
-		if created := appliancetest.Counts(home.Leaves(t))["session.create"]; seen[id] || created != 1 {
-			t.Errorf("session %s; earlier ones: %v; %d in the tenant's log", id, seen, created)
-		}
+		created := appliancetest.Counts(home.Leaves(t))["session.create"]
+		assert.False(t, seen[id], "session %s; earlier ones: seen[id]: %v", id, seen)
+		assert.Equal(t, 1, created, "session %s; earlier ones: created", id)
 		seen[id] = true
 	}
 }

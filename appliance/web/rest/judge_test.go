@@ -1,7 +1,6 @@
 package rest_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -45,9 +44,10 @@ func TestTrueMatchInResponses(t *testing.T) {
 	postToCase(t, anna, listed, "decision", map[string]string{"outcome": "rejected", "reason": "listed"}).Want(t, 200)
 
 	again := verify("approved")
-	if body := string(again.Body); again.Text(t, "state") != "review" || strings.Contains(body, "true match") || strings.Contains(body, "screening.h") {
-		t.Fatalf("the next verification, as the branch sees it: %s", body)
-	}
+	body := string(again.Body)
+	require.Equal(t, "review", again.Text(t, "state"), "the next verification, as the branch sees it: state")
+	require.NotContains(t, body, "true match", "the next verification, as the branch sees it")
+	require.NotContains(t, body, "screening.h", "the next verification, as the branch sees it")
 
 	// He comes back as a new customer, too.
 	form = appliancetest.VerificationFormOf(t, "customer 10", appliancetest.Outcome(t, "review"), appliancetest.Outcome(t, "approved"))
@@ -56,16 +56,18 @@ func TestTrueMatchInResponses(t *testing.T) {
 	postToCase(t, anna, stranger, "identity", identity("Emeka Żółtowska", "1974-08-12")).Want(t, 200)
 	var shown api.Case
 	anna.Do(t, "GET", "/v1/cases/"+stranger, nil, "Purpose: review").Want(t, 200).JSON(t, &shown)
-	if m := shown.EarlierMatches; m == nil || (*m)[0].Subject != first.Text(t, "subject") || (*m)[0].Category != "sanctions" || shown.People != 2 {
-		t.Fatalf("the case lacks the earlier true match: %+v", shown)
-	}
+	m := shown.EarlierMatches
+	require.NotNil(t, m, "the case lacks the earlier true match: shown.EarlierMatches")
+	require.Equal(t, first.Text(t, "subject"), (*m)[0].Subject, "the case lacks the earlier true match: shown.EarlierMatches[0].Subject")
+	require.Equal(t, "sanctions", (*m)[0].Category, "the case lacks the earlier true match: shown.EarlierMatches[0].Category")
+	require.Equal(t, 2, shown.People, "the case lacks the earlier true match: shown.People")
 	held := state.CaseID(again.Text(t, "id"))
 	postToCase(t, anna, held, "claim", nil).Want(t, 200)
 	var found screeningAnswer
 	postToCase(t, anna, held, "hits", judgement("false_positive")).Want(t, 200).JSON(t, &found)
-	if found.Alerts != 1 || found.Hits[0].Judgement != "same" || found.Hits[0].Score == 0 {
-		t.Errorf("one person has reversed it: %+v", found)
-	}
+	assert.Equal(t, 1, found.Alerts, "one person has reversed it: found.Alerts")
+	assert.Equal(t, "same", found.Hits[0].Judgement, "one person has reversed it: found.Hits[0].Judgement")
+	assert.NotZero(t, found.Hits[0].Score, "one person has reversed it: found.Hits[0].Score")
 	postToCase(t, anna, held, "claim", nil).Want(t, 200)
 	postToCase(t, anna, held, "release", nil).Want(t, 200)
 	var history struct {
@@ -75,14 +77,12 @@ func TestTrueMatchInResponses(t *testing.T) {
 	anna.Do(t, "GET", subject+"/screening", nil, "Purpose: compliance").Want(t, 200).JSON(t, &history)
 	var got []string
 	for _, e := range history.Events {
-		if got = append(got, e.Kind+":"+e.Rationale); e.Version == "" || e.Name != "Emeka Zoltowska" {
-			t.Errorf("%+v", e)
-		}
+		got = append(got, e.Kind+":"+e.Rationale)
+		assert.NotEmpty(t, e.Version, "Version")
+		assert.Equal(t, "Emeka Zoltowska", e.Name, "Name")
 	}
 	want := []string{"alert:", "true_match:because true_match", "reversal_proposed:because false_positive"}
-	if !slices.Equal(got, want) {
-		t.Errorf("history %q, want %q", got, want)
-	}
+	assert.Equal(t, want, got, "history %q, want %q", got, want)
 }
 
 // Clients written for 0.3.0 know neither the reasons of categories nor joined cases.

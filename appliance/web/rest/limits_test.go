@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -32,9 +35,11 @@ func TestKeyLimitedToItsBranch(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"/v1/sessions", "/v1/sessions?state=created", "/v1/reports/statistics"} {
-		if body := string(central.Do(t, "GET", path, nil).Want(t, 200).Body); strings.Contains(body, theirs) || strings.Contains(body, "Harbour") ||
-			!strings.Contains(body, own) && !strings.Contains(body, "Central") {
-			t.Errorf("%s: %s", path, body)
+		body := string(central.Do(t, "GET", path, nil).Want(t, 200).Body)
+		assert.NotContains(t, body, theirs, path)
+		assert.NotContains(t, body, "Harbour", path)
+		if !strings.Contains(body, own) {
+			assert.Contains(t, body, "Central", path)
 		}
 	}
 	central.Do(t, "GET", "/v1/reports/statistics?branch=Harbour", nil).Want(t, 400)
@@ -73,9 +78,8 @@ func TestLastTenantAdminStays(t *testing.T) {
 	t.Parallel()
 	bank := appliancetest.NodeOf(t).Tenant(t)
 	bank.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["tenant_admin"]}`)).Want(t, 201) // who may never accept
-	if a := bank.Admin.Do(t, "DELETE", "/v1/clients/"+bank.Admin.ID, nil).Want(t, 409); !strings.Contains(a.Text(t, "detail"), "tenant_admin") {
-		t.Errorf("%s", a.Body)
-	}
+	a := bank.Admin.Do(t, "DELETE", "/v1/clients/"+bank.Admin.ID, nil).Want(t, 409)
+	assert.Contains(t, a.Text(t, "detail"), "tenant_admin")
 	bank.NewKey(t, access.TenantAdmin)
 	bank.Admin.Do(t, "DELETE", "/v1/clients/"+bank.Admin.ID, nil).Want(t, 200)
 }
@@ -95,13 +99,10 @@ func TestWebhookLimitedToKinds(t *testing.T) {
 	c.branch.VerifyKind(t, "document", "K-1", appliancetest.Evidence(t).Document)
 	var listed api.Webhooks
 	c.tenant.Admin.Do(t, "GET", "/v1/webhooks", nil).Want(t, 200).JSON(t, &listed)
-	if len(listed.Webhooks) != 2 {
-		t.Fatalf("%+v", listed)
-	}
+	require.Len(t, listed.Webhooks, 2, "listed.Webhooks")
 	for _, w := range listed.Webhooks {
 		events := map[string]int{all: 1, limited: 0}[w.Id]
-		if w.Waiting != events || strings.Contains(warnings(), w.Id+" also receives") != (events > 0) {
-			t.Errorf("%+v\n%s", w, warnings())
-		}
+		assert.Equal(t, events, w.Waiting, "Waiting")
+		assert.Equal(t, events > 0, strings.Contains(warnings(), w.Id+" also receives"), "whether warnings contains w.Id+ also receives: %+v", w)
 	}
 }

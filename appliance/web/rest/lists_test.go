@@ -57,9 +57,8 @@ func TestScreeningInResponses(t *testing.T) {
 		return op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 1", p.Document, p.Selfie)).Want(t, 200)
 	}
 	first := verify()
-	if first.Text(t, "state") != "approved" || strings.Contains(string(first.Body), `"screening.`) {
-		t.Errorf("without a list there is no screening signal: %s", first.Body)
-	}
+	assert.Equal(t, "approved", first.Text(t, "state"), "without a list there is no screening signal: state")
+	assert.NotContains(t, string(first.Body), `"screening.`, "without a list there is no screening signal")
 	read := officer.Do(t, "GET", "/v1/sessions/"+first.Text(t, "id")+"/result", nil, "Purpose: compliance").Want(t, 200)
 	status := func() string {
 		return home.Key(t, access.Auditor).Do(t, "GET", "/v1/status", nil).Want(t, 200).Text(t, "not_screened")
@@ -74,15 +73,15 @@ func TestScreeningInResponses(t *testing.T) {
 	row := fmt.Sprintf("w-1,person,%s,%s", name, birth)
 
 	l := importList(t, officer, row, "w-2,organisation,Utopia Trading")
-	if l.Name != "watch" || l.Active != nil || l.Waiting.Entries != 2 {
-		t.Fatalf("%+v", l)
-	}
+	require.Equal(t, "watch", l.Name, "Name")
+	require.Nil(t, l.Active, "Active")
+	require.Equal(t, 2, l.Waiting.Entries, "Waiting.Entries")
 	choice := l.versionBody()
 	l = listAnswer{}
 	officer.Do(t, "POST", "/v1/lists/watch/activate", choice).Want(t, 200).JSON(t, &l)
-	if l.Waiting != nil || l.Active == nil || l.Active.State != "current" {
-		t.Errorf("%+v", l)
-	}
+	assert.Nil(t, l.Waiting, "Waiting")
+	require.NotNil(t, l.Active, "Active")
+	assert.Equal(t, "current", l.Active.State, "Active.State")
 
 	officer.AwaitRescreening(t, "watch")
 	second := officer.Do(t, "GET", "/v1/sessions/"+verify().Text(t, "id"), nil) // only staff learn which case decides it
@@ -110,15 +109,16 @@ func TestScreenName(t *testing.T) {
 	}
 	var none, found screeningAnswer
 	ask(map[string]any{"name": "Utopia Trading"}).Want(t, 200).JSON(t, &none)
-	if len(none.Lists) != 0 || len(none.Hits) != 0 || none.Missing != "no screening list is active" {
-		t.Errorf("without a list: %+v", none)
-	}
+	assert.Empty(t, none.Lists, "without a list: none.Lists")
+	assert.Empty(t, none.Hits, "without a list: none.Hits")
+	assert.Equal(t, "no screening list is active", none.Missing, "without a list: none.Missing")
 	l := importList(t, officer, "w-1,organisation,Utopia Trading", "w-2,vessel,Utopia Star")
 	officer.Do(t, "POST", "/v1/lists/watch/activate", l.versionBody()).Want(t, 200)
 	ask(map[string]any{"name": "UTOPIA TRADING", "kind": "organisation"}).Want(t, 200).JSON(t, &found)
-	if found.Alerts != 1 || found.Hits[0].Entry != "w-1" || found.Lists[0].Version != l.Waiting.ID || len(found.Salt) != 32 {
-		t.Errorf("%+v", found)
-	}
+	assert.Equal(t, 1, found.Alerts, "found.Alerts")
+	assert.Equal(t, "w-1", found.Hits[0].Entry, "found.Hits[0].Entry")
+	assert.Equal(t, l.Waiting.ID, found.Lists[0].Version, "found.Lists[0].Version")
+	assert.Len(t, found.Salt, 32, "found.Salt")
 	ask(map[string]any{"name": "UTOPIA TRADING", "kind": "vessel"}).Want(t, 200).JSON(t, &none)
 	if none.Alerts != 0 {
 		t.Errorf("another kind: %+v", none)
@@ -130,8 +130,7 @@ func TestScreenName(t *testing.T) {
 	officer.Do(t, "GET", "/v1/lists/watch/entries/w-2", nil).Want(t, 200)
 	officer.Do(t, "GET", "/v1/lists/watch/entries/w-9", nil).Refused(t, "not-found")
 	officer.Do(t, "DELETE", "/v1/lists/watch", nil).Refused(t, "busy")
-	if a := officer.Do(t, "POST", "/v1/lists", appliancetest.Form(t,
-		appliancetest.Part{Name: "file", Bytes: []byte("id,type,name\nw-1,pet,Rex")})); !strings.Contains(string(a.Refused(t, "not-a-list").Body), "line 2") {
-		t.Errorf("%s", a.Body)
-	}
+	a := officer.Do(t, "POST", "/v1/lists", appliancetest.Form(t,
+		appliancetest.Part{Name: "file", Bytes: []byte("id,type,name\nw-1,pet,Rex")}))
+	assert.Contains(t, string(a.Refused(t, "not-a-list").Body), "line 2")
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 )
 
@@ -22,9 +24,9 @@ func TestBadPackForms(t *testing.T) {
 		"no built-in pack":  {part("name", "x")},
 		"not a model pack,": {part("file", "")},
 	} {
-		if a := admin.Do(t, "POST", "/v1/models/import", appliancetest.Form(t, parts...)); a.Status/100 != 4 || !strings.Contains(a.Text(t, "detail"), says) {
-			t.Errorf("want %q: %d %s", says, a.Status, a.Body)
-		}
+		a := admin.Do(t, "POST", "/v1/models/import", appliancetest.Form(t, parts...))
+		assert.Equal(t, 4, a.Status/100, "want %q: Status / 100", says)
+		assert.Contains(t, a.Text(t, "detail"), says, "want %q", says)
 	}
 	if a := admin.Do(t, "GET", "/v1/models", nil).Want(t, 200); a.Text(t, "stage") != "none" {
 		t.Errorf("a refused import has changed the stage: %s", a.Body)

@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 )
@@ -36,9 +39,7 @@ func TestReadingIsLoggedFirst(t *testing.T) {
 		}
 		r := staff.Request(t, "GET", path, nil, purpose, "X-Request-Id: look-"+action)
 		res, err := appliancetest.NodeOf(t).Dial(t, nil).Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		// The response headers have arrived, but the body is not yet read.
 		found := 0
 		for _, l := range home.Leaves(t) {
@@ -47,27 +48,23 @@ func TestReadingIsLoggedFirst(t *testing.T) {
 			}
 		}
 		res.Body.Close()
-		if found != 1 || res.StatusCode != 200 {
-			t.Errorf("%s: %d times in the log, %s", action, found, res.Status)
-		}
+		assert.Equal(t, 1, found, "%s: found", action)
+		assert.Equal(t, 200, res.StatusCode, "%s: res.StatusCode: %s", action, res.Status)
 	}
-	if a := staff.Do(t, "GET", "/v1/subjects/"+subject, nil, purpose).Want(t, 200); a.Text(t, "subject_ref") != "customer 2" ||
-		!strings.Contains(string(a.Body), id) {
-		t.Errorf("%s", a.Body)
-	}
-	a := staff.Do(t, "GET", "/v1/sessions/"+id+"/result", nil, purpose).Want(t, 200)
-	if a.Text(t, "document.mrz.fields.issuer") != "UTO" || a.Text(t, "face") == "" {
-		t.Errorf("%s", a.Body)
-	}
+	a := staff.Do(t, "GET", "/v1/subjects/"+subject, nil, purpose).Want(t, 200)
+	assert.Equal(t, "customer 2", a.Text(t, "subject_ref"), "subject_ref")
+	assert.Contains(t, string(a.Body), id)
+	a = staff.Do(t, "GET", "/v1/sessions/"+id+"/result", nil, purpose).Want(t, 200)
+	assert.Equal(t, "UTO", a.Text(t, "document.mrz.fields.issuer"), "document.mrz.fields.issuer")
+	assert.NotEmpty(t, a.Text(t, "face"), "face")
 	surname := a.Text(t, "document.mrz.fields.surname")
 	if surname == "" {
 		t.Fatalf("no surname: %s", a.Body)
 	}
 	log := home.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/events?limit=200", nil).Want(t, 200)
 	for _, private := range []string{surname, "customer 2", a.Text(t, "document.mrz.fields.number")} {
-		if strings.Contains(string(log.Body), private) || strings.Contains(appliancetest.NodeOf(t).Log(), private) {
-			t.Errorf("a log shows %q", private)
-		}
+		assert.NotContains(t, string(log.Body), private, "a log shows %q", private)
+		assert.NotContains(t, appliancetest.NodeOf(t).Log(), private, "a log shows %q", private)
 	}
 	for _, l := range home.Leaves(t) {
 		if l.Action == "document.process" && l.PII["surname"] == "" {
@@ -85,9 +82,7 @@ func countBlobs(t *testing.T) int {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return n
 }
 
@@ -107,9 +102,9 @@ func TestErase(t *testing.T) {
 			map[bool]string{true: "unknown-member", false: "bad-value"}[strings.Contains(bad, "now")])
 	}
 	a := staff.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=subject_request", nil).Want(t, 200)
-	if a.Text(t, "evidence_removed") != "2" || a.Text(t, "erased_at") == "" || a.Text(t, "pending") == "" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "2", a.Text(t, "evidence_removed"), "evidence_removed")
+	assert.NotEmpty(t, a.Text(t, "erased_at"), "erased_at")
+	assert.NotEmpty(t, a.Text(t, "pending"), "pending")
 	if n := countBlobs(t); n != before {
 		t.Errorf("%d blobs are left of %d", n-before, 2)
 	}
@@ -121,16 +116,15 @@ func TestErase(t *testing.T) {
 	op.Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Want(t, 410)
 	op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, p.Document, p.Selfie), "Idempotency-Key: erased").Want(t, 410)
 	staff.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=subject_request", nil).Want(t, 410)
-	if a := staff.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); a.Text(t, "state") != "erased" || a.Text(t, "decision") != "" ||
-		a.Text(t, "evidence") != "[]" {
-		t.Errorf("%s", a.Body)
-	}
-	if a := staff.Do(t, "GET", "/v1/subjects/"+subject, nil, purpose).Want(t, 200); a.Text(t, "erased_at") == "" || a.Text(t, "subject_ref") != "" {
-		t.Errorf("%s", a.Body)
-	}
+	a = staff.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200)
+	assert.Equal(t, "erased", a.Text(t, "state"), "state")
+	assert.Empty(t, a.Text(t, "decision"), "decision")
+	assert.Equal(t, "[]", a.Text(t, "evidence"), "evidence")
+	a = staff.Do(t, "GET", "/v1/subjects/"+subject, nil, purpose).Want(t, 200)
+	assert.NotEmpty(t, a.Text(t, "erased_at"), "erased_at")
+	assert.Empty(t, a.Text(t, "subject_ref"), "subject_ref")
 	states := streamStates(t, op, "/v1/sessions/"+id, func() {})
-	if len(states) != 1 || states[0] != "erased" {
-		t.Errorf("events %v", states)
-	}
+	require.Len(t, states, 1, "events %v: states", states)
+	assert.Equal(t, "erased", states[0], "events %v: states[0]", states)
 	checkAuditProofs(t, home)
 }

@@ -2,9 +2,11 @@ package rest_test
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -55,30 +57,30 @@ func TestSettingsOfATenant(t *testing.T) {
 			Reasons          []string
 		}
 	}
-	if a.JSON(t, &trial); trial.Sessions != 2 || len(trial.Changes) != 2 || len(trial.Differences) != 1 || trial.Differences[0].Session != doubtful.Text(t,
-		"id") || trial.Differences[0].Is != "rejected" || !slices.Contains(trial.Differences[0].Reasons, "match.other_person") {
-		t.Errorf("%s", a.Body)
-	}
+	a.JSON(t, &trial)
+	assert.Equal(t, 2, trial.Sessions, "trial.Sessions: %s", a.Body)
+	require.Len(t, trial.Changes, 2, "trial.Changes")
+	require.Len(t, trial.Differences, 1, "trial.Differences")
+	assert.Equal(t, doubtful.Text(t,
+		"id"), trial.Differences[0].Session, "trial.Differences[0].Session")
+	assert.Equal(t, "rejected", trial.Differences[0].Is, "trial.Differences[0].Is")
+	assert.Contains(t, trial.Differences[0].Reasons, "match.other_person")
 	a = r.admin.Do(t, "POST", "/v1/settings", document(stricter)).Want(t, 200)
-	if a.Text(t, "current") != "1" || a.Text(t, "document") != stricter {
-		t.Errorf("%s", a.Body)
-	}
-	if a := r.verify(t, "approved", "review", "rejected"); a.Text(t, "decision.settings") != "settings/1" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "1", a.Text(t, "current"), "current")
+	assert.Equal(t, stricter, a.Text(t, "document"), "document")
+	a = r.verify(t, "approved", "review", "rejected")
+	assert.Equal(t, "settings/1", a.Text(t, "decision.settings"), "decision.settings: %s", a.Body)
 	r.admin.Do(t, "POST", "/v1/settings/undo", appliancetest.JSON(`{}`)).Want(t, 200)
-	if a := r.verify(t, "approved", "review", "review"); a.Text(t, "decision.settings") != "" {
-		t.Errorf("%s", a.Body)
-	}
+	a = r.verify(t, "approved", "review", "review")
+	assert.Empty(t, a.Text(t, "decision.settings"), "decision.settings: %s", a.Body)
 	r.admin.Do(t, "POST", "/v1/settings",
 		document("format: 1\ndocuments: [{type: visa}]\nbranding: {texts: {en: {document.not_taken: 'Your visa, please.'}}}\n")).Want(t, 200)
-	if a := r.verify(t, "approved", "approved", "collecting"); !strings.Contains(string(a.Body), "Your visa, please.") {
-		t.Errorf("%s", a.Body)
-	}
+	a = r.verify(t, "approved", "approved", "collecting")
+	assert.Contains(t, string(a.Body), "Your visa, please.")
 	counts := appliancetest.Counts(r.Leaves(t))
-	if counts["config.activate"] != 2 || counts["config.rollback"] != 1 || counts["rules.test"] != 1 {
-		t.Errorf("%v", counts)
-	}
+	assert.Equal(t, 2, counts["config.activate"], "counts[config.activate]")
+	assert.Equal(t, 1, counts["config.rollback"], "counts[config.rollback]")
+	assert.Equal(t, 1, counts["rules.test"], "counts[rules.test]")
 }
 
 // An invalid rule set is refused with all its errors, and the previous one stays active.
@@ -94,20 +96,19 @@ func TestRulesOfATenant(t *testing.T) {
 			Text string
 		}
 	}
-	if a.JSON(t, &p); len(p.Mistakes) != 2 || p.Mistakes[0].Line != 6 || !strings.Contains(string(a.Body), "face.match") {
-		t.Errorf("%s", a.Body)
-	}
+	a.JSON(t, &p)
+	require.Len(t, p.Mistakes, 2, "Mistakes")
+	assert.Equal(t, 6, p.Mistakes[0].Line, "Mistakes[0].Line")
+	assert.Contains(t, string(a.Body), "face.match")
 	good := strings.NewReplacer("face.mach", "face.match", "outcome: reject,", "outcome: rejected,").Replace(bad)
 	r.admin.Do(t, "POST", "/v1/rules", document(good)).Want(t, 200)
-	if a := r.verify(t, "approved", "review", "rejected"); !strings.HasPrefix(a.Text(t, "decision.rules"), "bank/1 sha256:") {
-		t.Errorf("%s", a.Body)
-	}
+	a = r.verify(t, "approved", "review", "rejected")
+	assert.Regexp(t, `^bank/1 sha256:`, a.Text(t, "decision.rules"))
 	r.admin.Do(t, "POST", "/v1/rules", document(strings.Replace(good, "rules:", "without: [selfie.liveness.failed]\nrules:", 1))).Refused(t, "bad-document")
 	r.op.Do(t, "GET", "/v1/rules", nil).Refused(t, "forbidden")
-	if a := r.admin.Do(t, "GET", "/v1/rules?version=0", nil).Want(t, 200); !strings.Contains(a.Text(t, "document"), `"name": "default"`) ||
-		a.Text(t, "current") != "1" {
-		t.Errorf("%s", a.Body)
-	}
+	a = r.admin.Do(t, "GET", "/v1/rules?version=0", nil).Want(t, 200)
+	assert.Contains(t, a.Text(t, "document"), `"name": "default"`)
+	assert.Equal(t, "1", a.Text(t, "current"), "current")
 	r.admin.Do(t, "GET", "/v1/rules?version=7", nil).Refused(t, "not-found")
 }
 
@@ -117,14 +118,12 @@ func TestTwoPeopleChangeRules(t *testing.T) {
 	other := r.Key(t, access.Compliance)
 	r.admin.Do(t, "POST", "/v1/settings", document("format: 1\nchanges: {second_person: true}\n")).Want(t, 200)
 	a := r.admin.Do(t, "POST", "/v1/settings/undo", appliancetest.JSON(`{}`)).Want(t, 200)
-	if a.Text(t, "current") != "1" || a.Text(t, "waiting.version") != "0" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "1", a.Text(t, "current"), "current")
+	assert.Equal(t, "0", a.Text(t, "waiting.version"), "waiting.version")
 	approval := appliancetest.JSON(fmt.Sprintf(`{"change":%.0f,"approve":true}`, a.Number(t, "waiting.change")))
 	r.admin.Do(t, "POST", "/v1/settings/approval", approval).Refused(t, "second-person")
-	if a := other.Do(t, "POST", "/v1/settings/approval", approval).Want(t, 200); a.Text(t, "current") != "0" {
-		t.Errorf("%s", a.Body)
-	}
+	a = other.Do(t, "POST", "/v1/settings/approval", approval).Want(t, 200)
+	assert.Equal(t, "0", a.Text(t, "current"), "current: %s", a.Body)
 	other.Do(t, "POST", "/v1/settings/approval", approval).Refused(t, "not-found")
 	if n := appliancetest.Counts(r.Leaves(t))["config.approve"]; n != 1 {
 		t.Errorf("%d approvals in the log", n)
@@ -136,9 +135,8 @@ func TestBranchLearnsNoSuspicion(t *testing.T) {
 	t.Parallel()
 	r := newSpecimenTenant(t)
 	full := r.verify(t, "approved", "rejected", "rejected")
-	if full.Text(t, "decision.nearest.outcome") != "review" || !strings.Contains(string(full.Body), `"signal":"face.match"`) {
-		t.Errorf("%s", full.Body)
-	}
+	assert.Equal(t, "review", full.Text(t, "decision.nearest.outcome"), "decision.nearest.outcome")
+	assert.Contains(t, string(full.Body), `"signal":"face.match"`)
 	path := "/v1/sessions/" + full.Text(t, "id")
 	told := r.op.Do(t, "GET", path, nil).Want(t, 200)
 	result := r.op.Do(t, "GET", path+"/result", nil, purpose).Want(t, 200)
@@ -149,9 +147,7 @@ func TestBranchLearnsNoSuspicion(t *testing.T) {
 			}
 		}
 	}
-	if !strings.Contains(string(told.Body), "Please ask at the branch.") {
-		t.Errorf("%s", told.Body)
-	}
+	assert.Contains(t, string(told.Body), "Please ask at the branch.")
 }
 
 func TestQuotas(t *testing.T) {
@@ -172,23 +168,22 @@ func TestQuotas(t *testing.T) {
 			body = appliancetest.JSON(appliancetest.Request(""))
 		}
 		a := r.op.Do(t, "POST", path, body)
-		if a.Refused(t, "over-quota"); a.Status != 429 || a.Header.Get("Retry-After") == "" {
-			t.Errorf("%d %v", a.Status, a.Header)
-		}
+		a.Refused(t, "over-quota")
+		assert.Equal(t, 429, a.Status, "Status: %v", a.Header)
+		assert.NotEmpty(t, a.Header.Get("Retry-After"), "Retry-After")
 	}
 	a := r.admin.Do(t, "GET", "/v1/usage", nil).Want(t, 200)
-	if a.Text(t, "verifications_last_minute") != "1" || a.Number(t, "bytes") < 100_000 || a.Text(t, "faces") != "1" ||
-		a.Text(t, "quota.verifications_per_minute") != "1" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "1", a.Text(t, "verifications_last_minute"), "verifications_last_minute")
+	assert.GreaterOrEqual(t, a.Number(t, "bytes"), 100_000.0, "bytes")
+	assert.Equal(t, "1", a.Text(t, "faces"), "faces")
+	assert.Equal(t, "1", a.Text(t, "quota.verifications_per_minute"), "quota.verifications_per_minute")
 	n.Home.Admin.Do(t, "PUT", path, appliancetest.JSON(`{"faces":1}`)).Want(t, 200)
 	r.op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request(""))).Refused(t, "over-quota")
 	n.Home.Admin.Do(t, "PUT", path, appliancetest.JSON(`{"reserved_percent":81}`)).Refused(t, "cluster-state")
 	a = n.Home.Admin.Do(t, "PUT", path, appliancetest.JSON(`{"reserved_percent":40}`)).Want(t, 200)
-	if status := n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200); a.Text(t, "quota.reserved_percent") != "40" ||
-		status.Text(t, "jobs.reserved_percent") != "40" {
-		t.Errorf("%s; %s", a.Body, status.Body)
-	}
+	status := n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200)
+	assert.Equal(t, "40", a.Text(t, "quota.reserved_percent"), "quota.reserved_percent")
+	assert.Equal(t, "40", status.Text(t, "jobs.reserved_percent"), "jobs.reserved_percent")
 	n.Home.Admin.Do(t, "PUT", path, appliancetest.JSON(`{}`)).Want(t, 200)
 	r.op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
 }
@@ -219,12 +214,10 @@ func TestSettingsOfWebhooks(t *testing.T) {
 	const settled = "format: 1\nwebhooks: [{url: 'https://localhost/b', events: [session.decided]}]\n"
 	a := r.admin.Do(t, "POST", "/v1/settings", document(settled)).Want(t, 200)
 	id, all := hooks()
-	if all != "a[] true b[session.decided] false " || strings.Contains(string(a.Body), "whsec_") {
-		t.Errorf("%s, %s", all, a.Body)
-	}
-	if a := r.admin.Do(t, "POST", "/v1/webhooks/"+id+"/secrets", nil).Want(t, 201); !strings.HasPrefix(a.Text(t, "secret"), "whsec_") {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "a[] true b[session.decided] false ", all, "hooks")
+	assert.NotContains(t, string(a.Body), "whsec_")
+	a = r.admin.Do(t, "POST", "/v1/webhooks/"+id+"/secrets", nil).Want(t, 201)
+	assert.Regexp(t, `^whsec_`, a.Text(t, "secret"))
 	r.admin.Do(t, "POST", "/v1/settings/undo", appliancetest.JSON(`{}`)).Want(t, 200)
 	if _, all := hooks(); all != "a[] false b[session.decided] true " {
 		t.Errorf("taken back: %s", all)

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
@@ -14,9 +16,7 @@ import (
 func TestQueries(t *testing.T) {
 	t.Parallel()
 	doc, err := openapi3.NewLoader().LoadFromData([]byte(api.Description))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, r := range access.Routes() {
 		item := doc.Paths.Value(r.Path)
 		var want []string
@@ -27,9 +27,9 @@ func TestQueries(t *testing.T) {
 		}
 		got, known := QueryParams(r.Operation)
 		slices.Sort(got)
-		if slices.Sort(want); !known || !slices.Equal(got, want) {
-			t.Errorf("%s takes %v, the description says %v", r.Operation, got, want)
-		}
+		slices.Sort(want)
+		require.True(t, known, "known: %s", r.Operation)
+		assert.Equal(t, want, got, "QueryParams: %s", r.Operation)
 	}
 	if _, known := QueryParams("nothing"); known {
 		t.Error("an operation that the description does not have is known")
@@ -40,13 +40,10 @@ func TestQueries(t *testing.T) {
 func TestLimits(t *testing.T) {
 	t.Parallel()
 	doc, err := openapi3.NewLoader().LoadFromData([]byte(api.Description))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	s := doc.Components.Parameters["Limit"].Value.Schema.Value
-	if *s.Min != 1 || *s.Max != maxLimit {
-		t.Errorf("limit between %v and %v", *s.Min, *s.Max)
-	}
+	assert.Equal(t, 1.0, *s.Min, "Min")
+	assert.Equal(t, float64(maxLimit), *s.Max, "Max")
 	for _, c := range []struct {
 		schema string
 		valid  func(string) bool
@@ -61,8 +58,7 @@ func TestLimits(t *testing.T) {
 				t.Errorf("%s: %v is not known", c.schema, v)
 			}
 		}
-		if c.valid("") || c.valid("other") {
-			t.Errorf("%s takes anything", c.schema)
-		}
+		assert.False(t, c.valid(""), "%s takes anything: valid", c.schema)
+		assert.False(t, c.valid("other"), "%s takes anything: valid", c.schema)
 	}
 }

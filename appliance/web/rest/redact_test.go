@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -34,13 +37,15 @@ func TestOperatorCannotInferTheSuspicion(t *testing.T) {
 	duplicate := createDuplicates(t, home, 1)[0]
 	stranger := op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, p.Document, p.Stranger)).Want(t, 200).Text(t, "id")
 	for _, id := range []string{duplicate, stranger} {
-		if d := sessionAs(t, op, id).Decision; d.Score != nil || len(d.Reasons) != 1 || d.Reasons[0].Rule != "withheld" || d.Reasons[0].Customer == "" {
-			t.Errorf("an operator sees %+v", d)
-		}
+		d := sessionAs(t, op, id).Decision
+		assert.Nil(t, d.Score, "an operator sees %+v: Score", d)
+		require.Len(t, d.Reasons, 1, "an operator sees %+v: Reasons", d)
+		assert.Equal(t, "withheld", d.Reasons[0].Rule, "an operator sees %+v: Reasons[0].Rule", d)
+		assert.NotEmpty(t, d.Reasons[0].Customer, "an operator sees %+v: Reasons[0].Customer", d)
 		for _, c := range []*appliancetest.Client{reviewer, firstVersion(op)} {
-			if d := sessionAs(t, c, id).Decision; d.Score == nil || d.Reasons[0].Rule == "withheld" {
-				t.Errorf("staff, or a client of version 1, sees %+v", d)
-			}
+			d := sessionAs(t, c, id).Decision
+			require.NotNil(t, d.Score, "staff, or a client of version 1, sees %+v: Score", d)
+			assert.NotEqual(t, "withheld", d.Reasons[0].Rule, "staff, or a client of version 1, sees %+v: Reasons[0].Rule", d)
 		}
 	}
 	of := "cas_" + strings.TrimPrefix(duplicate, "ses_")
@@ -48,9 +53,8 @@ func TestOperatorCannotInferTheSuspicion(t *testing.T) {
 	postToCase(t, reviewer, of, "decision", map[string]string{"outcome": "approved", "reason": "not_listed"}).Want(t, 200)
 	for _, path := range []string{"", "/result"} {
 		body := string(op.Do(t, "GET", "/v1/sessions/"+duplicate+path, nil, purpose).Want(t, 200).Body)
-		if strings.Contains(body, `"reason":"not_listed"`) || strings.Contains(body, `"comparison"`) {
-			t.Errorf("after the approval: %s", body)
-		}
+		assert.NotContains(t, body, `"reason":"not_listed"`, "after the approval")
+		assert.NotContains(t, body, `"comparison"`, "after the approval")
 	}
 }
 
@@ -61,20 +65,21 @@ func TestLaterHitHasAReason(t *testing.T) {
 	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	id := verifySpecimen(t, home, "", "approved").Text(t, "id")
-	if s := sessionAs(t, op, id); s.State != "approved" || s.Decision.Score == nil {
-		t.Fatalf("%+v", s)
-	}
+	s := sessionAs(t, op, id)
+	require.Equal(t, "approved", s.State, "State")
+	require.NotNil(t, s.Decision.Score, "Decision.Score")
 	read := officer.Do(t, "GET", "/v1/sessions/"+id+"/result", nil, purpose).Want(t, 200)
 	field := func(name string) string { return read.Text(t, "document.mrz.fields."+name) }
 	l := importList(t, officer, "w-1,person,"+field("given_names")+" "+field("surname")+","+field("birth.iso"))
 	officer.Do(t, "POST", "/v1/lists/watch/activate", l.versionBody()).Want(t, 200)
 	testwait.Until(t, func() bool { return sessionAs(t, op, id).State == "review" }, func() string { return "the session is not in review" })
 	for c, rule := range map[*appliancetest.Client]string{op: "withheld", officer: "list_changed"} {
-		if d := sessionAs(t, c, id).Decision; len(d.Reasons) != 1 || d.Reasons[0].Rule != rule || d.Reasons[0].Customer == "" {
-			t.Errorf("%+v, want the rule %s", d, rule)
-		}
+		d := sessionAs(t, c, id).Decision
+		require.Len(t, d.Reasons, 1, "Reasons")
+		assert.Equal(t, rule, d.Reasons[0].Rule, "Reasons[0].Rule")
+		assert.NotEmpty(t, d.Reasons[0].Customer, "Reasons[0].Customer")
 	}
-	if d := sessionAs(t, firstVersion(op), id).Decision; d.Outcome != "review" || len(d.Reasons) != 1 {
-		t.Errorf("version 1: %+v", d)
-	}
+	d := sessionAs(t, firstVersion(op), id).Decision
+	assert.Equal(t, "review", d.Outcome, "version 1: Outcome")
+	assert.Len(t, d.Reasons, 1, "version 1: Reasons")
 }

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/reporting"
@@ -34,10 +37,14 @@ func TestKYCReport(t *testing.T) {
 	var r reporting.KYC
 	officer.Do(t, "GET", path, nil, "Purpose: audit").Want(t, 200).JSON(t, &r)
 	x, log := r.Sessions[0], r.AuditLog[0]
-	if _, err := jpeg.Decode(bytes.NewReader(x.Pictures[0].JPEG)); err != nil || len(x.Pictures) != 2 || x.Consent == nil || len(x.Document.MRZ) != 2 ||
-		len(x.Decision.Models) == 0 || x.Screening.Lists[0].Version != r.Screening.Lists[0].Version || len(x.FaceSearch.Subjects.Candidates) != 1 {
-		t.Errorf("%v: %+v", err, x)
-	}
+	_, err := jpeg.Decode(bytes.NewReader(x.Pictures[0].JPEG))
+	require.NoError(t, err)
+	require.Len(t, x.Pictures, 2, "Pictures")
+	require.NotNil(t, x.Consent, "Consent")
+	require.Len(t, x.Document.MRZ, 2, "Document.MRZ")
+	require.NotEmpty(t, x.Decision.Models, "Decision.Models")
+	assert.Equal(t, r.Screening.Lists[0].Version, x.Screening.Lists[0].Version, "Screening.Lists[0].Version")
+	assert.Len(t, x.FaceSearch.Subjects.Candidates, 1, "FaceSearch.Subjects.Candidates")
 	var want, got []int64
 	for _, l := range home.Leaves(t) {
 		if (l.Object["id"] == session || l.Data["session"] == session) && (l.Action == "access.report" || !strings.HasPrefix(l.Action, "access.")) {
@@ -50,17 +57,16 @@ func TestKYCReport(t *testing.T) {
 		}
 	}
 	checkpoint, err := audit.ParseCheckpoint([]byte(log.Checkpoint))
-	if err != nil || !slices.Equal(got, want) || checkpoint.Size <= got[len(got)-1] {
-		t.Fatalf("events %v, want %v, under %s: %v", got, want, log.Checkpoint, err)
-	}
+	require.NoError(t, err, "events %v, want %v, under %s", got, want, log.Checkpoint)
+	require.Equal(t, want, got, "events %v, want %v, under %s: result", got, want, log.Checkpoint)
+	require.Greater(t, checkpoint.Size, got[len(got)-1], "events %v, want %v, under %s: checkpoint.Size", got, want, log.Checkpoint)
 	if bundle := (part{"to": log.Size}).export(t, auditor); !bytes.Contains(bundle, []byte(checkpoint.Text())) {
 		t.Errorf("an export up to %d lacks the report's checkpoint", log.Size)
 	}
 
 	a := officer.Do(t, "GET", "/v1/subjects/"+r.Customer.Subject+"/report?format=pdf", nil, "Purpose: legal").Want(t, 200)
-	if !bytes.HasPrefix(a.Body, []byte("%PDF")) || a.Header.Get("Gatehouse-Missing-Glyphs") != "U+13000" {
-		t.Errorf("%.8q with %v", a.Body, a.Header)
-	}
+	assert.True(t, bytes.HasPrefix(a.Body, []byte("%PDF")), "start of Body: %.8q, %v", a.Body, a.Header)
+	assert.Equal(t, "U+13000", a.Header.Get("Gatehouse-Missing-Glyphs"), "Gatehouse-Missing-Glyphs")
 }
 
 // An ordinary report has at most three pages, and the first says who, which document, what result and who decided.
@@ -93,9 +99,9 @@ func TestKYCReportPages(t *testing.T) {
 			return string(out)
 		}
 		pages := strings.Split(strings.TrimSuffix(read("pdftotext", "-layout", "-", "-"), "\f"), "\f")
-		if pictures := strings.Count(read("pdfimages", "-list", "-l", "1", "-"), "jpeg"); len(pages) > 3 || pictures != 2 {
-			t.Errorf("%s has %d pages, and %d pictures on the first", path, len(pages), pictures)
-		}
+		pictures := strings.Count(read("pdfimages", "-list", "-l", "1", "-"), "jpeg")
+		assert.LessOrEqual(t, len(pages), 3, "length of pages: %s", path)
+		assert.Equal(t, 2, pictures, "pictures: %s", path)
 		top, _, _ := strings.Cut(pages[0], "\n1. ")
 		want = append(want, "Approved", u.Name, u.Birth, "Passport", u.Number)
 		for _, f := range x.Document.Fields {
@@ -115,9 +121,8 @@ func TestKYCReportOfAMonitoredName(t *testing.T) {
 	t.Parallel()
 	officer := appliancetest.NodeOf(t).Tenant(t).Key(t, access.Compliance)
 	page := officer.Do(t, "GET", "/v1/subjects/"+officer.Monitored(t)+"/report?format=html", nil, "Purpose: audit").Want(t, 200).Body
-	if !bytes.Contains(page, []byte("No identity was verified here")) || bytes.Contains(page, []byte("retention period")) {
-		t.Errorf("%s", page)
-	}
+	assert.Contains(t, string(page), "No identity was verified here")
+	assert.NotContains(t, string(page), "retention period")
 }
 
 // The evidence has the caller's tenant alone, and no secret.
@@ -133,13 +138,19 @@ func TestSecurityReport(t *testing.T) {
 		var r reporting.ISO
 		a := auditor.Do(t, "GET", "/v1/reports/iso27001", nil).Want(t, 200)
 		a.JSON(t, &r)
-		if r.Platform != platform || (r.Backups != nil) != platform || (len(r.Settings.Node) > 0) != platform || (len(r.Keys) > 1) != platform ||
-			len(r.Controls["accounts"]) == 0 || r.AuditLog[0].Events[0].Action != audit.AccessReport ||
-			!slices.ContainsFunc(r.Accounts.Clients, func(c reporting.Account) bool { return c.ID == auditor.ID && fmt.Sprint(c.Roles) == "[auditor]" }) {
-			t.Errorf("%s", a.Body)
-		}
-		if !platform && (len(r.Accounts.Users) != 1 || r.Settings.Tenant["minimum_age"] != "21" || r.Settings.Tenant["four_eyes.cooling_off_hours"] != "24") {
-			t.Errorf("%s", a.Body)
+		assert.Equal(t, platform, r.Platform, "Platform: %s", a.Body)
+		assert.Equal(t, platform, r.Backups != nil, "Backups != nil")
+		assert.Equal(t, platform, len(r.Settings.Node) > 0, "length of Settings.Node > 0")
+		assert.Equal(t, platform, len(r.Keys) > 1, "length of Keys > 1")
+		require.NotEmpty(t, r.Controls["accounts"], "Controls[accounts]")
+		assert.Equal(t, audit.AccessReport, r.AuditLog[0].Events[0].Action, "AuditLog[0].Events[0].Action")
+		assert.True(t,
+			slices.ContainsFunc(r.Accounts.Clients, func(c reporting.Account) bool { return c.ID == auditor.ID && fmt.Sprint(c.Roles) == "[auditor]" }),
+			"want a match in Accounts.Clients")
+		if !platform {
+			require.Len(t, r.Accounts.Users, 1, "Accounts.Users: %s", a.Body)
+			assert.Equal(t, "21", r.Settings.Tenant["minimum_age"], "Settings.Tenant[minimum_age]")
+			assert.Equal(t, "24", r.Settings.Tenant["four_eyes.cooling_off_hours"], "Settings.Tenant[four_eyes.cooling_off_hours]")
 		}
 		page := auditor.Do(t, "GET", "/v1/reports/iso27001?format=html", nil).Want(t, 200).Body
 		for _, secret := range []string{not.ID, not.Admin.ID, auditor.Key, "token-4711"} {
@@ -147,8 +158,7 @@ func TestSecurityReport(t *testing.T) {
 				t.Errorf("the evidence has %s", secret)
 			}
 		}
-		if !bytes.Contains(page, []byte("A.8.24")) || !bytes.Contains(page, []byte("not a statement of compliance")) {
-			t.Errorf("%s", page)
-		}
+		assert.Contains(t, string(page), "A.8.24")
+		assert.Contains(t, string(page), "not a statement of compliance")
 	}
 }

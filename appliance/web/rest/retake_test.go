@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -43,18 +45,14 @@ func decodeSession(t *testing.T, a *appliancetest.Response) (s sessionAnswer) {
 func decodePicture(t *testing.T, jpeg []byte) *picture.Picture {
 	t.Helper()
 	p, err := engine.Decode(context.Background(), jpeg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return p
 }
 
 func encodeJPEG(t *testing.T, p *picture.Picture) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	if err := specimen.WriteJPEG(&b, p, 92); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, specimen.WriteJPEG(&b, p, 92))
 	return b.Bytes()
 }
 
@@ -97,32 +95,35 @@ func TestSelfieIsRefusedOnArrival(t *testing.T) {
 		Retake  *retake
 	}
 	op.Put(t, id, "selfie", facelessSelfie(t), "Accept-Language: de-CH, en;q=0.5").Want(t, 200).JSON(t, &e)
-	if e.Refused != "selfie.no_face" || e.Retake == nil || e.Retake.Code != e.Refused || e.Retake.TriesLeft != 2 ||
-		!strings.Contains(e.Retake.Text, "Gesicht") {
-		t.Fatalf("without a face: %+v, %+v", e, e.Retake)
-	}
+	require.Equal(t, "selfie.no_face", e.Refused, "without a face: Refused")
+	require.NotNil(t, e.Retake, "without a face: Retake")
+	require.Equal(t, e.Refused, e.Retake.Code, "without a face: Retake.Code")
+	require.Equal(t, 2, e.Retake.TriesLeft, "without a face: Retake.TriesLeft")
+	require.Contains(t, e.Retake.Text, "Gesicht", "without a face")
 	s := decodeSession(t, op.Do(t, "GET", path+"?wait=30s", nil, "Accept-Language: fr"))
-	if s.State != "collecting" || s.Decision != nil || len(s.Retakes) != 1 || s.Retakes[0].Slot != "selfie" || !strings.Contains(s.Retakes[0].Text, "visage") {
-		t.Errorf("%+v", s)
-	}
+	assert.Equal(t, "collecting", s.State, "State")
+	assert.Nil(t, s.Decision, "Decision")
+	require.Len(t, s.Retakes, 1, "Retakes")
+	assert.Equal(t, "selfie", s.Retakes[0].Slot, "Retakes[0].Slot")
+	assert.Contains(t, s.Retakes[0].Text, "visage")
 	op.Put(t, id, "document_front", appliancetest.Evidence(t).Document).Want(t, 200)
-	if a := op.Do(t, "POST", path+"/submit", nil).Refused(t, "evidence-missing"); a.Text(t, "field") != "selfie" {
-		t.Errorf("%s", a.Body)
-	}
+	a := op.Do(t, "POST", path+"/submit", nil).Refused(t, "evidence-missing")
+	assert.Equal(t, "selfie", a.Text(t, "field"), "field: %s", a.Body)
 	e.Refused, e.Retake = "", nil
 	op.Put(t, id, "selfie", distantSelfie(t)).Want(t, 200).JSON(t, &e)
-	if e.Refused != "selfie.too_small" || e.Retake == nil || e.Retake.TriesLeft != 1 {
-		t.Errorf("from far away: %+v, %+v", e, e.Retake)
-	}
+	assert.Equal(t, "selfie.too_small", e.Refused, "from far away: Refused")
+	require.NotNil(t, e.Retake, "from far away: Retake")
+	assert.Equal(t, 1, e.Retake.TriesLeft, "from far away: Retake.TriesLeft")
 	op.Put(t, id, "selfie", appliancetest.Evidence(t).Selfie).Want(t, 200)
 	s = decodeSession(t, op.Do(t, "POST", path+"/submit?wait=30s", nil))
-	if s.State != "approved" || len(s.Retakes) != 0 || len(s.Decision.Evidence) != 2 || !slices.Contains(s.Decision.Evidence, s.Evidence[0].ID) {
-		t.Errorf("%+v, %+v", s, s.Decision)
-	}
+	assert.Equal(t, "approved", s.State, "State")
+	assert.Empty(t, s.Retakes, "Retakes")
+	require.Len(t, s.Decision.Evidence, 2, "Decision.Evidence")
+	assert.Contains(t, s.Decision.Evidence, s.Evidence[0].ID)
 	op.Put(t, id, "selfie", distantSelfie(t)).Refused(t, "session-closed")
-	if n := appliancetest.Counts(home.Leaves(t)); n["decision.make"] != 1 || n["template.enrol"] != 1 {
-		t.Errorf("%v", n)
-	}
+	n := appliancetest.Counts(home.Leaves(t))
+	assert.Equal(t, 1, n["decision.make"], "Counts[decision.make]")
+	assert.Equal(t, 1, n["template.enrol"], "Counts[template.enrol]")
 }
 
 // One call keeps the document although the selfie is refused.
@@ -133,16 +134,16 @@ func TestRetakeAfterOneCall(t *testing.T) {
 	p := appliancetest.Evidence(t)
 	form := appliancetest.VerificationForm(t, p.Document, facelessSelfie(t))
 	first := decodeSession(t, op.Do(t, "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: one"))
-	if first.State != "collecting" || len(first.Evidence) != 2 || len(first.Retakes) != 1 || first.Retakes[0].Slot != "selfie" {
-		t.Fatalf("%+v", first)
-	}
+	require.Equal(t, "collecting", first.State, "first.State")
+	require.Len(t, first.Evidence, 2, "first.Evidence")
+	require.Len(t, first.Retakes, 1, "first.Retakes")
+	require.Equal(t, "selfie", first.Retakes[0].Slot, "first.Retakes[0].Slot")
 	if again := decodeSession(t, op.Do(t, "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: one")); fmt.Sprint(again) != fmt.Sprint(first) {
 		t.Errorf("repeated: %+v, first %+v", again, first)
 	}
 	op.Put(t, first.ID, "selfie", p.Selfie).Want(t, 200)
-	if s := decodeSession(t, op.Do(t, "POST", "/v1/sessions/"+first.ID+"/submit?wait=30s", nil)); s.State != "approved" {
-		t.Errorf("%+v", s)
-	}
+	s := decodeSession(t, op.Do(t, "POST", "/v1/sessions/"+first.ID+"/submit?wait=30s", nil))
+	assert.Equal(t, "approved", s.State, "State")
 }
 
 // firstVersion returns a client of API version 1.
@@ -159,18 +160,17 @@ func TestReleasedSession(t *testing.T) {
 	old := firstVersion(op)
 	id := old.Create(t)
 	old.Put(t, id, "document_front", appliancetest.Evidence(t).Document).Want(t, 200)
-	if a := old.Put(t, id, "selfie", facelessSelfie(t)).Want(t, 200); a.Text(t, "refused") != "" {
-		t.Errorf("%s", a.Body)
-	}
+	a := old.Put(t, id, "selfie", facelessSelfie(t)).Want(t, 200)
+	assert.Empty(t, a.Text(t, "refused"), "refused: %s", a.Body)
 	path := "/v1/sessions/" + id
 	states := streamStatesBy(t, appliancetest.Released(t), old, path, func() { old.Do(t, "POST", path+"/submit", nil).Want(t, 202) })
 	if states[len(states)-1] != "review" {
 		t.Errorf("told %v", states)
 	}
-	a := old.Do(t, "GET", path, nil).Want(t, 200)
-	if a.Text(t, "state") != "review" || strings.Contains(string(a.Body), "customer") || strings.Contains(string(a.Body), "retake") {
-		t.Errorf("%s", a.Body)
-	}
+	a = old.Do(t, "GET", path, nil).Want(t, 200)
+	assert.Equal(t, "review", a.Text(t, "state"), "state")
+	assert.NotContains(t, string(a.Body), "customer")
+	assert.NotContains(t, string(a.Body), "retake")
 	old.Put(t, id, "selfie", appliancetest.Evidence(t).Selfie).Refused(t, "session-closed")
 }
 
@@ -214,11 +214,9 @@ func TestUnknownVersion(t *testing.T) {
 		r := op.Request(t, "GET", "/v1/sessions", nil)
 		r.Header.Set("Gatehouse-Version", v)
 		a, err := op.Send(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if a.Refused(t, "bad-value"); a.Text(t, "field") != "Gatehouse-Version" || !strings.Contains(a.Text(t, "detail"), "knows 1 to 3") {
-			t.Errorf("%q: %s", v, a.Body)
-		}
+		require.NoError(t, err)
+		a.Refused(t, "bad-value")
+		assert.Equal(t, "Gatehouse-Version", a.Text(t, "field"), "%q: field", v)
+		assert.Contains(t, a.Text(t, "detail"), "knows 1 to 3", "%q", v)
 	}
 }

@@ -2,10 +2,11 @@ package rest_test
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
@@ -37,19 +38,18 @@ func TestRetentionTakesTwo(t *testing.T) {
 		return c.Do(t, "POST", "/v1/retention/approve", appliancetest.JSON(body))
 	}
 	approve(other, five).Refused(t, "no-proposal")
-	if a := put(one, five).Want(t, 200); a.Text(t, "periods") != "" || a.Text(t, "proposal.proposed_by") != one.ID {
-		t.Errorf("%s", a.Body)
-	}
+	a := put(one, five).Want(t, 200)
+	assert.Empty(t, a.Text(t, "periods"), "periods")
+	assert.Equal(t, one.ID, a.Text(t, "proposal.proposed_by"), "proposal.proposed_by")
 	put(other, two).Refused(t, "proposal-pending")
 	approve(one, five).Refused(t, "second-person")
 	approve(other, two).Refused(t, "no-proposal")
-	if a := approve(other, five).Want(t, 200); a.Text(t, "proposal.approved_by") != other.ID || a.Text(t, "proposal.effective_at") == "" {
-		t.Errorf("%s", a.Body)
-	}
+	a = approve(other, five).Want(t, 200)
+	assert.Equal(t, other.ID, a.Text(t, "proposal.approved_by"), "proposal.approved_by")
+	assert.NotEmpty(t, a.Text(t, "proposal.effective_at"), "proposal.effective_at")
 	approve(other, five).Refused(t, "proposal-pending")
-	if a := one.Do(t, "POST", "/v1/retention/withdraw", nil).Want(t, 200); a.Text(t, "proposal") != "" {
-		t.Errorf("%s", a.Body)
-	}
+	a = one.Do(t, "POST", "/v1/retention/withdraw", nil).Want(t, 200)
+	assert.Empty(t, a.Text(t, "proposal"), "proposal: %s", a.Body)
 	one.Do(t, "POST", "/v1/retention/withdraw", nil).Refused(t, "no-proposal")
 }
 
@@ -82,31 +82,31 @@ func TestRetentionHasVersions(t *testing.T) {
 	undo(`{"version":0}`).Refused(t, "bad-value")
 	undo(`{"version":3}`).Refused(t, "not-found")
 	for range 2 {
-		if a := undo(`{}`, "Idempotency-Key: once").Want(t, 200); a.Text(t, "periods.pictures") != "36" || a.Text(t, "proposal.periods.pictures") != "24" {
-			t.Errorf("an undo that shortens a period: %s", a.Body)
-		}
+		a := undo(`{}`, "Idempotency-Key: once").Want(t, 200)
+		assert.Equal(t, "36", a.Text(t, "periods.pictures"), "an undo that shortens a period: periods.pictures")
+		assert.Equal(t, "24", a.Text(t, "proposal.periods.pictures"), "an undo that shortens a period: proposal.periods.pictures")
 	}
 	one.Do(t, "POST", "/v1/retention/approve", pictures(24)).Refused(t, "second-person")
 	all := opt.Value(approve(24).Versions)
-	if len(all) != 3 {
-		t.Fatalf("%+v", all)
-	}
-	if v := all[0]; v.Version != 3 || v.Periods.Pictures != 24 || opt.Value(v.Restores) != 1 || opt.Value(v.ProposedBy) != one.ID ||
-		opt.Value(v.ApprovedBy) != other.ID || v.Since == nil {
-		t.Errorf("the active version: %+v", v)
-	}
-	if a := undo(`{"version":2}`).Want(t, 200); a.Text(t, "periods.pictures") != "36" || a.Text(t, "proposal") != "" {
-		t.Errorf("an undo that lengthens a period: %s", a.Body)
-	}
+	require.Len(t, all, 3, "approve.Versions")
+	v := all[0]
+	assert.EqualValues(t, 3, v.Version, "the active version: Version")
+	assert.Equal(t, 24, v.Periods.Pictures, "the active version: Periods.Pictures")
+	assert.EqualValues(t, 1, opt.Value(v.Restores), "the active version: Restores")
+	assert.Equal(t, one.ID, opt.Value(v.ProposedBy), "the active version: ProposedBy")
+	assert.Equal(t, other.ID, opt.Value(v.ApprovedBy), "the active version: ApprovedBy")
+	assert.NotNil(t, v.Since, "the active version: Since")
+	a := undo(`{"version":2}`).Want(t, 200)
+	assert.Equal(t, "36", a.Text(t, "periods.pictures"), "an undo that lengthens a period: periods.pictures")
+	assert.Empty(t, a.Text(t, "proposal"), "an undo that lengthens a period: proposal")
 	var logged []string
 	for _, l := range home.Leaves(t) {
 		if version := l.Data["restored_version"]; version != nil {
 			logged = append(logged, fmt.Sprint(l.Action, " ", version))
 		}
 	}
-	if want := []string{"config.propose 1", "config.rollback 1", "config.propose 2", "config.rollback 2"}; !slices.Equal(logged, want) {
-		t.Errorf("the log has %q, want %q", logged, want)
-	}
+	want := []string{"config.propose 1", "config.rollback 1", "config.propose 2", "config.rollback 2"}
+	assert.Equal(t, want, logged, "the log has %q, want %q", logged, want)
 }
 
 func TestHoldsAndRelationships(t *testing.T) {
@@ -122,16 +122,14 @@ func TestHoldsAndRelationships(t *testing.T) {
 		hold(subject, bad).Refused(t, "bad-value")
 	}
 	hold("ses_x", `{"reason":"x"}`).Refused(t, "not-found")
-	if a := hold(session, `{"reason":"4 Js 17/26","until":"2200-01-01T00:00:00Z"}`).Want(t, 200); a.Text(t, "held") != session ||
-		a.Text(t, "subject") != subject || a.Text(t, "reason") != "" {
-		t.Errorf("%s", a.Body)
-	}
-	if a := staff.Do(t, "GET", "/v1/holds/"+session, nil, "Purpose: legal").Want(t, 200); a.Text(t, "reason") != "4 Js 17/26" {
-		t.Errorf("%s", a.Body)
-	}
-	if a := staff.Do(t, "GET", "/v1/holds", nil).Want(t, 200); !strings.Contains(string(a.Body), session) {
-		t.Errorf("%s", a.Body)
-	}
+	a := hold(session, `{"reason":"4 Js 17/26","until":"2200-01-01T00:00:00Z"}`).Want(t, 200)
+	assert.Equal(t, session, a.Text(t, "held"), "held")
+	assert.Equal(t, subject, a.Text(t, "subject"), "subject")
+	assert.Empty(t, a.Text(t, "reason"), "reason")
+	a = staff.Do(t, "GET", "/v1/holds/"+session, nil, "Purpose: legal").Want(t, 200)
+	assert.Equal(t, "4 Js 17/26", a.Text(t, "reason"), "reason: %s", a.Body)
+	a = staff.Do(t, "GET", "/v1/holds", nil).Want(t, 200)
+	assert.Contains(t, string(a.Body), session)
 	staff.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Refused(t, "on-hold")
 	staff.Do(t, "DELETE", "/v1/holds/"+session, nil).Want(t, 200)
 	staff.Do(t, "DELETE", "/v1/holds/"+session, nil).Refused(t, "not-found")
@@ -144,9 +142,9 @@ func TestHoldsAndRelationships(t *testing.T) {
 	relation(staff, `{"state":"ended","since":"2200-01-01T00:00:00Z"}`).Refused(t, "bad-value")
 	relation(staff, `{"state":"ended","since":"2020-01-01T00:00:00Z"}`).Want(t, 200)
 	preview := "/v1/retention/preview?until=" + time.Now().AddDate(6, 0, 0).UTC().Format(time.RFC3339)
-	if a := staff.Do(t, "GET", preview, nil).Want(t, 200); !strings.Contains(string(a.Body), subject) || !strings.Contains(string(a.Body), `"pictures":2,`) {
-		t.Errorf("%s", a.Body)
-	}
+	a = staff.Do(t, "GET", preview, nil).Want(t, 200)
+	assert.Contains(t, string(a.Body), subject)
+	assert.Contains(t, string(a.Body), `"pictures":2,`)
 	relation(op, `{"state":"active"}`).Want(t, 200)
 	if a := staff.Do(t, "GET", preview, nil).Want(t, 200); a.Text(t, "subjects") != "[]" {
 		t.Errorf("a customer: %s", a.Body)
@@ -170,12 +168,10 @@ func TestEraseManySessions(t *testing.T) {
 	}
 	op.Put(t, all[299], "selfie", appliancetest.Evidence(t).Selfie).Want(t, 200)
 	subject := op.Do(t, "GET", "/v1/sessions/"+all[0], nil).Text(t, "subject")
-	if a := home.Key(t, access.Compliance).Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=error", nil).Want(t, 200); a.Text(t, "evidence_removed") != "1" {
-		t.Errorf("%s", a.Body)
-	}
+	a := home.Key(t, access.Compliance).Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=error", nil).Want(t, 200)
+	assert.Equal(t, "1", a.Text(t, "evidence_removed"), "evidence_removed: %s", a.Body)
 	for _, id := range []string{all[0], all[299]} {
-		if a := op.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); a.Text(t, "state") != "erased" {
-			t.Errorf("%s", a.Body)
-		}
+		a := op.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200)
+		assert.Equal(t, "erased", a.Text(t, "state"), "state: %s", a.Body)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // Buffered request bodies have a memory budget, which is released afterwards.
@@ -16,12 +18,11 @@ func TestRoomForForms(t *testing.T) {
 		return &budgetedReader{ReadCloser: io.NopCloser(strings.NewReader(text)), budget: r, full: func() error { return full }}
 	}
 	first, second := body("seven.."), body("four")
-	if _, err := io.ReadAll(first); err != nil {
-		t.Error(err)
-	}
-	if _, err := io.ReadAll(second); !errors.Is(err, full) || second.n != 0 {
-		t.Errorf("11 bytes in the room of 10: %v, %d kept", err, second.n)
-	}
+	_, err := io.ReadAll(first)
+	assert.NoError(t, err)
+	_, err = io.ReadAll(second)
+	assert.ErrorIs(t, err, full, "11 bytes in the room of 10")
+	assert.Zero(t, second.n, "11 bytes in the room of 10: second.n")
 	r.release(first.n)
 	if _, err := io.ReadAll(body("ten bytes.")); err != nil {
 		t.Errorf("after the first: %v", err)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/access"
 )
 
@@ -35,9 +37,7 @@ func TestRouting(t *testing.T) {
 		last, methods := "", ""
 		for _, method := range []string{"GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS", "PROPFIND", "get"} {
 			a, err := c.Send(c.Request(t, method, sent, nil))
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			answer := fmt.Sprint(a.Status, " ", a.Header.Get("Content-Type"))
 			if a.Status >= 400 && method != "HEAD" {
 				answer = fmt.Sprint(a.Status, " ", a.Problem(t))
@@ -55,14 +55,10 @@ func TestRouting(t *testing.T) {
 	}
 	const golden = "testdata/routing.txt"
 	if *update {
-		if err := os.WriteFile(golden, []byte(got.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(golden, []byte(got.String()), 0o644))
 	}
 	want, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if got.String() != string(want) {
 		t.Errorf("answers changed; with -update, git shows how:\n%s", got.String())
 	}

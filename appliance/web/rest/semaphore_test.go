@@ -1,6 +1,10 @@
 package rest
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
 
 // One client gets at most half of the slots.
 func TestPlacesAreShared(t *testing.T) {
@@ -24,11 +28,10 @@ func TestPlacesAreShared(t *testing.T) {
 	for _, client := range []string{"a", "a", "b", "d"} {
 		s.release(client)
 	}
-	if s.total != 0 || len(s.held) != 0 {
-		t.Errorf("left: %d, %v", s.total, s.held)
-	}
+	assert.Zero(t, s.total, "left: total")
+	assert.Empty(t, s.held, "left: held")
 	one := newFairSemaphore(func() int { return 1 })
-	if !one.tryAcquire("a") || one.tryAcquire("a") || one.tryAcquire("b") {
-		t.Errorf("of one place: %v", one.held)
-	}
+	assert.True(t, one.tryAcquire("a"), "of one place: tryAcquire: %v", one.held)
+	assert.False(t, one.tryAcquire("a"), "of one place: tryAcquire: %v", one.held)
+	assert.False(t, one.tryAcquire("b"), "of one place: tryAcquire: %v", one.held)
 }

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -29,17 +31,18 @@ func TestLifeOfASession(t *testing.T) {
 	made := op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 1"))).Want(t, 201)
 	id := made.Text(t, "id")
 	path := "/v1/sessions/" + id
-	if made.Text(t, "state") != "created" || made.Header.Get("Location") != path || made.Text(t, "priority") != "interactive" ||
-		made.Text(t, "decision") != "" {
-		t.Errorf("created: %s", made.Body)
-	}
+	assert.Equal(t, "created", made.Text(t, "state"), "created: state")
+	assert.Equal(t, path, made.Header.Get("Location"), "created: Location")
+	assert.Equal(t, "interactive", made.Text(t, "priority"), "created: priority")
+	assert.Empty(t, made.Text(t, "decision"), "created: decision")
 	op.Do(t, "POST", path+"/submit", nil).Refused(t, "evidence-missing")
 	home.Key(t, access.Reviewer).Do(t, "GET", path+"/evidence/selfie", nil, purpose).Refused(t, "not-found")
 	home.Key(t, access.Reviewer).Do(t, "GET", path+"/result", nil, purpose).Refused(t, "not-decided")
 	e := op.Put(t, id, "document_front", p.Document).Want(t, 200)
-	if e.Text(t, "tries") != "1" || e.Text(t, "bytes") != fmt.Sprint(len(p.Document)) || e.Text(t, "media_type") != "image/jpeg" || e.Text(t, "refused") != "" {
-		t.Errorf("kept: %s", e.Body)
-	}
+	assert.Equal(t, "1", e.Text(t, "tries"), "kept: tries")
+	assert.Equal(t, fmt.Sprint(len(p.Document)), e.Text(t, "bytes"), "kept: bytes")
+	assert.Equal(t, "image/jpeg", e.Text(t, "media_type"), "kept: media_type")
+	assert.Empty(t, e.Text(t, "refused"), "kept: refused")
 	a := op.Do(t, "GET", path, nil).Want(t, 200)
 	if a.Text(t, "state") != "collecting" {
 		t.Errorf("with one picture: %s", a.Body)
@@ -69,30 +72,35 @@ func TestLifeOfASession(t *testing.T) {
 		}
 	}
 	a.JSON(t, &s)
-	if s.State != "approved" || s.Decision.Outcome != "approved" || s.Attempt != 1 || s.SubmittedAt.After(s.FinishedAt) ||
-		s.Audit.Size == 0 || !strings.Contains(s.Audit.Origin, home.ID) {
-		t.Fatalf("%+v", s)
-	}
-	if s.Decision.Rules == "" || len(s.Decision.Models) == 0 || len(s.Decision.Models[0].SHA256) != 64 || s.Decision.Score == nil ||
-		s.Decision.Timings["total"] <= 0 {
-		t.Errorf("the decision does not say by what it was made: %+v", s.Decision)
-	}
-	if i := slices.IndexFunc(s.Decision.Signals, func(g struct {
+	require.Equal(t, "approved", s.State, "State")
+	require.Equal(t, "approved", s.Decision.Outcome, "Decision.Outcome")
+	require.Equal(t, 1, s.Attempt, "Attempt")
+	require.False(t, s.SubmittedAt.After(s.FinishedAt), "SubmittedAt.After: %+v", s)
+	require.NotZero(t, s.Audit.Size, "Audit.Size")
+	require.Contains(t, s.Audit.Origin, home.ID)
+	assert.NotEmpty(t, s.Decision.Rules, "the decision does not say by what it was made: Decision.Rules")
+	require.NotEmpty(t, s.Decision.Models, "the decision does not say by what it was made: Decision.Models")
+	require.Len(t, s.Decision.Models[0].SHA256, 64, "the decision does not say by what it was made: Decision.Models[0].SHA256")
+	require.NotNil(t, s.Decision.Score, "the decision does not say by what it was made: Decision.Score")
+	assert.Positive(t, s.Decision.Timings["total"], "the decision does not say by what it was made: Decision.Timings[total]")
+	i := slices.IndexFunc(s.Decision.Signals, func(g struct {
 		Name, Status, Model string
 		Threshold, FMR      *float64
 	}) bool {
 		return g.Name == "face.match"
-	}); i < 0 || s.Decision.Signals[i].FMR == nil || s.Decision.Signals[i].Threshold == nil || s.Decision.Signals[i].Status != "passed" {
-		t.Errorf("no match with its false match rate: %+v", s.Decision.Signals)
-	}
+	})
+	require.GreaterOrEqual(t, i, 0, "no match with its false match rate: Decision.Signals")
+	require.NotNil(t, s.Decision.Signals[i].FMR, "no match with its false match rate: Decision.Signals[i].FMR")
+	require.NotNil(t, s.Decision.Signals[i].Threshold, "no match with its false match rate: Decision.Signals[i].Threshold")
+	assert.Equal(t, "passed", s.Decision.Signals[i].Status, "no match with its false match rate: Decision.Signals[i].Status: %+v", s.Decision.Signals)
 	for _, private := range []string{"UTO", "customer 1", "surname"} {
 		if strings.Contains(string(a.Body), private) {
 			t.Errorf("the session shows %q: %s", private, a.Body)
 		}
 	}
-	if again := op.Do(t, "POST", path+"/submit", nil).Want(t, 200); again.Text(t, "state") != "approved" || again.Text(t, "attempt") != "1" {
-		t.Errorf("submitted again: %s", again.Body)
-	}
+	again := op.Do(t, "POST", path+"/submit", nil).Want(t, 200)
+	assert.Equal(t, "approved", again.Text(t, "state"), "submitted again: state")
+	assert.Equal(t, "1", again.Text(t, "attempt"), "submitted again: attempt")
 	op.Put(t, id, "selfie", p.Stranger).Refused(t, "session-closed")
 	leaves := home.Leaves(t)
 	for _, l := range leaves {
@@ -139,14 +147,12 @@ func TestEvidence(t *testing.T) {
 	}
 	op.Put(t, id, "document_front", p.Document, digest(p.Document)).Want(t, 200)
 	kept := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+id+"/evidence/selfie", nil, purpose).Want(t, 200)
-	if string(kept.Body) != string(p.Document) || kept.Header.Get("Content-Type") != "image/jpeg" || kept.Header.Get("Cache-Control") != "no-store" {
-		t.Errorf("%d bytes, %v", len(kept.Body), kept.Header)
-	}
+	assert.Equal(t, string(p.Document), string(kept.Body), "kept.Body")
+	assert.Equal(t, "image/jpeg", kept.Header.Get("Content-Type"), "Content-Type")
+	assert.Equal(t, "no-store", kept.Header.Get("Cache-Control"), "Cache-Control")
 	var s struct{ Evidence []struct{ Slot string } }
 	op.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200).JSON(t, &s)
-	if len(s.Evidence) != 3 {
-		t.Errorf("%+v", s.Evidence)
-	}
+	assert.Len(t, s.Evidence, 3, "Evidence")
 	if n := appliancetest.Counts(home.Leaves(t))["session.evidence.add"]; n != 6 {
 		t.Errorf("%d pictures in the log, 6 were kept", n)
 	}
@@ -159,9 +165,9 @@ func TestETag(t *testing.T) {
 	path := "/v1/sessions/" + id
 	tag := op.Do(t, "GET", path, nil).Want(t, 200).Header.Get("ETag")
 	a := op.Do(t, "GET", path, nil, "If-None-Match: "+tag).Want(t, 304)
-	if len(a.Body) != 0 || a.Header.Get("ETag") != tag || tag == "" {
-		t.Errorf("304 with %q, %q", a.Body, a.Header.Get("ETag"))
-	}
+	assert.Empty(t, a.Body, "Body")
+	assert.Equal(t, tag, a.Header.Get("ETag"), "ETag")
+	assert.NotEmpty(t, tag, "tag")
 	op.Put(t, id, "selfie", appliancetest.Evidence(t).Selfie).Want(t, 200)
 	if a := op.Do(t, "GET", path, nil, "If-None-Match: "+tag).Want(t, 200); a.Header.Get("ETag") == tag {
 		t.Error("the session changed, its tag did not")
@@ -175,15 +181,14 @@ func TestWait(t *testing.T) {
 	id := op.Filled(t)
 	path := "/v1/sessions/" + id
 	start := time.Now()
-	if a := op.Do(t, "GET", path+"?wait=300ms", nil).Want(t, 200); a.Text(t, "state") != "collecting" || time.Since(start) < 300*time.Millisecond {
-		t.Errorf("%s after %v", a.Body, time.Since(start))
-	}
+	a := op.Do(t, "GET", path+"?wait=300ms", nil).Want(t, 200)
+	assert.Equal(t, "collecting", a.Text(t, "state"), "state")
+	assert.GreaterOrEqual(t, time.Since(start), 300*time.Millisecond, "Since")
 	if a := op.Do(t, "POST", path+"/submit", nil).Want(t, 202); a.Text(t, "state") != "submitted" && a.Text(t, "state") != "processing" {
 		t.Errorf("submitted: %s", a.Body)
 	}
-	if a := op.Do(t, "GET", path+"?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "approved" {
-		t.Errorf("%s", a.Text(t, "state"))
-	}
+	a = op.Do(t, "GET", path+"?wait=30s", nil).Want(t, 200)
+	assert.Equal(t, "approved", a.Text(t, "state"), "state")
 }
 
 // streamStates reads a stream to its end and returns the states in it.
@@ -197,13 +202,10 @@ func streamStatesBy(t *testing.T, doc *openapi3.T, op *appliancetest.Client, pat
 	t.Helper()
 	r := op.Request(t, "GET", path+"/events", nil)
 	res, err := appliancetest.NodeOf(t).Dial(t, nil).Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer res.Body.Close()
-	if res.StatusCode != 200 || res.Header.Get("Content-Type") != "text/event-stream" {
-		t.Fatalf("%d %v", res.StatusCode, res.Header)
-	}
+	require.Equal(t, 200, res.StatusCode, "res.StatusCode: %v", res.Header)
+	require.Equal(t, "text/event-stream", res.Header.Get("Content-Type"), "Content-Type")
 	schema := doc.Components.Schemas["Session"].Value
 	var states []string
 	for lines := bufio.NewScanner(res.Body); lines.Scan(); {
@@ -212,12 +214,8 @@ func streamStatesBy(t *testing.T, doc *openapi3.T, op *appliancetest.Client, pat
 			continue
 		}
 		var v map[string]any
-		if err := json.Unmarshal([]byte(data), &v); err != nil {
-			t.Fatal(err)
-		}
-		if err := schema.VisitJSON(v); err != nil {
-			t.Errorf("%s: %v", data, err)
-		}
+		require.NoError(t, json.Unmarshal([]byte(data), &v))
+		assert.NoError(t, schema.VisitJSON(v), data)
 		states = append(states, v["state"].(string))
 		if len(states) == 1 {
 			first()
@@ -232,12 +230,10 @@ func TestEvents(t *testing.T) {
 	_, op := newOperator(t)
 	path := "/v1/sessions/" + op.Filled(t)
 	states := streamStates(t, op, path, func() { op.Do(t, "POST", path+"/submit", nil).Want(t, 202) })
-	if states[0] != "collecting" || states[len(states)-1] != "approved" || !slices.Contains(states, "processing") {
-		t.Errorf("told %v", states)
-	}
-	if states := streamStates(t, op, path, func() {}); !slices.Equal(states, []string{"approved"}) {
-		t.Errorf("of a decided session: %v", states)
-	}
+	assert.Equal(t, "collecting", states[0], "told %v: states[0]", states)
+	assert.Equal(t, "approved", states[len(states)-1], "told %v: states[len(states)-1]", states)
+	assert.Contains(t, states, "processing", "told %v", states)
+	assert.Equal(t, []string{"approved"}, streamStates(t, op, path, func() {}), "of a decided session")
 }
 
 // An unusable picture is returned and can be uploaded again.
@@ -255,22 +251,19 @@ func TestReturnedEvidence(t *testing.T) {
 		Evidence       []struct{ Slot, Refused string }
 	}
 	a.JSON(t, &s)
-	if s.State != "collecting" || s.Failure != "picture_cut_off:document_front" {
-		t.Fatalf("%s", a.Body)
-	}
+	require.Equal(t, "collecting", s.State, "State: %s", a.Body)
+	require.Equal(t, "picture_cut_off:document_front", s.Failure, "Failure")
 	for _, e := range s.Evidence {
-		if (e.Refused != "") != (e.Slot == "document_front") {
-			t.Errorf("%+v", e)
-		}
+		assert.Equal(t, e.Slot == "document_front", e.Refused != "", "Refused != : %+v", e)
 	}
 	op.Do(t, "POST", path+"/submit", nil).Refused(t, "evidence-missing")
 	if got := op.Put(t, id, "document_front", p.Document).Want(t, 200).Text(t, "tries"); got != "2" {
 		t.Errorf("try %s", got)
 	}
-	if a := op.Do(t, "POST", path+"/submit?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "approved" ||
-		a.Text(t, "failure") != "" || a.Text(t, "attempt") != "2" {
-		t.Errorf("%s", a.Body)
-	}
+	a = op.Do(t, "POST", path+"/submit?wait=30s", nil).Want(t, 200)
+	assert.Equal(t, "approved", a.Text(t, "state"), "state")
+	assert.Empty(t, a.Text(t, "failure"), "failure")
+	assert.Equal(t, "2", a.Text(t, "attempt"), "attempt")
 	if appliancetest.Counts(home.Leaves(t))["session.return"] != 1 {
 		t.Error("the return is not in the log")
 	}
@@ -286,12 +279,9 @@ func TestBatch(t *testing.T) {
 		appliancetest.Part{Name: "document_front", Kind: "image/jpeg", Bytes: p.Document},
 		appliancetest.Part{Name: "selfie", Kind: "image/jpeg", Bytes: p.Stranger})
 	a := op.Do(t, "POST", "/v1/verifications?wait=30s", form).Want(t, 200)
-	if a.Text(t, "priority") != "batch" || a.Text(t, "state") != "rejected" {
-		t.Errorf("%s", a.Body)
-	}
-	if strings.Contains(strings.ToLower(a.Text(t, "failure")), "fraud") {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "batch", a.Text(t, "priority"), "priority")
+	assert.Equal(t, "rejected", a.Text(t, "state"), "state")
+	assert.NotContains(t, strings.ToLower(a.Text(t, "failure")), "fraud")
 }
 
 func TestListIsPaged(t *testing.T) {
@@ -319,12 +309,10 @@ func TestListIsPaged(t *testing.T) {
 			break
 		}
 	}
-	if !slices.Equal(got, want) || pages != 4 {
-		t.Errorf("%d sessions on %d pages, want %d", len(got), pages+1, len(want))
-	}
+	assert.Equal(t, want, got, "result")
+	assert.Equal(t, 4, pages, "pages")
 	for _, bad := range []string{"limit=0", "limit=201", "limit=x", "limit=", "cursor=!", "cursor=", "limit=1&limit=2", "page=1"} {
-		if a := op.Do(t, "GET", "/v1/sessions?"+bad, nil); a.Status != 400 {
-			t.Errorf("%s: %d", bad, a.Status)
-		}
+		a := op.Do(t, "GET", "/v1/sessions?"+bad, nil)
+		assert.Equal(t, 400, a.Status, "%s: Status", bad)
 	}
 }

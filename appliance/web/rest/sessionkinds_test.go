@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/enginetest"
@@ -75,9 +77,8 @@ func TestKindsInATestTenant(t *testing.T) {
 	staff.Do(t, "POST", doubtful+"/claim", nil).Want(t, 200)
 	staff.Do(t, "POST", doubtful+"/decision", appliancetest.JSON(`{"outcome":"approved","reason":"same_person"}`)).Want(t, 200)
 
-	if a := op.Do(t, "GET", "/v1/sessions?kind=document", nil).Want(t, 200); strings.Count(string(a.Body), `"kind"`) != 3 {
-		t.Errorf("%s", a.Body)
-	}
+	a := op.Do(t, "GET", "/v1/sessions?kind=document", nil).Want(t, 200)
+	assert.Equal(t, 3, strings.Count(string(a.Body), `"kind"`), "count of `kind`: %s", a.Body)
 	wantFields(t, staff.Do(t, "GET", "/v1/reports/statistics", nil), "current.totals.reauthentications", "4", "current.totals.document_checks_approved", "1")
 
 	wantFields(t, verify("reauthentication", "duplicate.face"), "state", "approved")
@@ -89,10 +90,8 @@ func TestKindsInATestTenant(t *testing.T) {
 
 	doubtful = "/v1/cases/" + verify("document", "review").Text(t, "case")
 	staff.Do(t, "POST", doubtful+"/claim", nil).Want(t, 200)
-	a := staff.Do(t, "POST", doubtful+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"selfie"}]}`))
-	if !strings.Contains(string(a.Body), "has no selfie") {
-		t.Errorf("%s", a.Body)
-	}
+	a = staff.Do(t, "POST", doubtful+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"selfie"}]}`))
+	assert.Contains(t, string(a.Body), "has no selfie")
 
 	create := func(kind, reference string) *appliancetest.Response {
 		return op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.RequestOfKind(kind, reference)))
@@ -116,9 +115,9 @@ func TestCancelSession(t *testing.T) {
 		want           bool
 	}{{"expired", "2", true}, {"expired", "3", false}, {"cancelled", "3", true}} {
 		a := op.Do(t, "GET", "/v1/sessions?state="+c.state, nil, "Gatehouse-Version: "+c.version).Want(t, 200)
-		if got := strings.Contains(string(a.Body), `"state":"`+c.state+`"`); got != c.want || strings.Contains(string(a.Body), id) != c.want {
-			t.Errorf("%+v: %s", c, a.Body)
-		}
+		got := strings.Contains(string(a.Body), `"state":"`+c.state+`"`)
+		assert.Equal(t, c.want, got, "%+v: whether Body contains `state:`+c.state+``", c)
+		assert.Equal(t, c.want, strings.Contains(string(a.Body), id), "%+v: whether Body contains id: %s", c, a.Body)
 	}
 	if n := appliancetest.Counts(home.Leaves(t))["session.cancel"]; n != 1 {
 		t.Errorf("the log has %d cancellations", n)

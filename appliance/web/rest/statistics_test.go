@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -26,14 +29,19 @@ func TestStatisticsOfARealVerification(t *testing.T) {
 	const path = "/v1/reports/statistics"
 	var full, restricted api.Statistics
 	admin.Do(t, "GET", path+"?branch=Old+Town&zone=Asia/Tokyo", nil).Want(t, 200).JSON(t, &full)
-	if n := full.Current.Totals; n.Verifications != 1 || n.ComputeSeconds == 0 || n.AddedBytes == 0 || n.Attacks == nil || len(full.Current.Scores) == 0 ||
-		full.Current.Scores[0].Pack == "" || strings.Join(full.BranchNames, ",") != "Airport,Old Town" || full.Notice != nil {
-		t.Errorf("got %+v", full)
-	}
+	n := full.Current.Totals
+	assert.EqualValues(t, 1, n.Verifications, "Verifications")
+	assert.NotZero(t, n.ComputeSeconds, "ComputeSeconds")
+	assert.NotZero(t, n.AddedBytes, "AddedBytes")
+	require.NotNil(t, n.Attacks, "Attacks")
+	require.NotEmpty(t, full.Current.Scores, "full.Current.Scores")
+	assert.NotEmpty(t, full.Current.Scores[0].Pack, "full.Current.Scores[0].Pack")
+	assert.Equal(t, "Airport,Old Town", strings.Join(full.BranchNames, ","), "full.BranchNames")
+	assert.Nil(t, full.Notice, "full.Notice")
 	operator.Do(t, "GET", path, nil).Want(t, 200).JSON(t, &restricted)
-	if !restricted.Restricted || restricted.Current.Totals.Attacks != nil || len(restricted.Current.Scores) > 0 {
-		t.Errorf("an operator got %+v", restricted)
-	}
+	assert.True(t, restricted.Restricted, "an operator got %+v: restricted.Restricted", restricted)
+	assert.Nil(t, restricted.Current.Totals.Attacks, "an operator got %+v: restricted.Current.Totals.Attacks", restricted)
+	assert.Empty(t, restricted.Current.Scores, "an operator got %+v: restricted.Current.Scores", restricted)
 	if file := admin.Do(t, "GET", path+"?format=csv", nil).Want(t, 200); !strings.Contains(string(file.Body), ",Old Town,,,1,1,") {
 		t.Errorf("got %s", file.Body)
 	}

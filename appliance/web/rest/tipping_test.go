@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -36,9 +38,7 @@ func (c *branchOffice) operatorsView(s *appliancetest.Response) (all []string) {
 		for _, one := range paths {
 			method, path, _ := strings.Cut(one, " ")
 			a, err := client.Send(client.Request(c, method, path, nil, append(version, "Purpose: verification")...))
-			if err != nil {
-				c.Fatal(err)
-			}
+			require.NoError(c, err)
 			all = append(all, incidental.ReplaceAllString(strings.Join(version, "")+" "+one+" "+string(a.Body), ""))
 		}
 	}
@@ -50,16 +50,11 @@ func (c *branchOffice) customersCopy(subject string) string {
 	c.Helper()
 	b := c.officer.Do(c, "GET", "/v1/subjects/"+subject+"/export", nil, "Purpose: subject_request").Want(c, 200).Body
 	archive, err := zip.NewReader(bytes.NewReader(b), int64(len(b)))
-	if err != nil {
-		c.Fatal(err)
-	}
+	require.NoError(c, err)
 	f, err := archive.Open("person.json")
-	if err != nil {
-		c.Fatal(err)
-	}
-	if b, err = io.ReadAll(f); err != nil {
-		c.Fatal(err)
-	}
+	require.NoError(c, err)
+	b, err = io.ReadAll(f)
+	require.NoError(c, err)
 	return incidental.ReplaceAllString(string(b), "")
 }
 

@@ -10,6 +10,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -20,21 +22,15 @@ func TestAccessToken(t *testing.T) {
 	n, home := newTenant(t)
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public()}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	home.Admin.Do(t, "PUT", "/v1/token-issuer", appliancetest.JSON(fmt.Sprintf(
 		`{"issuer":"https://login.bank.example","audience":%q,"roles":[{"name":"verify","role":"operator"}],"keys":%q}`, home.ID, keys))).Want(t, 200)
 	with := func(audience string, lasts time.Duration) *appliancetest.Client {
 		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: key}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		token, err := jwt.Signed(signer).Claims(map[string]any{"iss": "https://login.bank.example", "aud": audience, "sub": "core",
 			"exp": n.Clock.Now().Add(lasts).Unix(), "roles": []string{"verify"}}).Serialize()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return n.As(token)
 	}
 	core := with(home.ID, time.Hour)
@@ -52,8 +48,7 @@ func TestAccessToken(t *testing.T) {
 	}
 	client := "/v1/clients/" + leaves[i].Actor["id"]
 	home.Admin.Do(t, "POST", client+"/keys", appliancetest.JSON(`{}`)).Refused(t, "bad-value")
-	if revoked := home.Admin.Do(t, "DELETE", client, nil).Want(t, 200); revoked.Text(t, "token_subject") != "core" {
-		t.Errorf("%s", revoked.Body)
-	}
+	revoked := home.Admin.Do(t, "DELETE", client, nil).Want(t, 200)
+	assert.Equal(t, "core", revoked.Text(t, "token_subject"), "token_subject: %s", revoked.Body)
 	core.Do(t, "GET", session, nil).Refused(t, "unauthorized")
 }

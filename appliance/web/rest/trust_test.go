@@ -1,9 +1,11 @@
 package rest_test
 
 import (
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -19,9 +21,7 @@ func TestChipOfAnImportedCSCA(t *testing.T) {
 	other := n.Tenant(t)
 	anna, ben := home.NewKey(t, access.Compliance), home.NewKey(t, access.Compliance)
 	issuer, err := testissuer.New(testissuer.Options{Seed: "imported"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	files := appliancetest.ChipOf(t, issuer)
 	want := func(when string, of *appliancetest.Tenant, assurance string) *appliancetest.Response {
 		t.Helper()
@@ -47,14 +47,11 @@ func TestChipOfAnImportedCSCA(t *testing.T) {
 	carla, dan := other.NewKey(t, access.Compliance), other.NewKey(t, access.Compliance)
 	approve(dan, propose(carla, issuer.CSCA.Raw))
 	crl, err := issuer.CRL(n.Clock.Now(), n.Clock.Now().Add(90*24*time.Hour), issuer.Signer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	approve(ben, propose(anna, crl))
 	id := want("after the CRL", home, "visual").Text(t, "id")
 	a := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+id, nil, purpose).Want(t, 200) // an operator is not told the reason
-	if a.Text(t, "state") != "review" || !strings.Contains(string(a.Body), "revoked") {
-		t.Errorf("the revocation has no effect: %s", a.Body)
-	}
+	assert.Equal(t, "review", a.Text(t, "state"), "the revocation has no effect: state")
+	assert.Contains(t, string(a.Body), "revoked", "the revocation has no effect")
 	want("for a tenant without the CRL", other, "chip")
 }

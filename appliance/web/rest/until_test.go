@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 )
@@ -34,16 +37,13 @@ func TestUntilFinal(t *testing.T) {
 		}()
 	}
 	stream, err := appliancetest.NodeOf(t).Dial(t, nil).Do(r.op.Request(t, "GET", path+"/events?until=final", nil))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer stream.Body.Close()
 	postToCase(t, r.reviewer, of, "claim", nil).Want(t, 200)
 	postToCase(t, r.reviewer, of, "decision", map[string]string{"outcome": "approved", "reason": "same_person"}).Want(t, 200)
 	for range requests {
-		if a := (<-answers).Want(t, 200); a.Text(t, "state") != "approved" {
-			t.Errorf("%s", a.Body)
-		}
+		a := (<-answers).Want(t, 200)
+		assert.Equal(t, "approved", a.Text(t, "state"), "state: %s", a.Body)
 	}
 	var told []string
 	for lines := bufio.NewScanner(stream.Body); lines.Scan(); {
@@ -51,9 +51,9 @@ func TestUntilFinal(t *testing.T) {
 			told = append(told, lines.Text())
 		}
 	}
-	if len(told) != 2 || !strings.Contains(told[0], `"state":"review"`) || !strings.Contains(told[1], `"state":"approved"`) {
-		t.Errorf("events: %q", told)
-	}
+	require.Len(t, told, 2, "events: told")
+	assert.Contains(t, told[0], `"state":"review"`, "events")
+	assert.Contains(t, told[1], `"state":"approved"`, "events")
 }
 
 // A reviewer who asks for new pictures ends the wait, because the branch must act.
@@ -66,9 +66,8 @@ func TestUntilFinalEndsWithARetake(t *testing.T) {
 	postToCase(t, r.reviewer, first.Text(t, "case"), "claim", nil).Want(t, 200)
 	postToCase(t, r.reviewer, first.Text(t, "case"),
 		"retake", map[string]any{"pictures": []map[string]string{{"slot": "selfie", "reason": "selfie.blurred"}}}).Want(t, 200)
-	if a := r.op.Do(t, "POST", "/v1/verifications?wait=30s&until=final", form, "Idempotency-Key: k").Want(t, 200); a.Text(t, "state") != "collecting" {
-		t.Errorf("%s", a.Body)
-	}
+	a := r.op.Do(t, "POST", "/v1/verifications?wait=30s&until=final", form, "Idempotency-Key: k").Want(t, 200)
+	assert.Equal(t, "collecting", a.Text(t, "state"), "state: %s", a.Body)
 }
 
 func TestUnknownUntil(t *testing.T) {
@@ -81,7 +80,7 @@ func TestUnknownUntil(t *testing.T) {
 	op.Do(t, "POST", path+"/submit?until=never", nil).Refused(t, "bad-value")
 	p := appliancetest.Evidence(t)
 	op.Do(t, "POST", "/v1/verifications?until=never", appliancetest.VerificationForm(t, p.Document, p.Selfie)).Refused(t, "bad-value")
-	if a := op.Do(t, "GET", path, nil); a.Text(t, "state") != "collecting" || countSessions(t, op) != 1 {
-		t.Errorf("a refused request had an effect: %s", a.Body)
-	}
+	a := op.Do(t, "GET", path, nil)
+	assert.Equal(t, "collecting", a.Text(t, "state"), "a refused request had an effect: state")
+	assert.Equal(t, 1, countSessions(t, op), "a refused request had an effect: countSessions")
 }

@@ -1,8 +1,10 @@
 package rest_test
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 )
@@ -14,29 +16,27 @@ func TestWebhooks(t *testing.T) {
 	request := func(s string) *appliancetest.Body { return appliancetest.JSON(s) }
 	added := admin.Do(t, "POST", "/v1/webhooks", request(`{"url":"https://localhost/hooks","events":["session.decided"]}`)).Want(t, 201)
 	id, first := added.Text(t, "id"), added.Text(t, "secret")
-	if !strings.HasPrefix(first, "whsec_") || added.Text(t, "secrets") != "1" {
-		t.Fatalf("%s", added.Body)
-	}
+	require.Regexp(t, `^whsec_`, first)
+	require.Equal(t, "1", added.Text(t, "secrets"), "secrets")
 	second := admin.Do(t, "POST", "/v1/webhooks/"+id+"/secrets", nil, "Idempotency-Key: rotate").Want(t, 201)
 	again := admin.Do(t, "POST", "/v1/webhooks/"+id+"/secrets", nil, "Idempotency-Key: rotate").Want(t, 201)
-	if second.Text(t, "secret") == first || again.Text(t, "secret") != second.Text(t, "secret") || second.Text(t, "secrets") != "2" {
-		t.Errorf("%s, then %s", second.Body, again.Body)
-	}
+	assert.NotEqual(t, first, second.Text(t, "secret"), "secret")
+	assert.Equal(t, second.Text(t, "secret"), again.Text(t, "secret"), "secret")
+	assert.Equal(t, "2", second.Text(t, "secrets"), "secrets")
 	admin.Do(t, "POST", "/v1/webhooks/"+id+"/secrets", nil).Want(t, 409).Refused(t, "busy")
 	admin.Do(t, "DELETE", "/v1/webhooks/"+id+"/secrets", nil).Want(t, 200)
 	changed := admin.Do(t, "PUT", "/v1/webhooks/"+id, request(`{"url":"https://localhost/other"}`)).Want(t, 200)
 	list := admin.Do(t, "GET", "/v1/webhooks", nil).Want(t, 200)
 	for _, a := range []*appliancetest.Response{changed, list} {
-		if strings.Contains(string(a.Body), "whsec_") || !strings.Contains(string(a.Body), "https://localhost/other") ||
-			strings.Contains(string(a.Body), "events") {
-			t.Errorf("%s", a.Body)
-		}
+		assert.NotContains(t, string(a.Body), "whsec_")
+		assert.Contains(t, string(a.Body), "https://localhost/other")
+		assert.NotContains(t, string(a.Body), "events")
 	}
 	// This node may not send to its own host, and reports that.
-	if a := admin.Do(t, "POST", "/v1/webhooks/"+id+"/test", nil).Want(t, 200); a.Text(t, "received") != "false" ||
-		a.Text(t, "cause") != "not_allowed" || !strings.Contains(a.Text(t, "error"), "--webhook-allow") {
-		t.Errorf("%s", a.Body)
-	}
+	a := admin.Do(t, "POST", "/v1/webhooks/"+id+"/test", nil).Want(t, 200)
+	assert.Equal(t, "false", a.Text(t, "received"), "received")
+	assert.Equal(t, "not_allowed", a.Text(t, "cause"), "cause")
+	assert.Contains(t, a.Text(t, "error"), "--webhook-allow")
 	admin.Do(t, "GET", "/v1/webhooks/"+id+"/deliveries", nil).Want(t, 200)
 	admin.Do(t, "POST", "/v1/webhooks/"+id+"/resend", request(`{"events":["msg_0"]}`)).Want(t, 404)
 	for _, bad := range []string{`{}`, `{"url":""}`, `{"url":"http://branch.test/"}`, `{"url":"https://localhost/","events":[]}`,
@@ -46,7 +46,6 @@ func TestWebhooks(t *testing.T) {
 	admin.Do(t, "POST", "/v1/webhooks/"+id+"/resend", request(`{"events":[]}`)).Refused(t, "bad-value")
 	admin.Do(t, "DELETE", "/v1/webhooks/"+id, nil).Want(t, 200)
 	admin.Do(t, "DELETE", "/v1/webhooks/"+id, nil).Refused(t, "not-found")
-	if s := admin.Do(t, "GET", "/v1/status", nil).Want(t, 200); s.Text(t, "webhooks.webhooks") != "0" {
-		t.Errorf("%s", s.Body)
-	}
+	s := admin.Do(t, "GET", "/v1/status", nil).Want(t, 200)
+	assert.Equal(t, "0", s.Text(t, "webhooks.webhooks"), "webhooks.webhooks: %s", s.Body)
 }

@@ -3,6 +3,8 @@ package session
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
@@ -22,9 +24,8 @@ func TestChipBeforeTheUpgrade(t *testing.T) {
 	}
 	s, c := New(Config{Store: cluster.Store, Policies: policies}), kyctest.Caller(kyctest.Bank, "branch", access.Operator)
 	made, err := s.Create(t.Context(), c, Request{Kind: "identity", Consent: &command.Consent{}}, nil)
-	if err != nil || made.ChipNonce != nil {
-		t.Fatalf("%v, %v", made, err)
-	}
+	require.NoError(t, err)
+	require.Nil(t, made.ChipNonce, "made.ChipNonce")
 	_, err = s.Put(t.Context(), c, Upload{Session: made.Id, Slot: state.SlotChip, Chip: &chip.Files{}})
 	kyctest.WantProblem(t, err, problem.ClusterState)
 }
