@@ -4,11 +4,9 @@ package browser
 
 import (
 	"context"
-	"crypto/x509"
-	"fmt"
 )
 
-// Tab is the only tab of a browser that has a profile of its own and resolves no names but localhost.
+// Tab has cookies and storage of its own, in a browser that resolves no names but localhost.
 type Tab interface {
 	// Preload runs a script before every later page's own.
 	Preload(ctx context.Context, script string) error
@@ -20,26 +18,15 @@ type Tab interface {
 	Evaluate(ctx context.Context, expression string) (string, error)
 	// Screenshot returns the viewport as PNG.
 	Screenshot(ctx context.Context) ([]byte, error)
-	// Close ends the browser.
+	// Close closes the tab, and ends a browser that was started for it.
 	Close()
 }
 
 // Name names a browser.
 type Name string
 
-// These are the browsers that Start knows.
+// These are the browsers that the package drives.
 const (
 	Chromium Name = "chromium"
 	Firefox  Name = "firefox"
 )
-
-// Start starts a browser that accepts the certificate. ctx limits only the start.
-func Start(ctx context.Context, name Name, trusted *x509.Certificate) (Tab, error) {
-	switch name {
-	case Chromium:
-		return startChromium(trusted)
-	case Firefox:
-		return startFirefox(ctx)
-	}
-	return nil, fmt.Errorf("unknown browser %q", name)
-}

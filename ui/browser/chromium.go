@@ -2,8 +2,8 @@ package browser
 
 import (
 	"context"
-	"crypto/x509"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 )
@@ -13,12 +13,24 @@ type chromiumTab struct {
 	stop func()
 }
 
-func startChromium(trusted *x509.Certificate) (Tab, error) {
-	tab, stop, err := StartChromium(trusted)
+// OpenChromiumTab opens a tab in a browser that StartChromium has returned.
+func OpenChromiumTab(browser context.Context) (Tab, error) {
+	tab, stop, err := NewTabContext(browser)
 	if err != nil {
 		return nil, err
 	}
 	return &chromiumTab{tab, stop}, nil
+}
+
+// NewTabContext opens a tab with cookies and storage of its own, and returns its context for chromedp. The tab keeps
+// the focus while others are opened.
+func NewTabContext(browser context.Context) (tab context.Context, stop func(), err error) {
+	tab, stop = chromedp.NewContext(browser, chromedp.WithNewBrowserContext())
+	if _, err := chromedp.Call(tab, emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true}); err != nil {
+		stop()
+		return nil, nil, err
+	}
+	return tab, stop, nil
 }
 
 // until returns the tab's context, which ends with ctx.

@@ -19,8 +19,13 @@ import (
 // ErrMissing reports that Chromium is not installed.
 var ErrMissing = errors.New("chromium is missing: install Debian's package chromium")
 
+// unusedFeatures cost CPU time in each window. Nobody sees the browser's own pages, and a spare renderer is discarded
+// whenever a tab with other storage navigates.
+const unusedFeatures = "WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,PreloadTopChromeWebUI,InitialWebUI,WebUIReloadButton," +
+	"SpareRendererForSitePerProcess,Translate,OptimizationHints,MediaRouter,AutofillServerCommunication"
+
 // StartChromium starts a browser without a profile. It trusts only the given certificate and can reach only this
-// machine. Open tabs by calling chromedp.NewContext on the returned context.
+// machine. Open tabs with NewTabContext or OpenChromiumTab.
 func StartChromium(trusted *x509.Certificate, more ...chromedp.ExecAllocatorOption) (browser context.Context, stop func(), err error) {
 	path, err := exec.LookPath("chromium")
 	if err != nil {
@@ -33,9 +38,8 @@ func StartChromium(trusted *x509.Certificate, more ...chromedp.ExecAllocatorOpti
 		"disable-quic": true, "disable-background-networking": true, "disable-component-update": true, "disable-sync": true, "disable-dev-shm-usage": true,
 		"ignore-certificate-errors-spki-list": base64.StdEncoding.EncodeToString(key[:]),
 		"host-resolver-rules":                 "MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1",
-		// Nobody sees the browser's own pages, which take more CPU time in each window than most tests.
-		"disable-features":   "WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,PreloadTopChromeWebUI,InitialWebUI,WebUIReloadButton",
-		"disable-extensions": true, "disable-component-extensions-with-background-pages": true,
+		"disable-features":                    unusedFeatures,
+		"disable-extensions":                  true, "disable-component-extensions-with-background-pages": true,
 	} {
 		options = append(options, chromedp.Flag(name, value))
 	}

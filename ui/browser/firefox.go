@@ -50,8 +50,9 @@ type firefoxTab struct {
 
 type object = map[string]any
 
-// startFirefox starts a Firefox that accepts any certificate, because it cannot be told to trust only one.
-func startFirefox(ctx context.Context) (Tab, error) {
+// StartFirefox starts a Firefox that accepts any certificate, because it cannot be told to trust only one.
+// ctx limits only the start.
+func StartFirefox(ctx context.Context) (Tab, error) {
 	path, err := exec.LookPath("firefox-esr")
 	if err != nil {
 		return nil, errors.New("firefox is missing: install Debian's package firefox-esr")

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	allRules     = `{runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]}`
-	contrastRule = `{runOnly: {type: "rule", values: ["color-contrast"]}}`
+	allRules     = `{resultTypes: ["violations"], runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]}`
+	contrastRule = `{resultTypes: ["violations"], runOnly: {type: "rule", values: ["color-contrast"]}}`
 	// layoutFaults lists what axe does not check: overflow, and targets below 44 px. Links in a sentence are exempt.
 	layoutFaults = `[...document.querySelectorAll("html, h1, p, a, button, input, label.option")].filter((e) => {
 		if (!e.checkVisibility() || e.matches("span > a, [type=checkbox]")) return false;
@@ -87,6 +87,7 @@ func TestEveryStateIsAccessible(t *testing.T) {
 }
 
 func TestEveryLanguageFitsANarrowScreen(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	b := s.open(t)
 	b.Resize(320, 568)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/store/testtier"
 	"gatehouse/ui/browser"
 	"gatehouse/ui/browser/tabtest"
 )
@@ -21,6 +22,7 @@ import (
 const hurry = `{ const later = setTimeout; window.setTimeout = (f, ms) => later(f, ms >= 400 && ms < 30000 ? 20 : ms) }`
 
 func TestCameraTroubleHasAWayOut(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	b := s.open(t)
 	s.show(b, fullView(Front))
@@ -61,6 +63,7 @@ func rotatedNoise(t *testing.T) []byte {
 }
 
 func TestPicturesAreCheckedAndSent(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	var received atomic.Pointer[[]byte]
 	var failures atomic.Int32
@@ -142,6 +145,7 @@ func TestPicturesAreCheckedAndSent(t *testing.T) {
 }
 
 func TestNothingFlashesAgainstTheCustomersChoice(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	var noFlash atomic.Bool
 	s.HandleFunc("POST /challenge", func(w http.ResponseWriter, r *http.Request) {
@@ -183,6 +187,7 @@ func TestNothingFlashesAgainstTheCustomersChoice(t *testing.T) {
 }
 
 func TestThePageFollowsTheSession(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	s.HandleFunc("POST /extend", func(w http.ResponseWriter, _ *http.Request) {
 		// The server's clock is years behind the browser's.
@@ -226,6 +231,7 @@ func TestThePageFollowsTheSession(t *testing.T) {
 }
 
 func TestBlurredFileGetsAWarning(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	b := s.open(t)
 	s.show(b, fullView(Front))
@@ -239,6 +245,7 @@ func TestBlurredFileGetsAWarning(t *testing.T) {
 }
 
 func TestFrozenPictureCostsNoTry(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	s.HandleFunc("POST /challenge", func(http.ResponseWriter, *http.Request) { t.Error("a try was started") })
 	b := s.open(t)

@@ -1,6 +1,10 @@
 package capture
 
-import "testing"
+import (
+	"testing"
+
+	"gatehouse/store/testtier"
+)
 
 // threeLenses gives the stub a front camera, and two rear ones of which the default cannot focus. It logs what the page applies.
 const threeLenses = `{
@@ -22,6 +26,7 @@ navigator.mediaDevices.getUserMedia = async ({ video }) => {
 }`
 
 func TestDocumentGetsTheLensThatFocuses(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	b := s.open(t)
 	b.Preload(threeLenses)
@@ -34,6 +39,7 @@ func TestDocumentGetsTheLensThatFocuses(t *testing.T) {
 }
 
 func TestCameraThatNeverAnswersGetsAdvice(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	b := s.open(t)
 	b.Preload(`navigator.mediaDevices.getUserMedia = () => new Promise(() => {});

@@ -1,22 +1,21 @@
 package capture
 
 import (
-	"context"
 	"net/http"
-	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 
 	"gatehouse/ui/browser/tabtest"
 )
 
+func TestMain(m *testing.M) { tabtest.Main(m) }
+
 // site serves whatever view a test sets, so that a test can reach any state and fault at once. The tests of
 // appliance/web/capture run the page against a node.
 type site struct {
 	*http.ServeMux
-	url     string
-	browser context.Context
-	view    atomic.Pointer[View]
+	url  string
+	view atomic.Pointer[View]
 }
 
 func newSite(t *testing.T) *site {
@@ -34,11 +33,7 @@ func newSite(t *testing.T) *site {
 		w.Header().Set("Cache-Control", "max-age=3600")
 		w.Write(a.Bytes)
 	})
-	server := httptest.NewUnstartedServer(s)
-	server.EnableHTTP2 = true
-	server.StartTLS()
-	t.Cleanup(server.Close)
-	s.url, s.browser = server.URL, tabtest.Browser(t, server.Certificate())
+	s.url = tabtest.Serve(t, s)
 	return s
 }
 
@@ -66,7 +61,7 @@ navigator.mediaDevices.getUserMedia = async () => {
 // open opens a tab with the stub of a camera.
 func (s *site) open(t *testing.T) *tabtest.Tab {
 	t.Helper()
-	b := tabtest.Open(s.browser, t)
+	b := tabtest.Open(t)
 	b.Preload(stubCamera)
 	return b
 }

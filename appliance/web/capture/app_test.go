@@ -64,7 +64,7 @@ func TestExampleOfTheManual(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	branch, app := n.TestTenant(t, "specimens").Key(t, access.Operator), newDevice(t, n)
-	values := map[string]string{"API_KEY": branch.Key, "PICTURE": string(approved(t))}
+	values := map[string]string{"API_KEY": branch.Key, "PICTURE": string(goodPicture(t))}
 	for _, m := range regexp.MustCompile("(?s)```http\n(\\w+) (.*?)\n```\n```json\n(.*?)```").FindAllStringSubmatch(readText(t, manual), -1) {
 		head, body, _ := strings.Cut(m[2], "\n\n")
 		lines := strings.Split(fillIn(values, head), "\n")
@@ -76,11 +76,11 @@ func TestExampleOfTheManual(t *testing.T) {
 		a.JSON(t, &got)
 		matchExample(t, values, shown, got)
 		for a.Text(t, "state") == liveness.Running {
-			a = app.Do(t, "POST", lines[0]+"/steps", appliancetest.ChallengeStep(t, a, approved(t), liveness.MinFrames), lines[1]).Want(t, 200)
+			a = app.Do(t, "POST", lines[0]+"/steps", appliancetest.ChallengeStep(t, a, goodPicture(t), liveness.MinFrames), lines[1]).Want(t, 200)
 		}
 	}
 	l := &link{branch: branch, session: values["SESSION"]}
-	if got := l.outcome(t); got != "approved" {
+	if got := l.waitForState(t); got != "approved" {
 		t.Errorf("the session is %s", got)
 	}
 	app.Token = values["TOKEN"]
@@ -98,7 +98,7 @@ func seal(key []byte, session, slot string, body []byte) ([]byte, error) {
 	return hpke.Seal(public, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(info), body)
 }
 
-func (l *link) sealed(t *testing.T, slot string, plain *appliancetest.Body) *appliancetest.Body {
+func (l *link) encrypt(t *testing.T, slot string, plain *appliancetest.Body) *appliancetest.Body {
 	t.Helper()
 	key, err := base64.StdEncoding.DecodeString(l.key)
 	if err != nil {
@@ -118,21 +118,21 @@ func TestEncryptedUploads(t *testing.T) {
 	}
 	n := appliancetest.NodeOf(t)
 	l := newLink(t, n)
-	app, front := l.consented(t), l.path()+"/evidence/document_front"
-	damaged := l.sealed(t, "document_front", jpeg(approved(t)))
+	app, front := l.consentInApp(t), l.path()+"/evidence/document_front"
+	damaged := l.encrypt(t, "document_front", jpegBody(goodPicture(t)))
 	damaged.Bytes[len(damaged.Bytes)/2] ^= 1
-	for _, wrong := range []*appliancetest.Body{damaged, {Kind: damaged.Kind}, l.sealed(t, "selfie", jpeg(approved(t))),
-		linkOf(t, n, l.branch).sealed(t, "document_front", jpeg(approved(t)))} {
+	for _, wrong := range []*appliancetest.Body{damaged, {Kind: damaged.Kind}, l.encrypt(t, "selfie", jpegBody(goodPicture(t))),
+		newLinkFrom(t, n, l.branch).encrypt(t, "document_front", jpegBody(goodPicture(t)))} {
 		wantCode(t, app.Do(t, "PUT", front, wrong), 400, "bad_request")
 	}
 	for _, slot := range []string{"document_front", "document_back", "selfie"} {
-		app.Do(t, "PUT", l.path()+"/evidence/"+slot, l.sealed(t, slot, jpeg(approved(t)))).Want(t, 200)
+		app.Do(t, "PUT", l.path()+"/evidence/"+slot, l.encrypt(t, slot, jpegBody(goodPicture(t)))).Want(t, 200)
 	}
 	for a := app.Do(t, "POST", l.path()+"/challenge", nil).Want(t, 200); a.Text(t, "state") == liveness.Running; {
-		a = app.Do(t, "POST", l.path()+"/challenge/steps", l.sealed(t, "challenge", appliancetest.ChallengeStep(t, a, approved(t), 6))).Want(t, 200)
+		a = app.Do(t, "POST", l.path()+"/challenge/steps", l.encrypt(t, "challenge", appliancetest.ChallengeStep(t, a, goodPicture(t), 6))).Want(t, 200)
 	}
 	app.Do(t, "POST", l.path()+"/submit", nil).Want(t, 200)
-	if got := l.outcome(t); got != "approved" {
+	if got := l.waitForState(t); got != "approved" {
 		t.Errorf("the session is %s", got)
 	}
 }
@@ -140,11 +140,11 @@ func TestEncryptedUploads(t *testing.T) {
 func TestChipFromAnApp(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	l := linkOf(t, n, n.Tenant(t).Key(t, access.Operator))
-	app := l.consented(t)
+	l := newLinkFrom(t, n, n.Tenant(t).Key(t, access.Operator))
+	app := l.consentInApp(t)
 	files := appliancetest.Answered(t, appliancetest.Chip(t), app.Do(t, "GET", l.path(), nil).Text(t, "chip_nonce"))
 	wantCode(t, app.Do(t, "PUT", l.path()+"/chip", appliancetest.Form(t, appliancetest.Part{Name: "chip", Bytes: []byte("text")})), 400, "bad_request")
-	app.Do(t, "PUT", l.path()+"/chip", l.sealed(t, "chip", appliancetest.Form(t, appliancetest.ChipParts(files)...))).Want(t, 200)
+	app.Do(t, "PUT", l.path()+"/chip", l.encrypt(t, "chip", appliancetest.Form(t, appliancetest.ChipParts(files)...))).Want(t, 200)
 	if a := l.branch.Do(t, "GET", "/v1/sessions/"+l.session, nil); a.Text(t, "chip.id") == "" {
 		t.Errorf("the session has no chip: %s", a.Body)
 	}
@@ -165,35 +165,35 @@ func TestTokenIsForOneSession(t *testing.T) {
 		wantCode(t, app.Do(t, "GET", l.path(), nil, "Authorization: Bearer "+wrong), 404, "link_invalid")
 	}
 	app.Token = token
-	wantCode(t, app.Do(t, "GET", linkOf(t, n, l.branch).path(), nil), 404, "link_invalid")
+	wantCode(t, app.Do(t, "GET", newLinkFrom(t, n, l.branch).path(), nil), 404, "link_invalid")
 	app.Do(t, "GET", "/v1/sessions/"+l.session, nil).Want(t, 401)
 	wantCode(t, app.Do(t, "POST", l.path()+"/challenge", nil), 409, "wrong_step")
 	wantCode(t, app.Do(t, "POST", l.path()+"/submit", nil), 409, "wrong_step")
-	wantCode(t, app.Do(t, "PUT", l.path()+"/evidence/liveness_frame_1", jpeg(approved(t))), 400, "bad_request")
+	wantCode(t, app.Do(t, "PUT", l.path()+"/evidence/liveness_frame_1", jpegBody(goodPicture(t))), 400, "bad_request")
 }
 
 func TestBadUploadsChangeNothing(t *testing.T) {
 	t.Parallel()
 	l := newLink(t, appliancetest.NodeOf(t))
-	app, steps := l.atChallenge(t), l.path()+"/challenge/steps"
+	app, steps := l.uploadPictures(t), l.path()+"/challenge/steps"
 	running := app.Do(t, "POST", l.path()+"/challenge", nil).Want(t, 200)
-	good := appliancetest.ChallengeStep(t, running, approved(t), 6)
+	good := appliancetest.ChallengeStep(t, running, goodPicture(t), 6)
 	for _, c := range []struct {
 		body   *appliancetest.Body
 		status int
 		code   string
 	}{
-		{appliancetest.ChallengeStep(t, running, approved(t)[:2000], 1000), 413, "too_large"},
+		{appliancetest.ChallengeStep(t, running, goodPicture(t)[:2000], 1000), 413, "too_large"},
 		{appliancetest.ChallengeStep(t, running, make([]byte, liveness.MaxFrameBytes+1), 6), 413, "too_large"},
 		{appliancetest.ChallengeStep(t, running, []byte("not a picture"), 6), 422, "not_a_picture"},
-		{appliancetest.ChallengeStep(t, running, approved(t), 1), 400, "bad_request"},
+		{appliancetest.ChallengeStep(t, running, goodPicture(t), 1), 400, "bad_request"},
 		{&appliancetest.Body{Kind: good.Kind, Bytes: good.Bytes[:len(good.Bytes)-100]}, 400, "bad_request"},
-		{file(t, approved(t)), 400, "bad_request"},
-		{jpeg(approved(t)), 400, "bad_request"},
+		{fileBody(t, goodPicture(t)), 400, "bad_request"},
+		{jpegBody(goodPicture(t)), 400, "bad_request"},
 	} {
 		wantCode(t, app.Do(t, "POST", steps, c.body), c.status, c.code)
 	}
-	cut := app.Request(t, "PUT", l.path()+"/evidence/selfie", jpeg(appliancetest.Outcome(t, "selfie.blurred")))
+	cut := app.Request(t, "PUT", l.path()+"/evidence/selfie", jpegBody(appliancetest.Outcome(t, "selfie.blurred")))
 	cut.Body, cut.GetBody = io.NopCloser(io.MultiReader(io.LimitReader(cut.Body, 4000), iotest.ErrReader(io.ErrClosedPipe))), nil
 	if _, err := app.HTTP.Do(cut); err == nil {
 		t.Error("half an upload was answered")

@@ -26,10 +26,11 @@ import (
 	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
-// configured returns the branch of a test tenant with these capture settings.
-func configured(t *testing.T, n *appliancetest.Node, capture string) *appliancetest.Client {
+// branchWithSettings returns the branch of a test tenant with these capture settings.
+func branchWithSettings(t *testing.T, n *appliancetest.Node, capture string) *appliancetest.Client {
 	t.Helper()
 	branch := n.TestTenant(t, "specimens").Key(t, access.Operator, access.TenantAdmin)
 	branch.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\ncapture: " + capture})).Want(t, 200)
@@ -39,7 +40,7 @@ func configured(t *testing.T, n *appliancetest.Node, capture string) *appliancet
 func TestDesktopFollowsThePhoneAndReturns(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	branch := configured(t, n, "{return_urls: [https://bank.test/apply]}")
+	branch := branchWithSettings(t, n, "{return_urls: [https://bank.test/apply]}")
 	create := func(capture string) *appliancetest.Response {
 		return branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":`+capture+`}`))
 	}
@@ -51,24 +52,24 @@ func TestDesktopFollowsThePhoneAndReturns(t *testing.T) {
 	const back = "https://bank.test/apply/7?step=2"
 	a := create(`{"return_url":"`+back+`","language":"de"}`).Want(t, 201)
 	l, desktop := &link{node: n, branch: branch, session: a.Text(t, "id"), url: a.Text(t, "capture_link.url")}, newBrowser(t, n)
-	desktop.Do(t, "GET", linkOf(t, n, branch).url+"?lang=es", nil) // an earlier customer's choice
+	desktop.Do(t, "GET", newLinkFrom(t, n, branch).url+"?lang=es", nil) // an earlier customer's choice
 	find(t, desktop.Do(t, "GET", l.url, nil, "Accept-Language: fr"), `<html lang="(de)"`)
-	l.started(t, desktop)
+	l.start(t, desktop)
 	l.url = find(t, desktop.Do(t, "POST", l.path()+"/move", nil), `id="link" value="([^"]+)"`)
 	find(t, newBrowser(t, n).Do(t, "GET", l.url, nil), `<html lang="(en)"`) // as chosen on the desktop
-	phone := l.atChallenge(t)
+	phone := l.uploadPictures(t)
 	find(t, wantPage(t, desktop.Do(t, "GET", l.path(), nil), 410, "moved"), `data-follows="(ready)"`)
 	l.passAndSubmit(t, phone)
-	l.outcome(t)
+	l.waitForState(t)
 	if got := find(t, wantPage(t, desktop.Do(t, "GET", l.path(), nil), 410, "done"), `id="return"[^>]* href="([^"]+)"`); got != back {
 		t.Errorf("the desktop returns to %s", got)
 	}
 
 	// Somebody whose link the bank has replaced follows nobody.
-	l, stranger := linkOf(t, n, branch), newBrowser(t, n)
-	l.started(t, stranger)
+	l, stranger := newLinkFrom(t, n, branch), newBrowser(t, n)
+	l.start(t, stranger)
 	l.url = branch.Do(t, "POST", "/v1/sessions/"+l.session+"/capture-link", appliancetest.JSON(`{"return_url":"`+back+`"}`)).Want(t, 201).Text(t, "url")
-	l.consented(t)
+	l.consentInApp(t)
 	find(t, wantPage(t, stranger.Do(t, "GET", l.path(), nil), 410, "moved"), `data-follows="()"`)
 }
 
@@ -76,9 +77,10 @@ func TestOnlyListedSitesCanEmbedThePage(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	browser := newBrowser(t, n)
+	embedding := branchWithSettings(t, n, "{embed_origins: [https://www.bank.test]}")
 	for l, want := range map[*link][2]string{
-		newLink(t, n): {"frame-ancestors 'none';", "SameSite=Lax"},
-		linkOf(t, n, configured(t, n, "{embed_origins: [https://www.bank.test]}")): {"frame-ancestors https://www.bank.test;", "SameSite=None; Partitioned"},
+		newLink(t, n):                {"frame-ancestors 'none';", "SameSite=Lax"},
+		newLinkFrom(t, n, embedding): {"frame-ancestors https://www.bank.test;", "SameSite=None; Partitioned"},
 	} {
 		h := browser.Do(t, "GET", l.url, nil, "Sec-Fetch-Dest: iframe").Want(t, 200).Header
 		if !strings.Contains(h.Get("Content-Security-Policy"), want[0]) || !strings.Contains(h.Get("Set-Cookie"), want[1]) {
@@ -93,7 +95,7 @@ func TestOnlyListedSitesCanEmbedThePage(t *testing.T) {
 func TestSettingsOfThePage(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	l, browser := linkOf(t, n, configured(t, n, `{require_camera: true, require_challenge: true, texts: {en: {start.button: Begin},
+	l, browser := newLinkFrom(t, n, branchWithSettings(t, n, `{require_camera: true, require_challenge: true, texts: {en: {start.button: Begin},
   pt: {language.name: Português, start.title: Confirme a sua identidade, reason.retake: Tire outra foto.}}}`)), newBrowser(t, n)
 	page := string(browser.Do(t, "GET", l.url, nil, "Accept-Language: pt-BR").Body)
 	for _, want := range []string{`<html lang="pt"`, "Confirme a sua identidade", ">Português<", ">Begin<"} {
@@ -105,7 +107,7 @@ func TestSettingsOfThePage(t *testing.T) {
 		`{embed_origins: ["https://*.bank.test"]}`, "{embed_origins: [https://bank.test/]}", "{return_urls: [http://bank.test]}"} {
 		l.branch.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\ncapture: " + wrong})).Refused(t, "bad-document")
 	}
-	app := l.atChallenge(t)
+	app := l.uploadPictures(t)
 	browser.HTTP.Jar.SetCookies(browser.Request(t, "GET", "/", nil).URL, []*http.Cookie{{Name: "__Secure-capture-token", Value: app.Token}})
 	for query, absent := range map[string]string{"": `id="skip"`, "?step=selfie": `type="file"`} {
 		if strings.Contains(string(browser.Do(t, "GET", l.path()+query, nil).Want(t, 200).Body), absent) {
@@ -113,19 +115,20 @@ func TestSettingsOfThePage(t *testing.T) {
 		}
 	}
 	wantCode(t, app.Do(t, "POST", l.path()+"/submit", nil), 409, "wrong_step")
-	blurred := app.Do(t, "PUT", l.path()+"/evidence/selfie?lang=pt", jpeg(appliancetest.Outcome(t, "selfie.blurred")))
+	blurred := app.Do(t, "PUT", l.path()+"/evidence/selfie?lang=pt", jpegBody(appliancetest.Outcome(t, "selfie.blurred")))
 	if got := blurred.Text(t, "retake"); got != "Tire outra foto." {
 		t.Errorf("the advice is %q", got)
 	}
-	app.Do(t, "PUT", l.path()+"/evidence/selfie", jpeg(approved(t))).Want(t, 200)
+	app.Do(t, "PUT", l.path()+"/evidence/selfie", jpegBody(goodPicture(t))).Want(t, 200)
 	l.passAndSubmit(t, app)
 }
 
 func TestDocumentIsCheckedOnArrival(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t) // whose workers are free
-	l := linkOf(t, n, n.Home.Key(t, access.Operator))
-	app, passport := l.consented(t), appliancetest.Evidence(t).Document
+	l := newLinkFrom(t, n, n.Home.Key(t, access.Operator))
+	app, passport := l.consentInApp(t), appliancetest.Evidence(t).Document
 	scan, err := picture.Decode(t.Context(), passport, picture.DefaultLimits())
 	if err != nil {
 		t.Fatal(err)
@@ -135,20 +138,20 @@ func TestDocumentIsCheckedOnArrival(t *testing.T) {
 		specimen.WriteJPEG(&onTable, scan.Extract(scan.Width+400, scan.Height+600, picture.Affine(1, 0, -200, 0, 1, -300), picture.Black), 80)); err != nil {
 		t.Fatal(err)
 	}
-	a := app.Do(t, "PUT", l.path()+"/evidence/document_front", jpeg(blank.Bytes()))
+	a := app.Do(t, "PUT", l.path()+"/evidence/document_front", jpegBody(blank.Bytes()))
 	if wantStep(t, a, "document_front"); a.Text(t, "retake") == "" {
 		t.Errorf("a blank picture gets no advice: %s", a.Body)
 	}
-	app.Do(t, "POST", l.path()+"/preview", jpeg([]byte("text"))).Want(t, 204)
-	page, _, err := image.DecodeConfig(bytes.NewReader(app.Do(t, "POST", l.path()+"/preview", jpeg(onTable.Bytes())).Want(t, 200).Body))
+	app.Do(t, "POST", l.path()+"/preview", jpegBody([]byte("text"))).Want(t, 204)
+	page, _, err := image.DecodeConfig(bytes.NewReader(app.Do(t, "POST", l.path()+"/preview", jpegBody(onTable.Bytes())).Want(t, 200).Body))
 	if ratio := float64(page.Width) / float64(page.Height); err != nil || ratio < 1.35 || ratio > 1.45 {
 		t.Errorf("the preview is %+v, %v", page, err)
 	}
-	wantStep(t, app.Do(t, "PUT", l.path()+"/evidence/document_front", jpeg(passport)), "selfie")
+	wantStep(t, app.Do(t, "PUT", l.path()+"/evidence/document_front", jpegBody(passport)), "selfie")
 	wantStep(t, app.Do(t, "POST", l.path()+"/skip/document_back", nil), "selfie") // as an app for an earlier release does
-	wantStep(t, app.Do(t, "PUT", l.path()+"/evidence/selfie", jpeg(appliancetest.Evidence(t).Selfie)), "challenge")
+	wantStep(t, app.Do(t, "PUT", l.path()+"/evidence/selfie", jpegBody(appliancetest.Evidence(t).Selfie)), "challenge")
 	app.Do(t, "POST", l.path()+"/submit", nil).Want(t, 200)
-	if got := l.outcome(t); got != "review" {
+	if got := l.waitForState(t); got != "review" {
 		t.Errorf("a session without the challenge is %s", got)
 	}
 }
@@ -181,24 +184,25 @@ func TestResponsesFitTheDescription(t *testing.T) {
 	call("GET", "/capture/start/{ticket}", nil)
 	app.Token = call("POST", "/capture/start/{ticket}", appliancetest.JSON(`{}`)).Text(t, "token")
 	call("POST", at+"/consent", appliancetest.JSON(map[string]any{"agree": true, "version": call("GET", at, nil).Text(t, "consent.version")}))
-	call("PUT", at+"/evidence/{slot}", jpeg(approved(t)))
+	call("PUT", at+"/evidence/{slot}", jpegBody(goodPicture(t)))
 	for _, route := range []string{"/skip/document_back", "/staff", "/resume", "/move"} {
 		call("POST", at+route, nil)
 	}
-	call("PUT", at+"/evidence/{slot}", jpeg(approved(t)))
+	call("PUT", at+"/evidence/{slot}", jpegBody(goodPicture(t)))
 	for a := call("POST", at+"/challenge", nil); a.Text(t, "state") == liveness.Running; {
-		a = call("POST", at+"/challenge/steps", appliancetest.ChallengeStep(t, a, approved(t), liveness.MinFrames))
+		a = call("POST", at+"/challenge/steps", appliancetest.ChallengeStep(t, a, goodPicture(t), liveness.MinFrames))
 	}
 	call("GET", at+"/challenge", nil)
 	call("POST", at+"/submit", nil)
 }
 
 func TestExampleSite(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) {
 		c.WebhookNetworks = egress.Networks{netip.MustParsePrefix("127.0.0.1/32")}
 	}))
-	branch := configured(t, n, "{embed_origins: [http://localhost:8000]}")
+	branch := branchWithSettings(t, n, "{embed_origins: [http://localhost:8000]}")
 	// The site needs the webhook's secret before it has a port, so the webhook goes through a proxy.
 	var site atomic.Pointer[url.URL]
 	proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(site.Load()) }})
@@ -228,7 +232,7 @@ func TestExampleSite(t *testing.T) {
 	html, _ := io.ReadAll(page.Body) // find reports what is missing
 	l := &link{node: n, branch: branch, url: find(t, &appliancetest.Response{Body: html}, `data-link="([^"]+)"`)}
 	l.session = "ses_" + l.ticket()[:26]
-	l.passAndSubmit(t, l.atChallenge(t))
+	l.passAndSubmit(t, l.uploadPictures(t))
 	line, err := bufio.NewReader(out).ReadString('\n') // a surname may have several words
 	if surname, ok := strings.CutPrefix(line, l.session+" approved "); err != nil || !ok || surname == "None\n" {
 		t.Errorf("the site has got %q, %v", line, err)

@@ -13,8 +13,8 @@ import (
 	"gatehouse/store/state"
 )
 
-// ofKind returns a link of the same branch for another kind of session.
-func (l *link) ofKind(t *testing.T, kind string) *link {
+// newOfKind returns a link of the same branch for another kind of session.
+func (l *link) newOfKind(t *testing.T, kind string) *link {
 	t.Helper()
 	a := l.branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"`+kind+`","subject_ref":"anna","capture":{}}`)).Want(t, 201)
 	return &link{node: l.node, branch: l.branch, session: a.Text(t, "id"), url: a.Text(t, "capture_link.url")}
@@ -30,7 +30,7 @@ func wantStep(t *testing.T, a *appliancetest.Response, step string) {
 // passAndSubmit answers the challenge with specimens. All frames have the time 0, so that no step must be waited for.
 func (l *link) passAndSubmit(t *testing.T, app *appliancetest.Device) {
 	t.Helper()
-	frame := approved(t)
+	frame := goodPicture(t)
 	sum := sha256.Sum256(frame)
 	frames := slices.Repeat([]liveness.ManifestFrame{{SHA256: hex.EncodeToString(sum[:])}}, liveness.MinFrames)
 	a := app.Do(t, "POST", l.path()+"/challenge", nil).Want(t, 200)
@@ -48,14 +48,14 @@ func (l *link) passAndSubmit(t *testing.T, app *appliancetest.Device) {
 
 func TestDocumentOnly(t *testing.T) {
 	t.Parallel()
-	l := newLink(t, appliancetest.NodeOf(t)).ofKind(t, state.KindDocument)
-	app := l.consented(t)
-	wantCode(t, app.Do(t, "PUT", l.path()+"/evidence/selfie", jpeg(approved(t))), 400, "bad_request")
-	wantStep(t, app.Do(t, "PUT", l.path()+"/evidence/document_front", jpeg(approved(t))), "document_back")
+	l := newLink(t, appliancetest.NodeOf(t)).newOfKind(t, state.KindDocument)
+	app := l.consentInApp(t)
+	wantCode(t, app.Do(t, "PUT", l.path()+"/evidence/selfie", jpegBody(goodPicture(t))), 400, "bad_request")
+	wantStep(t, app.Do(t, "PUT", l.path()+"/evidence/document_front", jpegBody(goodPicture(t))), "document_back")
 	wantStep(t, app.Do(t, "POST", l.path()+"/skip/document_back", nil), "submit")
 	wantCode(t, app.Do(t, "POST", l.path()+"/challenge", nil), 409, "wrong_step")
 	app.Do(t, "POST", l.path()+"/submit", nil).Want(t, 200)
-	if got := l.outcome(t); got != "approved" {
+	if got := l.waitForState(t); got != "approved" {
 		t.Errorf("the session is %s", got)
 	}
 }
@@ -63,18 +63,18 @@ func TestDocumentOnly(t *testing.T) {
 func TestReauthentication(t *testing.T) {
 	t.Parallel()
 	first := newLink(t, appliancetest.NodeOf(t))
-	enrolled := first.ofKind(t, state.KindIdentity)
-	enrolled.passAndSubmit(t, enrolled.atChallenge(t))
-	if got := enrolled.outcome(t); got != "approved" {
+	enrolled := first.newOfKind(t, state.KindIdentity)
+	enrolled.passAndSubmit(t, enrolled.uploadPictures(t))
+	if got := enrolled.waitForState(t); got != "approved" {
 		t.Fatalf("the first session is %s", got)
 	}
 	for _, c := range []struct{ selfie, want string }{{"approved", "approved"}, {"selfie.document", "review"}} {
-		l := first.ofKind(t, state.KindReauthentication)
-		app := l.consented(t)
-		wantCode(t, app.Do(t, "PUT", l.path()+"/evidence/document_front", jpeg(approved(t))), 400, "bad_request")
-		wantStep(t, app.Do(t, "PUT", l.path()+"/evidence/selfie", jpeg(appliancetest.Outcome(t, c.selfie))), "challenge")
+		l := first.newOfKind(t, state.KindReauthentication)
+		app := l.consentInApp(t)
+		wantCode(t, app.Do(t, "PUT", l.path()+"/evidence/document_front", jpegBody(goodPicture(t))), 400, "bad_request")
+		wantStep(t, app.Do(t, "PUT", l.path()+"/evidence/selfie", jpegBody(appliancetest.Outcome(t, c.selfie))), "challenge")
 		l.passAndSubmit(t, app)
-		if got := l.outcome(t); got != c.want {
+		if got := l.waitForState(t); got != c.want {
 			t.Errorf("with the selfie %s, the session is %s", c.selfie, got)
 		}
 		wantStep(t, app.Do(t, "GET", l.path(), nil), "done")
@@ -83,12 +83,13 @@ func TestReauthentication(t *testing.T) {
 	// Links that were issued while attempts were left lead to staff once there are none.
 	links := make([]*link, state.DefaultMaxReauthentications)
 	for i := range links {
-		links[i] = first.ofKind(t, state.KindReauthentication)
+		links[i] = first.newOfKind(t, state.KindReauthentication)
 	}
 	var last *appliancetest.Response
 	for _, l := range links {
-		app := l.consented(t)
-		if a := app.Do(t, "PUT", l.path()+"/evidence/selfie", jpeg(appliancetest.Outcome(t, "selfie.document"))); bytes.Contains(a.Body, []byte("chip_nonce")) {
+		app := l.consentInApp(t)
+		a := app.Do(t, "PUT", l.path()+"/evidence/selfie", jpegBody(appliancetest.Outcome(t, "selfie.document")))
+		if bytes.Contains(a.Body, []byte("chip_nonce")) {
 			t.Errorf("a re-authentication has no chip: %s", a.Body)
 		}
 		last = app.Do(t, "POST", l.path()+"/submit", nil)
@@ -100,7 +101,7 @@ func TestTooManyRequestsEndWithStaff(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	l, browser := newLink(t, n), newBrowser(t, n)
-	l.started(t, browser)
+	l.start(t, browser)
 	for range state.MaxTicketRequests {
 		browser.Do(t, "POST", l.path()+"/staff", nil).Want(t, 200)
 		browser.Do(t, "POST", l.path()+"/resume", nil).Want(t, 200)

@@ -19,10 +19,10 @@ type link struct {
 
 func newLink(t *testing.T, n *appliancetest.Node) *link {
 	t.Helper()
-	return linkOf(t, n, n.TestTenant(t, "specimens").Key(t, access.Operator))
+	return newLinkFrom(t, n, n.TestTenant(t, "specimens").Key(t, access.Operator))
 }
 
-func linkOf(t *testing.T, n *appliancetest.Node, branch *appliancetest.Client) *link {
+func newLinkFrom(t *testing.T, n *appliancetest.Node, branch *appliancetest.Client) *link {
 	t.Helper()
 	a := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Want(t, 201)
 	return &link{n, branch, a.Text(t, "id"), a.Text(t, "capture_link.url"), a.Text(t, "capture_link.encryption_key")}
@@ -54,8 +54,8 @@ func newBrowser(t *testing.T, n *appliancetest.Node) *appliancetest.Device {
 	return d
 }
 
-// consented returns an app that has redeemed the link and consented.
-func (l *link) consented(t *testing.T) *appliancetest.Device {
+// consentInApp returns an app that has redeemed the link and consented.
+func (l *link) consentInApp(t *testing.T) *appliancetest.Device {
 	t.Helper()
 	app := newDevice(t, l.node)
 	a := app.Do(t, "POST", l.url, appliancetest.JSON(`{}`)).Want(t, 200)
@@ -64,32 +64,32 @@ func (l *link) consented(t *testing.T) *appliancetest.Device {
 	return app
 }
 
-// atChallenge returns an app that has sent all pictures.
-func (l *link) atChallenge(t *testing.T) *appliancetest.Device {
+// uploadPictures returns an app that has sent all pictures.
+func (l *link) uploadPictures(t *testing.T) *appliancetest.Device {
 	t.Helper()
-	app := l.consented(t)
+	app := l.consentInApp(t)
 	for _, slot := range []string{"document_front", "document_back", "selfie"} {
-		app.Do(t, "PUT", l.path()+"/evidence/"+slot, jpeg(approved(t))).Want(t, 200)
+		app.Do(t, "PUT", l.path()+"/evidence/"+slot, jpegBody(goodPicture(t))).Want(t, 200)
 	}
 	return app
 }
 
-// outcome waits for the session's decision, and returns its state.
-func (l *link) outcome(t *testing.T) string {
+// waitForState waits for the session's decision, and returns its state.
+func (l *link) waitForState(t *testing.T) string {
 	t.Helper()
 	a := l.branch.Decided(t, l.branch.Do(t, "GET", "/v1/sessions/"+l.session, nil))
 	return a.Text(t, "state")
 }
 
-func approved(t *testing.T) []byte { return appliancetest.Outcome(t, "approved") }
+func goodPicture(t *testing.T) []byte { return appliancetest.Outcome(t, "approved") }
 
-func jpeg(b []byte) *appliancetest.Body { return &appliancetest.Body{Kind: "image/jpeg", Bytes: b} }
+func jpegBody(b []byte) *appliancetest.Body { return &appliancetest.Body{Kind: "image/jpeg", Bytes: b} }
 
-func fields(text string) *appliancetest.Body {
+func formBody(text string) *appliancetest.Body {
 	return &appliancetest.Body{Kind: "application/x-www-form-urlencoded", Bytes: []byte(text)}
 }
 
-func file(t *testing.T, b []byte) *appliancetest.Body {
+func fileBody(t *testing.T, b []byte) *appliancetest.Body {
 	return appliancetest.Form(t, appliancetest.Part{Name: "file", Kind: "application/octet-stream", Bytes: b})
 }
 

@@ -49,7 +49,7 @@ func wantPin(t *testing.T, n *appliancetest.Node, cert *x509.Certificate) {
 	}
 }
 
-func trusting(t *testing.T, cert *x509.Certificate) *http.Transport {
+func transportTrusting(t *testing.T, cert *x509.Certificate) *http.Transport {
 	roots := x509.NewCertPool()
 	roots.AddCert(cert)
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
@@ -67,7 +67,7 @@ func TestOwnListenerBehindAProxy(t *testing.T) {
 			Certificate: filepath.Join(dir, "cert.pem"), Key: filepath.Join(dir, "key.pem")}
 	}))
 	direct := newDevice(t, n)
-	direct.HTTP.Transport = trusting(t, cert)
+	direct.HTTP.Transport = transportTrusting(t, cert)
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "https", Host: n.Appliance().CaptureAddress()})
 	forward.Transport = direct.HTTP.Transport
 	routes.Handle("/verify/", forward)
@@ -78,7 +78,7 @@ func TestOwnListenerBehindAProxy(t *testing.T) {
 	if !strings.HasPrefix(l.url, proxy.URL+"/verify/capture/start/") {
 		t.Fatalf("the link is %s", l.url)
 	}
-	browser.Do(t, "GET", find(t, l.started(t, browser), `stylesheet" href="([^"]+)"`), nil).Want(t, 200)
+	browser.Do(t, "GET", find(t, l.start(t, browser), `stylesheet" href="([^"]+)"`), nil).Want(t, 200)
 
 	for _, path := range []string{"/", "/v1/status", "/v1/openapi.yaml", "/console", "/metrics", "/livez", "/capture/../v1/status"} {
 		direct.Do(t, "GET", path, nil, "Authorization: Bearer "+n.Home.Admin.Key).Want(t, 404)
@@ -93,11 +93,11 @@ func TestOwnListenerBehindAProxy(t *testing.T) {
 	}
 	renewed := newCertificate(t, dir)
 	wantPin(t, n, renewed)
-	direct.HTTP.Transport = trusting(t, renewed)
+	direct.HTTP.Transport = transportTrusting(t, renewed)
 	testwait.Until(t, func() bool { return direct.Do(t, "GET", "/capture/ready", nil).Status == 200 }, n.Log)
 
 	n.Clock.Advance(16 * time.Minute)
-	late := linkOf(t, n, l.branch)
+	late := newLinkFrom(t, n, l.branch)
 	n.Clock.Advance(16 * time.Minute)
 	wantPage(t, browser.Do(t, "GET", late.url, nil), 410, "expired")
 }

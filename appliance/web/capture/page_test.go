@@ -13,10 +13,10 @@ import (
 // hasProblem matches the page's alert unless it is hidden.
 const hasProblem = `id="problem"[^>]*(autofocus)`
 
-func (l *link) started(t *testing.T, browser *appliancetest.Device) *appliancetest.Response {
+func (l *link) start(t *testing.T, browser *appliancetest.Device) *appliancetest.Response {
 	t.Helper()
 	wantPage(t, browser.Do(t, "GET", l.url, nil), 200, "start")
-	return wantPage(t, browser.Do(t, "POST", l.url, fields("lang=en")), 200, "consent")
+	return wantPage(t, browser.Do(t, "POST", l.url, formBody("lang=en")), 200, "consent")
 }
 
 func TestJourneyWithoutScript(t *testing.T) {
@@ -26,19 +26,19 @@ func TestJourneyWithoutScript(t *testing.T) {
 	preview := newDevice(t, n)
 	preview.Do(t, "HEAD", l.url, nil).Want(t, 200)
 	wantPage(t, preview.Do(t, "GET", l.url, nil), 200, "start")
-	wantPage(t, preview.Do(t, "POST", l.url, fields("lang=en")), 401, "no_cookie")
+	wantPage(t, preview.Do(t, "POST", l.url, formBody("lang=en")), 401, "no_cookie")
 
-	version := find(t, l.started(t, browser), `name="version" value="([^"]+)"`)
+	version := find(t, l.start(t, browser), `name="version" value="([^"]+)"`)
 	post := func(path string, body *appliancetest.Body) *appliancetest.Response {
 		return browser.Do(t, "POST", l.path()+path, body, "Sec-Fetch-Site: same-origin", "Origin: null")
 	}
-	find(t, wantPage(t, post("/evidence/selfie", file(t, approved(t))), 409, "consent"), hasProblem)
-	find(t, wantPage(t, post("/consent", fields("version="+version)), 400, "consent"), hasProblem)
-	wantPage(t, post("/consent", fields("agree=yes&version="+version)), 200, "document_front")
-	find(t, wantPage(t, post("/evidence/document_front", file(t, nil)), 400, "document_front"), hasProblem)
-	find(t, wantPage(t, post("/evidence/document_front", file(t, []byte(strings.Repeat("text ", 200_000)))), 422, "document_front"), hasProblem)
+	find(t, wantPage(t, post("/evidence/selfie", fileBody(t, goodPicture(t))), 409, "consent"), hasProblem)
+	find(t, wantPage(t, post("/consent", formBody("version="+version)), 400, "consent"), hasProblem)
+	wantPage(t, post("/consent", formBody("agree=yes&version="+version)), 200, "document_front")
+	find(t, wantPage(t, post("/evidence/document_front", fileBody(t, nil)), 400, "document_front"), hasProblem)
+	find(t, wantPage(t, post("/evidence/document_front", fileBody(t, []byte(strings.Repeat("text ", 200_000)))), 422, "document_front"), hasProblem)
 	wantPage(t, browser.Do(t, "GET", l.path()+"/evidence/document_front", nil), 200, "document_front") // a reload of that page
-	wantPage(t, post("/evidence/document_front", file(t, approved(t))), 200, "document_back")
+	wantPage(t, post("/evidence/document_front", fileBody(t, goodPicture(t))), 200, "document_back")
 	wantPage(t, browser.Do(t, "GET", l.path()+"?step=selfie", nil), 200, "document_back")
 	wantPage(t, post("/skip/document_back", nil), 200, "selfie")
 	wantPage(t, browser.Do(t, "GET", l.path()+"?step=document_front", nil), 200, "document_front")
@@ -46,11 +46,11 @@ func TestJourneyWithoutScript(t *testing.T) {
 	wantPage(t, browser.Do(t, "GET", l.path()+"?show=done", nil), 200, "selfie")
 	wantPage(t, post("/staff", nil), 200, "staff_asked")
 	wantPage(t, post("/resume", nil), 200, "selfie")
-	find(t, wantPage(t, post("/evidence/selfie", file(t, appliancetest.Outcome(t, "selfie.blurred"))), 200, "selfie"), hasProblem)
-	wantPage(t, post("/evidence/selfie", file(t, approved(t))), 200, "challenge")
+	find(t, wantPage(t, post("/evidence/selfie", fileBody(t, appliancetest.Outcome(t, "selfie.blurred"))), 200, "selfie"), hasProblem)
+	wantPage(t, post("/evidence/selfie", fileBody(t, goodPicture(t))), 200, "challenge")
 	post("/skip/challenge", nil).Want(t, 200)
 	post("/submit", nil).Want(t, 200) // a second tab
-	if got := l.outcome(t); got != "review" {
+	if got := l.waitForState(t); got != "review" {
 		t.Errorf("a session without the challenge is %s", got)
 	}
 	wantPage(t, browser.Do(t, "GET", l.url, nil), 200, "done")
@@ -74,18 +74,18 @@ func TestLinkWorksInOneBrowser(t *testing.T) {
 	n := appliancetest.NodeOf(t)
 	l, browser, other := newLink(t, n), newBrowser(t, n), newBrowser(t, n)
 	wantPage(t, other.Do(t, "GET", l.url, nil), 200, "start")
-	l.started(t, browser)
-	wantPage(t, browser.Do(t, "POST", l.url, fields("lang=en")), 200, "consent") // a double tap
-	wantPage(t, other.Do(t, "POST", l.url, fields("lang=en")), 409, "used")
+	l.start(t, browser)
+	wantPage(t, browser.Do(t, "POST", l.url, formBody("lang=en")), 200, "consent") // a double tap
+	wantPage(t, other.Do(t, "POST", l.url, formBody("lang=en")), 409, "used")
 	wantPage(t, other.Do(t, "GET", l.path(), nil), 401, "no_cookie")
 	wantPage(t, other.Do(t, "GET", l.url+"x", nil), 404, "expired")
 
-	second := linkOf(t, n, l.branch)
-	second.started(t, browser)
+	second := newLinkFrom(t, n, l.branch)
+	second.start(t, browser)
 	wantPage(t, browser.Do(t, "GET", l.path(), nil), 200, "consent")
 
 	moved := &link{url: find(t, wantPage(t, browser.Do(t, "POST", l.path()+"/move", nil), 200, "device"), `id="link" value="([^"]+)"`)}
-	moved.started(t, other)
+	moved.start(t, other)
 	wantPage(t, browser.Do(t, "GET", l.path(), nil), 410, "moved")
 	wantPage(t, browser.Do(t, "GET", second.path(), nil), 200, "consent")
 }
@@ -105,7 +105,7 @@ func TestFormsOfOtherSitesAreRefused(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	l, browser := newLink(t, n), newBrowser(t, n)
-	l.started(t, browser)
+	l.start(t, browser)
 	for header, status := range map[string]int{
 		"Sec-Fetch-Site: cross-site": 403, "Sec-Fetch-Site: same-site": 403, "Origin: https://other.example": 403,
 		"Origin: null": 200, "Origin: " + browser.Origin: 200,
@@ -127,7 +127,7 @@ func TestHeadersAndAssets(t *testing.T) {
 			t.Errorf("%s: %q", name, got)
 		}
 	}
-	app := l.atChallenge(t)
+	app := l.uploadPictures(t)
 	browser.HTTP.Jar.SetCookies(browser.Request(t, "GET", "/", nil).URL, []*http.Cookie{{Name: "__Secure-capture-token", Value: app.Token}})
 	page = wantPage(t, browser.Do(t, "GET", l.path(), nil), 200, "challenge")
 	total := len(page.Body)
@@ -151,9 +151,9 @@ func TestSealedNodeOffersAnotherTry(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.Start(t)
 	l, browser := newLink(t, n), newBrowser(t, n)
-	l.started(t, browser)
+	l.start(t, browser)
 	n.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
-	page := wantPage(t, browser.Do(t, "POST", l.path()+"/evidence/selfie", file(t, approved(t))), 503, "unavailable")
+	page := wantPage(t, browser.Do(t, "POST", l.path()+"/evidence/selfie", fileBody(t, goodPicture(t))), 503, "unavailable")
 	browser.Do(t, "GET", find(t, page, `stylesheet" href="([^"]+)"`), nil).Want(t, 200)
 	browser.Do(t, "GET", "/capture/ready", nil).Want(t, 503)
 
@@ -179,17 +179,17 @@ func TestBackInTwoTabs(t *testing.T) {
 			t.Errorf("the session has a back: %v", got)
 		}
 	}
-	post("/consent", fields("agree=yes&version="+find(t, l.started(t, browser), `name="version" value="([^"]+)"`)))
-	post("/evidence/document_front", file(t, approved(t)))
+	post("/consent", formBody("agree=yes&version="+find(t, l.start(t, browser), `name="version" value="([^"]+)"`)))
+	post("/evidence/document_front", fileBody(t, goodPicture(t)))
 	post("/skip/document_back", nil)
-	find(t, wantPage(t, post("/evidence/document_back", file(t, approved(t))), 409, "selfie"), hasProblem)
+	find(t, wantPage(t, post("/evidence/document_back", fileBody(t, goodPicture(t))), 409, "selfie"), hasProblem)
 	wantKeep(false)
-	wantPage(t, post("/evidence/document_back?replace", file(t, approved(t))), 200, "selfie")
+	wantPage(t, post("/evidence/document_back?replace", fileBody(t, goodPicture(t))), 200, "selfie")
 	wantKeep(true)
 	wantPage(t, post("/skip/document_back", nil), 200, "selfie")
 	wantKeep(false)
 
-	find(t, post("/evidence/selfie", file(t, appliancetest.Outcome(t, "selfie.blurred"))), hasProblem)
+	find(t, post("/evidence/selfie", fileBody(t, appliancetest.Outcome(t, "selfie.blurred"))), hasProblem)
 	for _, way := range []string{"staff", "device"} {
 		find(t, browser.Do(t, "GET", l.path()+"?show="+way, nil), `id="problem"[^>]*(hidden)`)
 	}

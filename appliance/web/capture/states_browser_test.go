@@ -7,6 +7,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"gatehouse/appliance/appliancetest"
+	"gatehouse/store/testtier"
 	"gatehouse/ui/browser/tabtest"
 )
 
@@ -19,10 +20,11 @@ func reachAndReload(b *tabtest.Tab, state string) {
 
 // The customer begins on a computer without a camera, and finishes on a phone without script.
 func TestEveryStateSurvivesAReload(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
-	l, browser := newLink(t, n), tabtest.Browser(t, n.Certificate(t))
-	computer := tabtest.Open(browser, t)
+	n := startBrowserNode(t)
+	l := newLink(t, n)
+	computer := tabtest.Open(t)
 	computer.Preload(`navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException("", "NotFoundError"))`)
 	computer.Go(l.url)
 	reachAndReload(computer, "start")
@@ -35,7 +37,7 @@ func TestEveryStateSurvivesAReload(t *testing.T) {
 	computer.Click("#continue")
 	reachAndReload(computer, "document_front")
 	computer.See("[data-camera=missing]")
-	computer.Choose("#picture", "front.jpg", approved(t))
+	computer.Choose("#picture", "front.jpg", goodPicture(t))
 	computer.Click("#use")
 	reachAndReload(computer, "document_back")
 	computer.Click("#back")
@@ -63,7 +65,7 @@ func TestEveryStateSurvivesAReload(t *testing.T) {
 	computer.Shot("node-qr")
 	moved := tabtest.Ask[string](computer, `document.querySelector("#link").value`)
 
-	phone := tabtest.Open(browser, t)
+	phone := tabtest.Open(t)
 	tabtest.Call(phone, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 	phone.Go(moved)
 	phone.Click("#start")
@@ -76,13 +78,13 @@ func TestEveryStateSurvivesAReload(t *testing.T) {
 	phone.Choose("#picture", "notes.txt", []byte("text"))
 	phone.Click("#send")
 	phone.Until(`location.pathname.endsWith("/selfie") && !document.querySelector("#problem").hidden`)
-	phone.Choose("#picture", "selfie.jpg", approved(t))
+	phone.Choose("#picture", "selfie.jpg", goodPicture(t))
 	phone.Click("#send")
 	reachAndReload(phone, "challenge")
 	phone.Shot("node-plain-challenge")
 	phone.Click("#skip")
 	phone.See("[data-state=checking], [data-state=done]")
-	if got := l.outcome(t); got != "review" {
+	if got := l.waitForState(t); got != "review" {
 		t.Errorf("a session without the challenge is %s", got)
 	}
 	phone.Go(moved)

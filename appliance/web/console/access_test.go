@@ -15,8 +15,8 @@ import (
 	"gatehouse/store/id"
 )
 
-// nothing returns ids that do not exist, by route parameter.
-func nothing() map[string]string {
+// unknownIDs returns ids that do not exist, by route parameter.
+func unknownIDs() map[string]string {
 	now := time.Now()
 	session := id.New(id.Session, now, rand.Reader)
 	return map[string]string{"session": session, "case": id.WithKind(id.Case, session), "subject": id.New(id.Subject, now, rand.Reader),
@@ -26,11 +26,11 @@ func nothing() map[string]string {
 		"picture": "selfie", "seq": "0", "list": "nothing", "link": "nothing", "attachment": "nothing", "asset": "nothing.js"}
 }
 
-// try requests a route as a console page would.
-func (p *person) try(t testing.TB, r access.Route, have map[string]string) *answer {
+// requestRoute requests a route as a console page would.
+func (p *person) requestRoute(t testing.TB, r access.Route, ids map[string]string) *response {
 	t.Helper()
 	path := r.Path
-	for name, value := range have {
+	for name, value := range ids {
 		path = strings.Replace(path, "{"+name+"}", value, 1)
 	}
 	switch r.Operation {
@@ -48,18 +48,18 @@ func (p *person) try(t testing.TB, r access.Route, have map[string]string) *answ
 		"purpose": {"legal"}, "confirm": {"yes"}, "step": {"propose"}})
 }
 
-// isOpen reports whether a route needs no login.
-func isOpen(r access.Route) bool { return len(r.Roles) == 0 && !r.HasTrait(access.Own) }
+// isPublic reports whether a route needs no login.
+func isPublic(r access.Route) bool { return len(r.Roles) == 0 && !r.HasTrait(access.Own) }
 
 func TestNobodySignedIn(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	open := 0
 	for _, r := range console.Routes() {
-		a := somebody(t, n).try(t, r, nothing())
+		a := newVisitor(t, n).requestRoute(t, r, unknownIDs())
 		anonymous := strings.HasPrefix(a.header.Get("Location"), "/console/sign-in?next=")
 		switch {
-		case isOpen(r):
+		case isPublic(r):
 			if open++; anonymous || a.code == 401 && !strings.HasPrefix(r.Operation, "sign") {
 				t.Errorf("%s is open, and answers %d", r.Operation, a.code)
 			}
@@ -71,9 +71,9 @@ func TestNobodySignedIn(t *testing.T) {
 		t.Errorf("%d routes are open to everybody", open)
 	}
 	// The API rejects the cookie, and the console rejects an API key.
-	p := employ(t, n, n.Home, "Anna", access.Reviewer)
+	p := newUser(t, n, n.Home, "Anna", access.Reviewer)
 	p.get(t, "/v1/sessions").want(t, 401)
-	if a := somebody(t, n).get(t, "/console/queue", "Authorization: Bearer "+n.Home.Key(t, access.Reviewer).Key); a.code != 303 {
+	if a := newVisitor(t, n).get(t, "/console/queue", "Authorization: Bearer "+n.Home.Key(t, access.Reviewer).Key); a.code != 303 {
 		t.Errorf("with an API key: %d", a.code)
 	}
 }
@@ -93,9 +93,9 @@ func TestWrongRole(t *testing.T) {
 		}
 		as := strings.Join(names, " ")
 		if employed[as] == nil {
-			employed[as] = employ(t, n, n.Home, as, others...)
+			employed[as] = newUser(t, n, n.Home, as, others...)
 		}
-		if a := employed[as].try(t, r, nothing()); a.code != 403 {
+		if a := employed[as].requestRoute(t, r, unknownIDs()); a.code != 403 {
 			t.Errorf("%s as %s: %d", r.Operation, as, a.code)
 		}
 	}
@@ -106,8 +106,8 @@ func TestOtherTenant(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
-	theirs := nothing()
-	theirs["case"] = specimen(t, home)
+	theirs := unknownIDs()
+	theirs["case"] = newCase(t, home)
 	theirs["session"] = id.WithKind(id.Session, theirs["case"])
 	theirs["subject"] = home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+theirs["session"], nil).Text(t, "subject")
 	theirs["user"] = home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["reviewer"]}`)).Want(t, 201).Text(t, "id")
@@ -116,15 +116,15 @@ func TestOtherTenant(t *testing.T) {
 	theirs["entry"] = home.Key(t, access.Compliance).Do(t, "POST", "/v1/blocklist", uploadForm(t, map[string]string{
 		"session": theirs["session"], "reason": "x"})).
 		Want(t, 201).Text(t, "id")
-	stranger := employ(t, n, n.Tenant(t), "stranger", access.Roles()[1:]...)
+	stranger := newUser(t, n, n.Tenant(t), "stranger", access.Roles()[1:]...)
 	random := regexp.MustCompile(`req_[0-9a-z]+|(nonce|value)="[^"]*"|(ses|cas|sub|usr)_[0-9a-z]{26}`) // and the keys of forms
 	tried := 0
 	for _, r := range console.Routes() {
-		if !strings.Contains(r.Path, "{") || isOpen(r) || r.Operation == "openProof" { // a log is always the visitor's own
+		if !strings.Contains(r.Path, "{") || isPublic(r) || r.Operation == "openProof" { // a log is always the visitor's own
 			continue
 		}
 		tried++
-		a, b := stranger.try(t, r, theirs), stranger.try(t, r, nothing())
+		a, b := stranger.requestRoute(t, r, theirs), stranger.requestRoute(t, r, unknownIDs())
 		if a.code != 404 || b.code != 404 || random.ReplaceAllString(a.page, "") != random.ReplaceAllString(b.page, "") {
 			t.Errorf("%s: %d %s\nof nothing: %d %s", r.Operation, a.code, a.page, b.code, b.page)
 		}
@@ -143,8 +143,8 @@ func TestOtherSite(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
-	at := specimen(t, home)
-	p := employ(t, n, home, "Anna", access.Reviewer)
+	at := newCase(t, home)
+	p := newUser(t, n, home, "Anna", access.Reviewer)
 	p.post(t, "/console/cases/"+at+"/claim", nil, "Sec-Fetch-Site: cross-site").want(t, 403)
 	p.post(t, "/console/cases/"+at+"/claim", nil, "Sec-Fetch-Site: same-site").want(t, 403)
 	picture := "/console/sessions/" + id.WithKind(id.Session, at) + "/pictures/selfie"

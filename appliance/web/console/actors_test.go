@@ -19,9 +19,9 @@ func TestAuditLogByActorName(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
-	p := employ(t, n, home, "Carl Meyer", access.Auditor)
-	employ(t, n, home, "Carl Meyer-Lind", access.Reviewer)
-	employ(t, n, n.Tenant(t), "Dora Elsewhere", access.Reviewer)
+	p := newUser(t, n, home, "Carl Meyer", access.Auditor)
+	newUser(t, n, home, "Carl Meyer-Lind", access.Reviewer)
+	newUser(t, n, n.Tenant(t), "Dora Elsewhere", access.Reviewer)
 	branch := home.Admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"harbour-branch","roles":["auditor"]}`)).Want(t, 201)
 	n.As(branch.Text(t, "key")).Do(t, "GET", "/v1/audit/events", nil).Want(t, 200)
 	branchID := find(t, p.get(t, "/console/audit?action=access.audit").want(t, 200).page, `<code>client (cli_[0-9a-z]+)`)
@@ -45,7 +45,7 @@ func TestAuditLogByActorName(t *testing.T) {
 func TestBundleWithNames(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	p := employ(t, n, n.Tenant(t), "Carl <Meyer>", access.Auditor)
+	p := newUser(t, n, n.Tenant(t), "Carl <Meyer>", access.Auditor)
 	p.get(t, "/console/audit").want(t, 200).has(t, `name="names"`, `value="review.decide">Review: a reviewer decided a case`)
 	policy, err := trust.ParsePolicy([]byte(p.get(t, "/console/audit/trust").want(t, 200).page))
 	if err != nil {

@@ -43,7 +43,7 @@ func TestAnomalyAlarm(t *testing.T) {
 		if got := string(monitor.Do(t, "GET", "/v1/status", nil).Want(t, 200).Body); strings.Contains(got, `"many_errors"`) != want {
 			t.Errorf("the status: %s", got)
 		}
-		page := employ(t, n, tenant, "Mona", access.Monitor).get(t, "/console/cluster").want(t, 200).page
+		page := newUser(t, n, tenant, "Mona", access.Monitor).get(t, "/console/cluster").want(t, 200).page
 		if strings.Contains(page, "5 of 5 verifications") != want {
 			t.Errorf("System health: %s", page)
 		}

@@ -31,7 +31,7 @@ func TestMonitoredCustomer(t *testing.T) {
 	officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": watch.Text(t, "waiting.id")})).Want(t, 200)
 	begun := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("c-1"))).Want(t, 201)
 
-	p := employ(t, n, home, "Clara Meyer", access.Compliance)
+	p := newUser(t, n, home, "Clara Meyer", access.Compliance)
 	p.get(t, "/console/screening/file").want(t, 200)
 	if page := p.upload(t, "POST", "/console/screening/file", appliancetest.CustomersForm(t, "c-1,")).want(t, 422).page; !strings.Contains(page, "line 2") {
 		t.Errorf("the refusal does not name the row: %s", page)
@@ -41,12 +41,12 @@ func TestMonitoredCustomer(t *testing.T) {
 	if strings.Contains(step, "Kolobanov") || !strings.Contains(step, `<option value="cust_name=name">`) {
 		t.Errorf("the step shows the customer, or does not offer the column: %s", step)
 	}
-	mapped := formOf(t, "monitor", field(t, step, "/console/screening/file", "monitor"), "columns", "cust_id=reference", "columns", "cust_name=name",
-		"carried", field(t, step, "/console/screening/file", "carried"))
-	employ(t, n, home, "Otto Meyer", access.Compliance).upload(t, "POST", "/console/screening/file", mapped).want(t, 400) // it is not his file
+	mapped := formOf(t, "monitor", formValue(t, step, "/console/screening/file", "monitor"), "columns", "cust_id=reference", "columns", "cust_name=name",
+		"carried", formValue(t, step, "/console/screening/file", "carried"))
+	newUser(t, n, home, "Otto Meyer", access.Compliance).upload(t, "POST", "/console/screening/file", mapped).want(t, 400) // it is not his file
 	summary := p.upload(t, "POST", "/console/screening/file", mapped).want(t, 200).has(t, `<td class="number">0.9`)
 	const download = "/console/screening/file/result"
-	result := p.post(t, download, url.Values{"carried": {field(t, summary.page, download, "carried")}}).want(t, 200).page
+	result := p.post(t, download, url.Values{"carried": {formValue(t, summary.page, download, "carried")}}).want(t, 200).page
 	rows, err := csv.NewReader(strings.NewReader(result)).ReadAll()
 	if err != nil || len(rows) != 2 {
 		t.Fatalf("%v: %s", err, result)
@@ -139,13 +139,13 @@ func TestMonitoredCustomer(t *testing.T) {
 func TestFilePagesAccessible(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
-	b := open(t, n, employ(t, n, n.Tenant(t), "Clara Meyer", access.Compliance))
+	n := startBrowserNode(t)
+	b := openTab(t, n, newUser(t, n, n.Tenant(t), "Clara Meyer", access.Compliance))
 	reach := func(text, name string) {
 		t.Helper()
-		b.until(`document.querySelector("main")?.innerText.includes("` + text + `")`)
-		b.shot(name)
-		b.accessible(name, looks()[0])
+		b.waitFor(`document.querySelector("main")?.innerText.includes("` + text + `")`)
+		b.screenshot(name)
+		b.audit(name, displays()[0])
 	}
 	choose := func(path, content string) {
 		t.Helper()
@@ -169,7 +169,7 @@ func TestFilePagesAccessible(t *testing.T) {
 	reach("Map the columns", "columns")
 	b.click("main .primary")
 	reach("Screening result", "file summary")
-	b.forgive("422")
+	b.ignoreError("422")
 	choose("/console/screening/file", "Name,DOB,Nationality\nAnna Berg,soon,Elvish\n,1974,\n")
 	reach("3 mistakes", "bad rows")
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/webauthn"
 	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -21,33 +22,52 @@ import (
 
 const hostile = `"><img src=x onerror=alert(1)><script>alert(2)</script>{{.}}`
 
-// User input in any field is escaped on every page.
-func TestHostileText(t *testing.T) {
-	t.Parallel()
-	n := appliancetest.NodeOf(t)
+// enterHostileText enters markup wherever a user can. It returns that user, and pages with whether they show the text.
+func enterHostileText(t *testing.T, n *appliancetest.Node) (*person, map[string]bool) {
+	t.Helper()
 	home := n.TestTenant(t, "specimens")
-	p := employ(t, n, home, hostile, access.Roles()[1:]...)
-	picture := appliancetest.Outcome(t, "review")
-	a := home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, hostile, picture, picture)).Want(t, 200)
+	p := newUser(t, n, home, hostile, access.Roles()[1:]...)
+	a := verifySpecimen(t, home, hostile, "review")
 	at := "/console/cases/" + id.WithKind(id.Case, a.Text(t, "id"))
 	p.post(t, at+"/claim", nil).want(t, 303)
 	p.post(t, at+"/decide", url.Values{"decision": {"escalate"}, "note": {hostile}}).want(t, 303)
 	p.post(t, at+"/claim", nil).want(t, 303)
 	home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(map[string]any{"name": hostile, "roles": []string{"reviewer"}})).Want(t, 201)
 
-	b := open(t, n, p)
 	query := url.Values{"session": {hostile}, "subject": {hostile}, "after": {hostile}, "next": {"javascript:alert(1)//" + hostile},
 		"done": {hostile}, "state": {hostile}}.Encode()
-	for path, shown := range map[string]bool{
+	return p, map[string]bool{
 		"/console/queue?" + query: false, at: true, "/console/staff": true, "/console/account": true,
 		"/console/customers/" + a.Text(t, "subject") + "?purpose=review": true,
 		"/console/audit?" + query: true, "/console/sessions?" + query: false, "/console/sign-in?" + query: false, "/console/" + url.PathEscape(hostile): false,
-	} {
+	}
+}
+
+// User input in any field is escaped on every page.
+func TestHostileTextIsEscaped(t *testing.T) {
+	t.Parallel()
+	p, pages := enterHostileText(t, appliancetest.NodeOf(t))
+	for path, shown := range pages {
+		a := p.get(t, path).lacks(t, "<img src=x", "<script>alert")
+		if shown {
+			a.hasText(t, hostile)
+		}
+	}
+}
+
+// A browser shows user input as it was written, and makes no element of it.
+func TestHostileText(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := startBrowserNode(t)
+	p, pages := enterHostileText(t, n)
+	b := openTab(t, n, p)
+	for path, shown := range pages {
 		b.goTo(path)
-		if made := ask[int](b, `document.querySelectorAll("img[src=x], main script, [onerror]").length`); made > 0 {
+		if made := evaluate[int](b, `document.querySelectorAll("img[src=x], main script, [onerror]").length`); made > 0 {
 			t.Errorf("%s: a text became %d elements", path, made)
 		}
-		if text := ask[string](b,
+		if text := evaluate[string](b,
 			`document.querySelector("main").innerText + [...document.querySelectorAll("main input")].map((e) => e.value).join("\n")`); shown &&
 			!strings.Contains(text, hostile) {
 			t.Errorf("%s does not show the text as it was written:\n%s", path, text)
@@ -55,8 +75,8 @@ func TestHostileText(t *testing.T) {
 	}
 	b.goTo("/console/sessions")
 	b.do(sendKeys("#find", hostile+"x\r"))
-	b.until(`document.querySelector("#found")`)
-	if typed := ask[string](b, `document.querySelector("#find").value`); typed != hostile+"x" {
+	b.waitFor(`document.querySelector("#found")`)
+	if typed := evaluate[string](b, `document.querySelector("#find").value`); typed != hostile+"x" {
 		t.Errorf("what was searched for is now %q", typed)
 	}
 	if strings.Contains(n.Log(), "onerror") {
@@ -64,44 +84,50 @@ func TestHostileText(t *testing.T) {
 	}
 }
 
-// Only one of two concurrent claims succeeds. A reviewer who loses the claim keeps the typed text.
-func TestTwoReviewers(t *testing.T) {
+// Only one of two concurrent claims succeeds.
+func TestConcurrentClaims(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
-	at := "/console/cases/" + specimen(t, home)
-	anna, ben := employ(t, n, home, "Anna", access.Reviewer), employ(t, n, home, "Ben", access.Reviewer)
-	var took [2]*answer
+	at := "/console/cases/" + newCase(t, home)
+	reviewers := []*person{newUser(t, n, home, "Anna", access.Reviewer), newUser(t, n, home, "Ben", access.Reviewer)}
+	statuses := make([]int, len(reviewers))
 	var both sync.WaitGroup
-	for i, p := range []*person{anna, ben} {
-		both.Go(func() { took[i] = p.post(t, at+"/claim", nil) })
+	for i, p := range reviewers {
+		both.Go(func() { statuses[i] = p.post(t, at+"/claim", nil).code })
 	}
 	both.Wait()
-	if took[1].code == 303 {
-		anna, ben, took[0], took[1] = ben, anna, took[1], took[0]
-	}
-	if took[0].code != 303 || took[1].code != 409 {
-		t.Fatalf("of two claims: %d and %d", took[0].code, took[1].code)
-	}
-	b := open(t, n, anna)
+	assert.ElementsMatch(t, []int{303, 409}, statuses, "statuses of the two claims")
+}
+
+// A reviewer who loses the claim keeps the typed text.
+func TestTwoReviewers(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := startBrowserNode(t)
+	home := n.TestTenant(t, "specimens")
+	at := "/console/cases/" + newCase(t, home)
+	anna, ben := newUser(t, n, home, "Anna", access.Reviewer), newUser(t, n, home, "Ben", access.Reviewer)
+	anna.post(t, at+"/claim", nil).want(t, 303)
+	b := openTab(t, n, anna)
 	b.goTo(at)
 	b.press("a", "g", "1")
 	b.do(sendKeys("textarea", "known at the counter"))
 
-	offline(b, true)
+	setOffline(b, true)
 	b.press("Ctrl+Enter")
-	b.until(`document.getElementById("status").textContent.startsWith("No node answers")`)
-	offline(b, false)
-	b.forgive("ERR_INTERNET_DISCONNECTED")
+	b.waitFor(`document.getElementById("status").textContent.startsWith("No node answers")`)
+	setOffline(b, false)
+	b.ignoreError("ERR_INTERNET_DISCONNECTED")
 
 	n.Clock.Advance(6 * time.Minute) // a case is reserved for five
 	ben.post(t, at+"/claim", nil).want(t, 303)
 	b.press("Ctrl+Enter")
-	b.until(`document.getElementById("trouble")`)
-	if text := b.text(); !strings.Contains(text, "Ben is working on this case") && !strings.Contains(text, "Anna is working on this case") {
+	b.waitFor(`document.getElementById("trouble")`)
+	if text := b.text(); !strings.Contains(text, "Ben is working on this case") {
 		t.Errorf("it does not say who has the case:\n%s", text)
 	}
-	if kept := ask[string](b, `document.querySelector("textarea").value`); kept != "known at the counter" {
+	if kept := evaluate[string](b, `document.querySelector("textarea").value`); kept != "known at the counter" {
 		t.Errorf("the note is now %q", kept)
 	}
 	ben.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"document_forged"}}).want(t, 303)
@@ -111,7 +137,7 @@ func TestTwoReviewers(t *testing.T) {
 	}
 }
 
-func offline(b *tab, off bool) {
+func setOffline(b *tab, off bool) {
 	rules := []*network.Conditions{}
 	if off {
 		rules = append(rules, &network.Conditions{Offline: true, DownloadThroughput: -1, UploadThroughput: -1})
@@ -130,9 +156,9 @@ func TestSecondLook(t *testing.T) {
 	a := home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t,
 		rand.Text(), p.Document, p.Selfie)).Want(t, 200)
 	at := "/console/cases/" + id.WithKind(id.Case, a.Text(t, "id"))
-	rita := employ(t, n, home, "Rita", access.Reviewer)
+	rita := newUser(t, n, home, "Rita", access.Reviewer)
 	rita.get(t, at).want(t, 200) // may not decide it
-	first, second := employ(t, n, home, "Carla", access.Compliance), employ(t, n, home, "Dora", access.Compliance)
+	first, second := newUser(t, n, home, "Carla", access.Compliance), newUser(t, n, home, "Dora", access.Compliance)
 	first.post(t, at+"/claim", nil).want(t, 303)
 	if page := first.get(t, at).want(t, 200).page; !strings.Contains(page, "forged papers in 2025") {
 		t.Errorf("the case does not say why the face is blocked:\n%s", page)
@@ -159,46 +185,47 @@ func TestSecondLook(t *testing.T) {
 func TestBrowserWithoutScript(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
+	n := startBrowserNode(t)
 	home := n.TestTenant(t, "specimens")
-	specimen(t, home)
-	b := open(t, n, employ(t, n, home, "Anna", access.Reviewer))
+	newCase(t, home)
+	b := openTab(t, n, newUser(t, n, home, "Anna", access.Reviewer))
 	call(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 	b.goTo("/console/queue")
 	b.click("#take")
-	b.until(`location.pathname.startsWith("/console/cases/cas_")`)
+	b.waitFor(`location.pathname.startsWith("/console/cases/cas_")`)
 	b.click(".zoom[value='2']")
-	b.until(`((of) => of.scrollWidth > 1.9 * of.clientWidth)(document.querySelector(".viewer"))`)
+	b.waitFor(`((of) => of.scrollWidth > 1.9 * of.clientWidth)(document.querySelector(".viewer"))`)
 	b.click("[value=reject]")
 	b.do(sendKeys("select[name=reject]", "2"))
 	b.click(".decide [value=stop]")
-	b.until(`location.pathname === "/console/queue" && document.getElementById("status").textContent.endsWith("was rejected.")`)
+	b.waitFor(`location.pathname === "/console/queue" && document.getElementById("status").textContent.endsWith("was rejected.")`)
 }
 
 // A user with a passkey needs no password.
 func TestPasskey(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
+	n := startBrowserNode(t)
 	home := n.TestTenant(t, "specimens")
 	a := home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"name":"Paula","roles":["compliance"]}`)).Want(t, 201)
-	b := open(t, n, nil)
+	b := openTab(t, n, nil)
 	call(b, webauthn.Enable, webauthn.EnableParams{})
 	call(b, webauthn.AddVirtualAuthenticator, webauthn.AddVirtualAuthenticatorParams{Options: &webauthn.VirtualAuthenticatorOptions{
 		Protocol: webauthn.AuthenticatorProtocolCtap2, Transport: webauthn.AuthenticatorTransportInternal, HasResidentKey: true,
 		HasUserVerification: true, IsUserVerified: true, AutomaticPresenceSimulation: true}})
 	b.goTo(a.Text(t, "link"))
-	b.shot("invitation")
-	b.accessible("invitation", looks()...)
+	b.screenshot("invitation")
+	b.audit("invitation", displays()...)
 	b.click("main button")
-	b.until(`location.pathname === "/console/account"`)
-	b.shot("new account")
+	b.waitFor(`location.pathname === "/console/account"`)
+	b.screenshot("new account")
 	b.click("[data-passkey=create] button")
-	b.until(`document.getElementById("status").textContent === "Your account was changed."`)
+	b.waitFor(`document.getElementById("status").textContent === "Your account was changed."`)
 	b.click(`[action="/console/sign-out"] button`)
-	b.until(`location.pathname === "/console/sign-in"`)
+	b.waitFor(`location.pathname === "/console/sign-in"`)
 	b.click("[data-passkey=get] button")
-	b.until(`document.querySelector("nav [data-go=q]")`)
-	if who := ask[string](b, `document.querySelector(".nav-user bdi").textContent`); who != "Paula" {
+	b.waitFor(`document.querySelector("nav [data-go=q]")`)
+	if who := evaluate[string](b, `document.querySelector(".nav-user bdi").textContent`); who != "Paula" {
 		t.Errorf("%q is signed in", who)
 	}
 }
@@ -207,23 +234,23 @@ func TestPasskey(t *testing.T) {
 func TestSingleKeysOff(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
+	n := startBrowserNode(t)
 	home := n.TestTenant(t, "specimens")
-	b := open(t, n, employ(t, n, home, "Anna", access.Roles()[1:]...))
+	b := openTab(t, n, newUser(t, n, home, "Anna", access.Roles()[1:]...))
 	b.goTo("/console/queue")
 	b.press("g", "c")
-	b.until(`location.pathname === "/console/cluster"`)
+	b.waitFor(`location.pathname === "/console/cluster"`)
 	b.press("/")
-	b.until(`document.activeElement.matches("nav .search input")`)
+	b.waitFor(`document.activeElement.matches("nav .search input")`)
 	b.goTo("/console/sessions")
 	b.click("[data-opens=keys]")
-	b.until(`document.querySelector("dialog[open]")`)
-	b.accessible("keys", looks()...)
+	b.waitFor(`document.querySelector("dialog[open]")`)
+	b.audit("keys", displays()...)
 	b.click("#single")
 	b.press("Escape", "g", "c")
 	b.do(chromedp.Reload())
 	b.press("g", "c")
-	if at := ask[string](b, `location.pathname`); at != "/console/sessions" {
+	if at := evaluate[string](b, `location.pathname`); at != "/console/sessions" {
 		t.Errorf("a key led to %s", at)
 	}
 }

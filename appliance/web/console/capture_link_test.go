@@ -12,8 +12,8 @@ import (
 
 const sendLink = "/console/sessions/link"
 
-// asCustomer redeems a link as an app does, and returns a function that posts to the session.
-func asCustomer(t *testing.T, n *appliancetest.Node, link string) func(step string) {
+// redeemLink redeems a link as an app does, and returns a function that posts to the session.
+func redeemLink(t *testing.T, n *appliancetest.Node, link string) func(step string) {
 	t.Helper()
 	post := func(c *appliancetest.Client, url string) *appliancetest.Response { // Do knows only the API's routes
 		t.Helper()
@@ -27,8 +27,8 @@ func asCustomer(t *testing.T, n *appliancetest.Node, link string) func(step stri
 	return func(step string) { post(n.As(started.Text(t, "token")), started.Text(t, "session_url")+"/"+step) }
 }
 
-// sendsLink creates a session with a link, and replaces the link.
-func sendsLink(t *testing.T, p *person) {
+// checkCaptureLink creates a session with a link, and replaces the link.
+func checkCaptureLink(t *testing.T, p *person) {
 	at := p.upload(t, "POST", sendLink, uploadForm(t, map[string]string{"key": "k", "expires_in": "900"})).want(t, 303).header.Get("Location")
 	p.post(t, strings.TrimSuffix(at, "progress")+"link", url.Values{"expires_in": {"900"}}).want(t, 303)
 }
@@ -38,7 +38,7 @@ func TestSendLink(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
-	p := employ(t, n, home, "Otto", access.Operator)
+	p := newUser(t, n, home, "Otto", access.Operator)
 	p.get(t, newVerification).want(t, 200).has(t, sendLink)
 	p.get(t, sendLink).want(t, 200).has(t, "Create link")
 	start := func(birth string) *appliancetest.Body {
@@ -51,7 +51,7 @@ func TestSendLink(t *testing.T) {
 	}
 	link := func() string { return find(t, p.get(t, at).want(t, 200).page, `id="link">([^<]+)`) }
 	first := link()
-	if page := employ(t, n, home, "Rita", access.Reviewer).get(t, at).want(t, 200).page; strings.Contains(page, "/capture/") {
+	if page := newUser(t, n, home, "Rita", access.Reviewer).get(t, at).want(t, 200).page; strings.Contains(page, "/capture/") {
 		t.Error("a reviewer sees the link")
 	}
 	p.post(t, strings.TrimSuffix(at, "progress")+"link", url.Values{"expires_in": {"7200"}}).want(t, 303)
@@ -59,9 +59,9 @@ func TestSendLink(t *testing.T) {
 		t.Error("the new link is the old one")
 	}
 
-	asCustomer(t, n, link())("staff")
+	redeemLink(t, n, link())("staff")
 	p.get(t, "/console/sessions").want(t, 200).has(t, "Asks for staff")
-	seen := field(t, p.get(t, at).want(t, 200).has(t, "The customer asks for staff", "has not consented").page, at, "seen")
+	seen := formValue(t, p.get(t, at).want(t, 200).has(t, "The customer asks for staff", "has not consented").page, at, "seen")
 	good := string(appliancetest.Outcome(t, "approved"))
 	form := map[string]string{"seen": seen, "document_front": good, "selfie": good, "consent.text_version": "1", "consent.channel": "branch",
 		"consent.when": "now"}
@@ -76,17 +76,17 @@ func TestSendLink(t *testing.T) {
 func TestSendLinkInBrowser(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
-	p := employ(t, n, n.TestTenant(t, "specimens"), "Otto", access.Operator)
-	b := open(t, n, p)
+	n := startBrowserNode(t)
+	p := newUser(t, n, n.TestTenant(t, "specimens"), "Otto", access.Operator)
+	b := openTab(t, n, p)
 	b.goTo(sendLink)
-	b.reach("capture-new", `document.querySelector("[name=expires_in]")`)
+	b.waitAndAudit("capture-new", `document.querySelector("[name=expires_in]")`)
 	b.click("#verification button")
-	b.reach("capture-link", `document.querySelector(".qr")`)
-	b.goTo(ask[string](b, `location.pathname`)) // the check has stopped the refreshing
-	b.until(`document.getElementById("link")`)
-	step := asCustomer(t, n, ask[string](b, `document.getElementById("link").textContent`))
-	b.until(`document.querySelector(".qr")?.checkVisibility() === false`)
+	b.waitAndAudit("capture-link", `document.querySelector(".qr")`)
+	b.goTo(evaluate[string](b, `location.pathname`)) // the check has stopped the refreshing
+	b.waitFor(`document.getElementById("link")`)
+	step := redeemLink(t, n, evaluate[string](b, `document.getElementById("link").textContent`))
+	b.waitFor(`document.querySelector(".qr")?.checkVisibility() === false`)
 	step("staff")
-	b.reach("capture-staff", `document.getElementById("retake")`)
+	b.waitAndAudit("capture-staff", `document.getElementById("retake")`)
 }

@@ -26,7 +26,7 @@ func failChallenge(t *testing.T, n *appliancetest.Node, link, session string, tr
 	}
 	var app struct{ Token string }
 	client := n.Dial(t, nil)
-	post := func(path string, body *appliancetest.Body, answer any) {
+	post := func(path string, body *appliancetest.Body, response any) {
 		t.Helper()
 		r, _ := http.NewRequestWithContext(t.Context(), "POST", "https://"+n.Address()+path, bytes.NewReader(body.Bytes))
 		r.Header = http.Header{"Accept": {"application/json"}, "Content-Type": {body.Kind}}
@@ -38,7 +38,7 @@ func failChallenge(t *testing.T, n *appliancetest.Node, link, session string, tr
 			t.Fatal(err)
 		}
 		defer a.Body.Close()
-		if err := json.NewDecoder(a.Body).Decode(answer); err != nil || a.StatusCode != http.StatusOK {
+		if err := json.NewDecoder(a.Body).Decode(response); err != nil || a.StatusCode != http.StatusOK {
 			t.Fatalf("%s: %s, %v", path, a.Status, err)
 		}
 	}
@@ -61,7 +61,7 @@ func TestConsoleShowsPresence(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
-	branch, p := home.Key(t, access.Operator), employ(t, n, home, "Rita Meyer", access.Operator, access.Reviewer, access.TenantAdmin)
+	branch, p := home.Key(t, access.Operator), newUser(t, n, home, "Rita Meyer", access.Operator, access.Reviewer, access.TenantAdmin)
 	p.get(t, "/console/settings").want(t, 200).has(t, "remote channels: web, app, phone", "Minimum presence")
 
 	p.get(t, newVerification).want(t, 200).has(t, "The customer is with me")
@@ -79,7 +79,7 @@ func TestConsoleShowsPresence(t *testing.T) {
 		branch.Put(t, id, "selfie", good).Want(t, 200)
 	})
 	at = "/console/sessions/" + id + "/progress"
-	seen := field(t, p.get(t, at+"?upload=1").want(t, 200).has(t, "The customer is with me").page, at, "seen")
+	seen := formValue(t, p.get(t, at+"?upload=1").want(t, 200).has(t, "The customer is with me").page, at, "seen")
 	p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "attended": "yes"})).want(t, 303)
 	at = "/console/cases/" + branch.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Text(t, "case")
 	p.post(t, at+"/claim", nil).want(t, 303)
@@ -92,15 +92,15 @@ func TestConsoleShowsPresence(t *testing.T) {
 func TestChallengeInBrowser(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
+	n := startBrowserNode(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
-	branch, p := home.Key(t, access.Operator), employ(t, n, home, "Rita Meyer", access.Operator, access.Reviewer)
-	b := open(t, n, p)
+	branch, p := home.Key(t, access.Operator), newUser(t, n, home, "Rita Meyer", access.Operator, access.Reviewer)
+	b := openTab(t, n, p)
 	made := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(strings.Replace(appliancetest.Request("2"), "{", `{"capture":{},`, 1))).Want(t, 201)
 	id := made.Text(t, "id")
 	progress := "/console/sessions/" + id + "/progress"
 	b.goTo(progress)
-	b.reach("capture-copy", `document.querySelector("#link + button")`)
+	b.waitAndAudit("capture-copy", `document.querySelector("#link + button")`)
 	failChallenge(t, n, made.Text(t, "capture_link.url"), id, 3, func() {
 		branch.Put(t, id, "document_front", good).Want(t, 200)
 		branch.Put(t, id, "document_back", good).Want(t, 200)
@@ -111,17 +111,17 @@ func TestChallengeInBrowser(t *testing.T) {
 	p.post(t, at+"/claim", nil).want(t, 303)
 	p.get(t, at).want(t, 200).has(t, "Tries: 3 judged", "Earlier tries (2)", "Try 3, start")
 	b.goTo(at)
-	b.reach("case-challenge", `document.querySelector(".pictures")`)
+	b.waitAndAudit("case-challenge", `document.querySelector(".pictures")`)
 }
 
 func TestRetakeAndSkippedChallenge(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
-	branch, p := home.Key(t, access.Operator), employ(t, n, home, "Rita Meyer", access.Reviewer)
+	branch, p := home.Key(t, access.Operator), newUser(t, n, home, "Rita Meyer", access.Reviewer)
 	made := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(strings.Replace(appliancetest.Request("2"), "{", `{"capture":{},`, 1))).Want(t, 201)
 	id := made.Text(t, "id")
-	asCustomer(t, n, made.Text(t, "capture_link.url"))
+	redeemLink(t, n, made.Text(t, "capture_link.url"))
 	branch.Put(t, id, "document_front", good).Want(t, 200)
 	branch.Put(t, id, "selfie", appliancetest.Outcome(t, "selfie.blurred")).Want(t, 200)
 	branch.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)

@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // A reviewer sees what is wrong with a chip, on the case page and in the report. The branch does not.
@@ -32,7 +33,7 @@ func TestCaseShowsTheChip(t *testing.T) {
 		t.Error("the audit log lacks the failed check")
 	}
 
-	at, p := "/console/cases/"+a.Text(t, "case"), employ(t, n, home, "Rita Meyer", access.Reviewer)
+	at, p := "/console/cases/"+a.Text(t, "case"), newUser(t, n, home, "Rita Meyer", access.Reviewer)
 	p.post(t, at+"/claim", nil).want(t, 303)
 	page, portrait := p.get(t, at).want(t, 200).page, "/console/sessions/"+id+"/pictures/chip?purpose=review"
 	for _, text := range []string{"Suspected: wrong response", "Chip cloning: suspected", "Chip and print", "Waived: signed under the test CSCA", portrait} {
@@ -62,6 +63,7 @@ func TestCaseShowsTheChip(t *testing.T) {
 
 // A selfie that matches the print must not be the first thing that a reviewer sees of another person's chip.
 func TestCaseOpensOnDifferingPortraits(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
@@ -69,7 +71,7 @@ func TestCaseOpensOnDifferingPortraits(t *testing.T) {
 	id := branch.Filled(t)
 	branch.PutChip(t, id, appliancetest.ChipShowing(t, "samples/biden.jpg")).Want(t, 200)
 	a := branch.Decided(t, branch.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil))
-	at, p := "/console/cases/"+a.Text(t, "case"), employ(t, n, home, "Rita Meyer", access.Reviewer)
+	at, p := "/console/cases/"+a.Text(t, "case"), newUser(t, n, home, "Rita Meyer", access.Reviewer)
 	p.post(t, at+"/claim", nil).want(t, 303)
 	if page := p.get(t, at).want(t, 200).page; !strings.Contains(page, " checked>Chip and print") {
 		t.Errorf("the page opens on another pair: %s", page)

@@ -19,7 +19,7 @@ func TestCaseShowsThePrintComparison(t *testing.T) {
 		appliancetest.Part{Name: "selfie", Kind: "image/jpeg", Bytes: appliancetest.Outcome(t, "approved")})
 	branch := home.Key(t, access.Operator)
 	at := "/console/cases/" + branch.Decided(t, branch.Do(t, "POST", "/v1/verifications?wait=30s", form)).Text(t, "case")
-	p := employ(t, n, home, "Rita Meyer", access.Reviewer)
+	p := newUser(t, n, home, "Rita Meyer", access.Reviewer)
 	p.post(t, at+"/claim", nil).want(t, 303)
 	page := p.get(t, at).want(t, 200).page
 	for text, want := range map[string]int{

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // A reviewer enters the identity of an unscreened case with plain forms, and can then approve it.
@@ -17,7 +18,7 @@ func TestEnterIdentity(t *testing.T) {
 	officer := home.Key(t, access.Compliance)
 	version := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,Emeka Zoltowska")).Want(t, 201).Text(t, "waiting.id")
 	officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
-	p := employ(t, n, home, "Rita Meyer", access.Reviewer)
+	p := newUser(t, n, home, "Rita Meyer", access.Reviewer)
 	claimUnread := func() string {
 		at := "/console/cases/" + home.Key(t, access.Operator).UnreadCase(t)
 		p.post(t, at+"/claim", nil).want(t, 303)
@@ -52,22 +53,23 @@ func TestEnterIdentity(t *testing.T) {
 
 	at = claimUnread()
 	p.post(t, at+"/identity", typed("Emeka Zoltowska", "1974")).want(t, 303)
-	carl := employ(t, n, home, "Carl Compliance", access.Compliance)
+	carl := newUser(t, n, home, "Carl Compliance", access.Compliance)
 	carl.post(t, at+"/claim", nil).want(t, 303)
 	has(carl.get(t, at).want(t, 200).page, "w-1", "typed by <bdi>Rita Meyer</bdi>", at+"/hits", "half a thought</blockquote>")
 }
 
 // The browser sends the decision's note along with the identity, so that it is still there afterwards.
 func TestIdentityKeepsTheNote(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
-	home := n.Tenant(t)
-	at, p := "/console/cases/"+duplicate(t, home), employ(t, n, home, "Rita Meyer", access.Reviewer)
+	n := startBrowserNode(t)
+	home := n.TestTenant(t, "specimens")
+	at, p := "/console/cases/"+newCase(t, home), newUser(t, n, home, "Rita Meyer", access.Reviewer)
 	p.post(t, at+"/claim", nil).want(t, 303)
-	b := open(t, n, p)
+	b := openTab(t, n, p)
 	b.goTo(at)
-	b.until(`document.readyState === "complete" && document.getElementById("note")`)
-	ask[bool](b, `(document.getElementById("note").value = "half a thought", document.getElementById("birth").value = "26.05.1993",
+	b.waitFor(`document.readyState === "complete" && document.getElementById("note")`)
+	evaluate[bool](b, `(document.getElementById("note").value = "half a thought", document.getElementById("birth").value = "26.05.1993",
 		document.querySelector("form.identity").requestSubmit(), true)`)
-	b.until(`document.body?.textContent.includes("born 1993-05-26") && document.getElementById("note")?.value === "half a thought"`)
+	b.waitFor(`document.body?.textContent.includes("born 1993-05-26") && document.getElementById("note")?.value === "half a thought"`)
 }

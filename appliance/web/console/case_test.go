@@ -3,17 +3,19 @@ package console_test
 import (
 	"crypto/rand"
 	"net/url"
-	"os"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 )
 
-// duplicate verifies a face that is on file under another name, and returns the id of the resulting case.
-func duplicate(t testing.TB, of *appliancetest.Tenant) string {
+// newDuplicateCase verifies a face that is on file under another name, and returns the id of the resulting case.
+func newDuplicateCase(t testing.TB, of *appliancetest.Tenant) string {
 	t.Helper()
 	branch, p := of.Key(t, access.Operator), appliancetest.Evidence(t)
 	verify := func() *appliancetest.Response {
@@ -32,39 +34,36 @@ func duplicate(t testing.TB, of *appliancetest.Tenant) string {
 // A reviewer needs no mouse: take a case, look, decide, and go on with the next one.
 func TestCaseByKeys(t *testing.T) {
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
+	n := startBrowserNode(t)
 	home := n.Tenant(t)
-	first, second := duplicate(t, home), duplicate(t, home)
-	p := employ(t, n, home, "Rita Meyer", access.Reviewer)
-	b := open(t, n, p)
+	first, second := newDuplicateCase(t, home), newDuplicateCase(t, home)
+	p := newUser(t, n, home, "Rita Meyer", access.Reviewer)
+	b := openTab(t, n, p)
 	b.goTo("/console")
-	b.until(`location.pathname === "/console/queue"`)
-	b.shot("queue")
+	b.waitFor(`location.pathname === "/console/queue"`)
+	b.screenshot("queue")
 	b.press("Enter")
-	b.until(`location.pathname.startsWith("/console/cases/cas_")`)
+	b.waitFor(`location.pathname.startsWith("/console/cases/cas_")`)
 	b.fitsOnScreen("duplicate", ".pairs")
-	if os.Getenv("QUICK") == "" {
-		b.accessible("case", looks()...)
-	}
-	at := ask[string](b, `location.pathname`)
+	at := evaluate[string](b, `location.pathname`)
 	if !strings.HasSuffix(at, first) {
 		t.Errorf("the most urgent case is %s, not %s", at, first)
 	}
 	b.press("x")
-	b.until(`((of) => of[0].offsetLeft > of[1].offsetLeft)(document.querySelectorAll(".pair-0 figure"))`)
+	b.waitFor(`((of) => of[0].offsetLeft > of[1].offsetLeft)(document.querySelectorAll(".pair-0 figure"))`)
 	b.press("t", "u", "i", "f")
-	b.until(`((of) => of.rotate === "270deg" && of.filter === "invert(1)")(getComputedStyle(document.querySelector(".viewer img")))`)
-	b.until(`document.querySelector(".pictures").offsetWidth > 1200`)
+	b.waitFor(`((of) => of.rotate === "270deg" && of.filter === "invert(1)")(getComputedStyle(document.querySelector(".viewer img")))`)
+	b.waitFor(`document.querySelector(".pictures").offsetWidth > 1200`)
 	b.press("Escape", "=")
-	b.until(`((of) => of.scrollLeft > 0 && of.scrollWidth > 1.9 * of.clientWidth && of.clientWidth < 1200)(document.querySelector(".viewer"))`)
-	b.shot("turned")
+	b.waitFor(`((of) => of.scrollLeft > 0 && of.scrollWidth > 1.9 * of.clientWidth && of.clientWidth < 1200)(document.querySelector(".viewer"))`)
+	b.screenshot("turned")
 	b.press("a", "g", "3", "Ctrl+Enter")
-	b.until(`location.pathname.endsWith("` + second + `")`)
-	if said := ask[string](b, `document.getElementById("status").textContent + scrollY`); said != "Case …"+first[len(first)-8:]+" was approved.0" {
+	b.waitFor(`location.pathname.endsWith("` + second + `")`)
+	if said := evaluate[string](b, `document.getElementById("status").textContent + scrollY`); said != "Case …"+first[len(first)-8:]+" was approved.0" {
 		t.Errorf("it says %q", said)
 	}
 	b.press("r", "g", "1", "Ctrl+Enter")
-	b.until(`location.pathname === "/console/queue"`)
+	b.waitFor(`location.pathname === "/console/queue"`)
 	for one, want := range map[string]string{first: "approved", second: "rejected"} {
 		if got := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, one), nil).Text(t, "state"); got != want {
 			t.Errorf("%s is %s, want %s", one, got, want)
@@ -72,28 +71,34 @@ func TestCaseByKeys(t *testing.T) {
 	}
 }
 
-// specimen submits a test tenant's specimen that needs review, and returns the case's id.
-func specimen(t testing.TB, of *appliancetest.Tenant) string {
+// verifySpecimen submits a test tenant's specimen of an outcome, and returns the decided session. No model runs.
+func verifySpecimen(t testing.TB, of *appliancetest.Tenant, reference, outcome string) *appliancetest.Response {
 	t.Helper()
-	p := appliancetest.Outcome(t, "review")
-	a := of.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, rand.Text(), p, p))
-	if a.Text(t, "state") != "review" {
-		t.Fatalf("no review: %s", a.Body)
-	}
+	picture := appliancetest.Outcome(t, outcome)
+	form := appliancetest.VerificationFormOf(t, reference, picture, picture)
+	return of.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", form).Want(t, 200)
+}
+
+// newCase submits a test tenant's specimen that needs review, and returns the case's id.
+func newCase(t testing.TB, of *appliancetest.Tenant) string {
+	t.Helper()
+	a := verifySpecimen(t, of, rand.Text(), "review")
+	require.Equal(t, "review", a.Text(t, "state"), "state of the specimen's session")
 	return id.WithKind(id.Case, a.Text(t, "id"))
 }
 
 // A blocklist match is shown beside its entry and needs two reviewers. The first is not asked again.
 func TestBlockedFace(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
-	duplicate(t, home)
+	newDuplicateCase(t, home)
 	home.Key(t, access.Compliance).Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "reason", Bytes: []byte("tried stolen cards")},
 		appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: appliancetest.Evidence(t).Selfie})).Want(t, 201)
-	at := "/console/cases/" + duplicate(t, home)
-	p := employ(t, n, home, "Rita Meyer", access.Compliance)
-	n.Clock.Advance(12 * codeTime) // the case alone lets her see the others
+	at := "/console/cases/" + newDuplicateCase(t, home)
+	p := newUser(t, n, home, "Rita Meyer", access.Compliance)
+	n.Clock.Advance(12 * totpPeriod) // the case alone lets her see the others
 	p.post(t, at+"/claim", nil).want(t, 303)
 	page := p.get(t, at).want(t, 200).page
 	if !strings.Contains(page, "On the blocklist") || !strings.Contains(page, "tried stolen cards") {
@@ -105,4 +110,18 @@ func TestBlockedFace(t *testing.T) {
 	if page := p.get(t, at).want(t, 200).page; !strings.Contains(page, "You have decided this case") || strings.Contains(page, at+"/claim") {
 		t.Errorf("who has voted is asked again: %s", page)
 	}
+}
+
+// A case that shows two customers side by side is accessible.
+func TestDuplicateCaseAccessible(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := startBrowserNode(t)
+	home := n.Tenant(t)
+	at := "/console/cases/" + newDuplicateCase(t, home)
+	p := newUser(t, n, home, "Rita Meyer", access.Reviewer)
+	p.post(t, at+"/claim", nil).want(t, 303)
+	b := openTab(t, n, p)
+	b.goTo(at)
+	b.audit("case", displays()...)
 }

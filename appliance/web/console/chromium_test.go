@@ -3,6 +3,7 @@ package console_test
 import (
 	"context"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -17,72 +18,62 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
+	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testwait"
 	"gatehouse/ui/browser"
 	"gatehouse/ui/browser/tabtest"
 )
 
-// browsers maps a node to its browser, which trusts only the certificate that it was started with.
-var browsers sync.Map
+func TestMain(m *testing.M) {
+	tabtest.Main(m, chromedp.Flag("use-fake-device-for-media-stream", "device-count=2"), chromedp.Flag("use-fake-ui-for-media-stream", true))
+}
 
-func browserOf(t testing.TB, n *appliancetest.Node) context.Context {
+// startBrowserNode starts a node whose certificate the browser trusts.
+func startBrowserNode(t testing.TB, options ...appliancetest.Option) *appliancetest.Node {
 	t.Helper()
-	if running, ok := browsers.Load(n); ok {
-		return running.(context.Context)
-	}
-	ctx := tabtest.Browser(t, n.Certificate(t),
-		chromedp.Flag("use-fake-device-for-media-stream", "device-count=2"), chromedp.Flag("use-fake-ui-for-media-stream", true))
-	browsers.Store(n, ctx)
-	t.Cleanup(func() { browsers.Delete(n) })
-	return ctx
+	trusted := appliancetest.Config(func(c *appliance.Config) { c.Certificate, c.Key = tabtest.CertificateFiles(t) })
+	return appliancetest.Start(t, append(options, trusted)...)
 }
 
 // tab is a browser tab, signed in or not.
 type tab struct {
-	t   testing.TB
-	ctx context.Context
-	at  string // the console's address
+	t      testing.TB
+	ctx    context.Context
+	origin string
 
-	mu       sync.Mutex
-	troubles []string // errors that the browser reported
-	forgiven []string // parts of the errors that the test causes on purpose
+	mu      sync.Mutex
+	errors  []string // errors that the browser reported
+	ignored []string // parts of the errors that the test causes on purpose
 }
 
-// patience is the browser timeout. Only a hung browser reaches it, even beside other tests.
-const patience = 10 * time.Minute
-
-func open(t testing.TB, n *appliancetest.Node, p *person) *tab {
+// openTab opens a tab on a node from startBrowserNode. It is signed in as p, unless p is nil.
+func openTab(t testing.TB, n *appliancetest.Node, p *person) *tab {
 	t.Helper()
-	ctx, cancel := chromedp.NewContext(browserOf(t, n), chromedp.WithNewBrowserContext())
-	b := &tab{t: t, ctx: ctx, at: "https://localhost" + n.Address()[strings.LastIndexByte(n.Address(), ':'):]}
+	ctx := tabtest.Context(t)
+	b := &tab{t: t, ctx: ctx, origin: "https://localhost" + n.Address()[strings.LastIndexByte(n.Address(), ':'):]}
 	t.Cleanup(func() {
-		cancel()
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		for _, what := range b.troubles {
-			if !slices.ContainsFunc(b.forgiven, func(part string) bool { return strings.Contains(what, part) }) {
+		for _, what := range b.errors {
+			if !slices.ContainsFunc(b.ignored, func(part string) bool { return strings.Contains(what, part) }) {
 				t.Error("the browser says: " + what)
 			}
 		}
 	})
-	if err := chromedp.Do(ctx); err != nil { // the tab lives as long as the context of its first action
-		t.Fatal(err)
-	}
 	if err := chromedp.Listen(ctx, b.recordErrors); err != nil {
 		t.Fatal(err)
 	}
-	b.as(looks()[0]) // in a narrower window the navigation is behind a button
+	b.setDisplay(displays()[0]) // in a narrower window the navigation is behind a button
 	if p != nil {
 		for _, c := range p.cookie {
-			call(b, network.SetCookie, network.SetCookieParams{Name: c.Name, Value: c.Value, URL: b.at, Path: "/",
-				Secure: yes(), HTTPOnly: yes(), SameSite: network.CookieSameSiteStrict})
+			call(b, network.SetCookie, network.SetCookieParams{Name: c.Name, Value: c.Value, URL: b.origin, Path: "/",
+				Secure: new(true), HTTPOnly: new(true), SameSite: network.CookieSameSiteStrict})
 		}
 	}
 	return b
 }
-
-func yes() *bool { v := true; return &v }
 
 // recordErrors records a page's exceptions and CSP violations.
 func (b *tab) recordErrors(e any) {
@@ -101,13 +92,13 @@ func (b *tab) recordErrors(e any) {
 	if what != "" {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.troubles = append(b.troubles, what)
+		b.errors = append(b.errors, what)
 	}
 }
 
 // run runs an action with the browser timeout.
 func run[T any](b *tab, a chromedp.Action[T]) (T, error) {
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	ctx, cancel := context.WithTimeout(b.ctx, testwait.Timeout)
 	defer cancel()
 	return chromedp.Run(ctx, a)
 }
@@ -128,8 +119,8 @@ func call[P, R any](b *tab, cmd cdp.Command[P, R], params P) R {
 	return r
 }
 
-// ask evaluates a script in the page.
-func ask[T any](b *tab, script string) T {
+// evaluate evaluates a script in the page.
+func evaluate[T any](b *tab, script string) T {
 	b.t.Helper()
 	v, err := run(b, chromedp.Evaluate[T](script, chromedp.EvalAwaitPromise))
 	if err != nil {
@@ -150,7 +141,7 @@ func (b *tab) text() string {
 
 func (b *tab) goTo(path string) {
 	b.t.Helper()
-	b.do(chromedp.Navigate(b.at + path))
+	b.do(chromedp.Navigate(b.origin + path))
 }
 
 // click clicks the first element that matches a selector.
@@ -163,11 +154,11 @@ func sendKeys(selector, text string) chromedp.Action[chromedp.Void] {
 	return chromedp.SendKeys(chromedp.CSS(selector), text)
 }
 
-// forgive ignores browser errors that the test caused on purpose, including those that are reported late.
-func (b *tab) forgive(what string) {
+// ignoreError ignores browser errors that the test caused on purpose, including those that are reported late.
+func (b *tab) ignoreError(what string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.forgiven = append(b.forgiven, what)
+	b.ignored = append(b.ignored, what)
 }
 
 // press presses keys in order.
@@ -176,23 +167,17 @@ func (b *tab) press(keys ...string) {
 	b.do(browser.Press(keys...))
 }
 
-// until waits until a script is true in the page, also across navigations.
-func (b *tab) until(script string) {
+// waitFor waits until a script is true in the page, also across navigations.
+func (b *tab) waitFor(script string) {
 	b.t.Helper()
-	for end := time.Now().Add(patience); ; {
+	testwait.Until(b.t, func() bool {
 		holds, err := run(b, chromedp.Evaluate[bool](`document.readyState === "complete" && !!(`+script+")"))
-		if err == nil && holds {
-			return
-		}
-		if time.Now().After(end) {
-			b.t.Fatalf("%s does not hold: %v, at\n%s", script, err, b.text())
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
+		return err == nil && holds
+	}, func() string { return script + ", at\n" + b.text() })
 }
 
-// look describes a user's display settings.
-type look struct {
+// display describes a user's display settings.
+type display struct {
 	name   string
 	width  int64
 	scale  float64
@@ -202,8 +187,8 @@ type look struct {
 	height int64
 }
 
-func looks() []look {
-	return []look{
+func displays() []display {
+	return []display{
 		{name: "light", width: 1280, height: 900, scale: 1},
 		{name: "dark", width: 1280, height: 900, scale: 1, dark: true, rules: "color-contrast"},
 		{name: "200 %", width: 640, height: 450, scale: 2, rules: "target-size,scrollable-region-focusable"},
@@ -212,7 +197,7 @@ func looks() []look {
 	}
 }
 
-func (b *tab) as(l look) {
+func (b *tab) setDisplay(l display) {
 	b.t.Helper()
 	b.do(chromedp.EmulateViewport(l.width, l.height, chromedp.EmulateScale(l.scale)))
 	scheme := "light"
@@ -220,33 +205,30 @@ func (b *tab) as(l look) {
 		scheme = "dark"
 	}
 	call(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
-	ask[*string](b, `void (document.documentElement.dir = "`+map[bool]string{true: "rtl", false: "ltr"}[l.rtl]+`")`)
+	evaluate[*string](b, `void (document.documentElement.dir = "`+map[bool]string{true: "rtl", false: "ltr"}[l.rtl]+`")`)
 }
 
 // stopRefreshing keeps a live page as it is. It puts a copy in place of the live part, so that the page also discards
 // a refresh that is under way.
 func (b *tab) stopRefreshing() {
 	b.t.Helper()
-	ask[*string](b, `void document.querySelectorAll("#live").forEach((e) => { e.dataset.every = "Infinity"; e.replaceWith(e.cloneNode(true)) })`)
+	evaluate[*string](b, `void document.querySelectorAll("#live").forEach((e) => { e.dataset.every = "Infinity"; e.replaceWith(e.cloneNode(true)) })`)
 }
 
-// accessible checks the page with axe-core, in an isolated JavaScript world. That takes seconds, and is left to
-// 'make test-full'.
-func (b *tab) accessible(name string, all ...look) {
+// audit checks the page with axe-core, in an isolated JavaScript world. That takes seconds, so only tests of the
+// full tier do it.
+func (b *tab) audit(name string, all ...display) {
 	b.t.Helper()
 	b.stopRefreshing() // axe would measure elements that have left the page
-	if testing.Short() {
-		return
-	}
 	frame := call(b, page.GetFrameTree, cdp.Empty{}).FrameTree.Frame.ID
 	world := call(b, page.CreateIsolatedWorld, page.CreateIsolatedWorldParams{FrameID: frame, WorldName: "axe"}).ExecutionContextID
 	there := func(p *runtime.EvaluateParams) { p.ContextID = world }
 	b.do(chromedp.Evaluate[chromedp.Void](string(enginetest.Asset(b.t, "axe.min.js"))+";0", there))
 	for _, l := range all {
-		b.as(l)
-		only := `{runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]}`
+		b.setDisplay(l)
+		only := `{resultTypes: ["violations"], runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]}`
 		if l.rules != "" {
-			only = `{runOnly: {type: "rule", values: "` + l.rules + `".split(",")}}`
+			only = `{resultTypes: ["violations"], runOnly: {type: "rule", values: "` + l.rules + `".split(",")}}`
 		}
 		found, err := run(b, chromedp.Evaluate[[]string](`axe.run(document, `+only+
 			`).then((r) => r.violations.map((v) => v.id + ": " + v.help + " " + v.nodes.map((n) => n.html + " " + n.failureSummary).join("\n")))`,
@@ -257,26 +239,26 @@ func (b *tab) accessible(name string, all ...look) {
 		for _, f := range found {
 			b.t.Errorf("%s, %s: %s", name, l.name, f)
 		}
-		if wide := ask[int](b, `document.documentElement.scrollWidth - document.documentElement.clientWidth`); wide > 0 {
+		if wide := evaluate[int](b, `document.documentElement.scrollWidth - document.documentElement.clientWidth`); wide > 0 {
 			b.t.Errorf("%s, %s: the page is %d px too wide: %s", name, l.name, wide,
-				ask[string](b,
+				evaluate[string](b,
 					`[...document.querySelectorAll("body *")].filter((e) => !e.closest(".scroll") && (e.getBoundingClientRect().right > innerWidth `+
 						`+ 1 || e.getBoundingClientRect().left < -1)).map((e) => e.outerHTML.slice(0, 200)).slice(0, 5).join("\n")`))
 		}
 	}
-	b.as(looks()[0])
+	b.setDisplay(displays()[0])
 }
 
-// shot saves screenshots of the page on a phone, in the dark and in the light, if SHOTS names a directory.
-func (b *tab) shot(name string) {
+// screenshot saves screenshots of the page on a phone, in the dark and in the light, if SHOTS names a directory.
+func (b *tab) screenshot(name string) {
 	dir := os.Getenv("SHOTS")
 	if dir == "" {
 		return
 	}
 	b.t.Helper()
-	for _, l := range []look{{name: " phone", width: 390}, {name: " dark", width: 1440, dark: true}, {width: 1440}} {
+	for _, l := range []display{{name: " phone", width: 390}, {name: " dark", width: 1440, dark: true}, {width: 1440}} {
 		l.height, l.scale = 900, 1
-		b.as(l)
+		b.setDisplay(l)
 		png, err := run(b, chromedp.FullScreenshot(100))
 		if err == nil {
 			err = os.WriteFile(dir+"/"+strings.ReplaceAll(name+l.name, " ", "-")+".png", png, 0o644)
@@ -285,4 +267,22 @@ func (b *tab) shot(name string) {
 			b.t.Fatal(err)
 		}
 	}
+}
+
+// chooseFile puts a file into a file field.
+func (b *tab) chooseFile(field string, data []byte) {
+	b.t.Helper()
+	path := filepath.Join(b.t.TempDir(), "picture.jpg")
+	if err := os.WriteFile(path, data, 0o600); err != nil {
+		b.t.Fatal(err)
+	}
+	b.do(chromedp.SetUploadFiles(chromedp.CSS("[name="+field+"]"), []string{path}))
+}
+
+// waitAndAudit waits for a page, and checks that it is accessible.
+func (b *tab) waitAndAudit(page, condition string) {
+	b.t.Helper()
+	b.waitFor(condition)
+	b.screenshot(page)
+	b.audit(page, displays()[0], displays()[3])
 }

@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 )
 
 // What staff have done about a customer shows in the profile, the case and the reports.
@@ -19,11 +20,11 @@ func TestProfileAndReportsTellAll(t *testing.T) {
 	version := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,Viktor Kolobanov")).Want(t, 201).Text(t, "waiting.id")
 	officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
 	officer.AwaitRescreening(t, "watch")
-	of := specimen(t, home)
+	of := newCase(t, home)
 	session := id.WithKind(id.Session, of)
 	subject := officer.Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "subject")
 	profile := "/console/customers/" + subject + "?purpose=compliance"
-	p := employ(t, n, home, "Clara", access.Compliance)
+	p := newUser(t, n, home, "Clara", access.Compliance)
 	n.Clock.Stop(t) // the sign-in must stay recent
 	step := func(name, body string) {
 		officer.Do(t, "POST", "/v1/cases/"+of+"/"+name, appliancetest.JSON(body)).Want(t, 200)
@@ -39,11 +40,11 @@ func TestProfileAndReportsTellAll(t *testing.T) {
 		"purpose": {"compliance"}}).want(t, 303).header.Get("Location"); !strings.Contains(to, "purpose=compliance") {
 		t.Errorf("placing a hold leads to %s", to)
 	}
-	report := &answer{page: string(officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200).Body)}
+	report := &response{page: string(officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200).Body)}
 	report.has(t, "When a reviewer entered the name", "watch: "+version, "Asked for other pictures. Selfie: ")
 	p.get(t, profile).want(t, 200).has(t, `name="purpose" value="compliance"><button class="button compact">Lift`)
 
-	iso := &answer{page: string(officer.Do(t, "GET", "/v1/reports/iso27001", nil).Want(t, 200).Body)}
+	iso := &response{page: string(officer.Do(t, "GET", "/v1/reports/iso27001", nil).Want(t, 200).Body)}
 	if iso.has(t, "all but visas", "P1 "); strings.Contains(iso.page, `: "default"`) {
 		t.Errorf("a setting has no value: %s", iso.page)
 	}
@@ -52,12 +53,11 @@ func TestProfileAndReportsTellAll(t *testing.T) {
 func TestProfileAndReportShowBlocklist(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	home := n.Tenant(t)
+	home := n.TestTenant(t, "specimens")
 	officer := home.Key(t, access.Compliance)
-	duplicate(t, home)
-	of := duplicate(t, home)
+	of := newCase(t, home)
 	subject := officer.Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, of), nil).Text(t, "subject")
-	p := employ(t, n, home, "Clara", access.Compliance)
+	p := newUser(t, n, home, "Clara", access.Compliance)
 	n.Clock.Stop(t) // the sign-in must stay recent
 	officer.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "reason", Bytes: []byte("tried stolen cards")},
 		appliancetest.Part{Name: "session", Bytes: []byte(id.WithKind(id.Session, of))})).Want(t, 201)
@@ -68,17 +68,18 @@ func TestProfileAndReportShowBlocklist(t *testing.T) {
 	if strings.Contains(page, "Add to blocklist") {
 		t.Error("the profile offers the blocklist again")
 	}
-	report := &answer{page: string(officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200).Body)}
+	report := &response{page: string(officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200).Body)}
 	report.has(t, "On the blocklist", "tried stolen cards", "blocklist.add")
 }
 
 // Rescreening sends an approved customer to review, and compliance confirms the sanctions match.
 func TestProfileAndReportShowTrueMatch(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	home := n.Tenant(t)
-	officer, e := home.Key(t, access.Compliance), appliancetest.Evidence(t)
-	first := home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "K-1", e.Document, e.Selfie))
+	home := n.TestTenant(t, "specimens")
+	officer := home.Key(t, access.Compliance)
+	first := verifySpecimen(t, home, "K-1", "approved")
 	session, subject := first.Want(t, 200).Text(t, "id"), first.Text(t, "subject")
 	read := officer.Do(t, "GET", "/v1/sessions/"+session+"/result", nil, "Purpose: review").Want(t, 200)
 	file := "id,type,category,name\nw-1,person,sanctions," + read.Text(t, "document.mrz.fields.given_names") + " " + read.Text(t, "document.mrz.fields.surname")
@@ -87,13 +88,13 @@ func TestProfileAndReportShowTrueMatch(t *testing.T) {
 	version := officer.Do(t, "POST", "/v1/lists", form).Want(t, 201).Text(t, "waiting.id")
 	officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
 	officer.AwaitRescreening(t, "watch")
-	p, at := employ(t, n, home, "Clara", access.Compliance), "/console/cases/"+id.WithKind(id.Case, session)
+	p, at := newUser(t, n, home, "Clara", access.Compliance), "/console/cases/"+id.WithKind(id.Case, session)
 	n.Clock.Stop(t) // the sign-in must stay recent
 	p.post(t, at+"/claim", nil).want(t, 303)
 	group := find(t, p.get(t, at).want(t, 200).page, `name="rationale\.(\w+)"`)
 	p.post(t, at+"/hits", url.Values{"judge": {"same " + group}, "rationale." + group: {"Same passport"}}).want(t, 303)
 
 	p.get(t, "/console/customers/"+subject+"?purpose=compliance").want(t, 200).has(t, "<b>Confirmed sanctions match")
-	report := &answer{page: string(officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200).Body)}
+	report := &response{page: string(officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200).Body)}
 	report.has(t, "Confirmed sanctions match", "Approved automatically by the rules on 20", "By ongoing monitoring", "watch: "+version)
 }

@@ -1,7 +1,6 @@
 package console_test
 
 import (
-	"fmt"
 	"net/url"
 	"strings"
 	"testing"
@@ -9,14 +8,16 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 )
 
 // A week in which a teller mistypes a reference, a reviewer joins two people, and compliance puts both right.
 func TestMistakesAreCorrected(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home, e := n.Tenant(t), appliancetest.Evidence(t)
-	teller, officer := employ(t, n, home, "Otto", access.Operator), employ(t, n, home, "Carla", access.Compliance)
+	teller, officer := newUser(t, n, home, "Otto", access.Operator), newUser(t, n, home, "Carla", access.Compliance)
 	branch := home.Key(t, access.Operator)
 	verify := func(reference string, seed uint64) (session, customer string) {
 		form := appliancetest.VerificationFormOf(t, reference, appliancetest.PassportOf(t, "obama", seed), enginetest.Asset(t, "samples/obama2.jpg"))
@@ -66,7 +67,7 @@ func TestPeriodicReview(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home, e := n.Tenant(t), appliancetest.Evidence(t)
-	officer, branch := employ(t, n, home, "Carla", access.Compliance), home.Key(t, access.Operator)
+	officer, branch := newUser(t, n, home, "Carla", access.Compliance), home.Key(t, access.Operator)
 	a := branch.Decided(t, branch.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "K-1", e.Document, e.Selfie)))
 	customer, due := "/console/customers/"+a.Text(t, "subject"), "/console/customers?due=review"
 	officer.get(t, due).want(t, 200).has(t, "Nothing is due")
@@ -95,20 +96,16 @@ func TestPeriodicReview(t *testing.T) {
 func TestLeaver(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	home, e := n.Tenant(t), appliancetest.Evidence(t)
-	leaver := employ(t, n, home, "Rita", access.Reviewer)
+	home := n.TestTenant(t, "specimens")
+	leaver := newUser(t, n, home, "Rita", access.Reviewer)
 	user := find(t, string(home.Admin.Do(t, "GET", "/v1/users", nil).Want(t, 200).Body), `(usr_\w+)`)
-	admin, second := employ(t, n, home, "Olga", access.TenantAdmin), employ(t, n, home, "Paul", access.TenantAdmin)
-	branch, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
-	var sessions []*appliancetest.Response
-	for i, seed := range []uint64{7, 101, 102} { // one face under three names
-		form := appliancetest.VerificationFormOf(t, fmt.Sprint("K-", i), appliancetest.PassportOf(t, "obama", seed), e.Selfie)
-		sessions = append(sessions, branch.Decided(t, branch.Do(t, "POST", "/v1/verifications?wait=30s", form)))
-	}
-	decided, assigned := sessions[1].Text(t, "case"), "/v1/cases/"+sessions[2].Text(t, "case")
+	admin, second := newUser(t, n, home, "Olga", access.TenantAdmin), newUser(t, n, home, "Paul", access.TenantAdmin)
+	officer := home.Key(t, access.Compliance)
+	first, open := verifySpecimen(t, home, "K-1", "review"), verifySpecimen(t, home, "K-2", "review")
+	decided, assigned := first.Text(t, "case"), "/v1/cases/"+open.Text(t, "case")
 	leaver.post(t, "/console/cases/"+decided+"/claim", nil).want(t, 303)
 	leaver.post(t, "/console/cases/"+decided+"/decide", url.Values{"decision": {"reject"}, "reject": {"withdrawn"}}).want(t, 303)
-	leaver.post(t, "/console/cases/"+sessions[2].Text(t, "case")+"/assign", url.Values{"assignee": {user}}).want(t, 303)
+	leaver.post(t, "/console/cases/"+open.Text(t, "case")+"/assign", url.Values{"assignee": {user}}).want(t, 303)
 	officer.Do(t, "POST", "/v1/cases/next", nil, "Purpose: review").Want(t, 404)
 
 	step := func(name string) url.Values { return url.Values{"step": {name}, "confirm": {"yes"}} }
@@ -120,7 +117,7 @@ func TestLeaver(t *testing.T) {
 	}
 	officer.Do(t, "POST", "/v1/cases/next", nil, "Purpose: review").Want(t, 200)
 	admin.post(t, deletion, step("propose")).want(t, 409).has(t, "decisions are still kept")
-	officer.Do(t, "DELETE", "/v1/subjects/"+sessions[1].Text(t, "subject")+"?reason=retention", nil).Want(t, 200)
+	officer.Do(t, "DELETE", "/v1/subjects/"+first.Text(t, "subject")+"?reason=retention", nil).Want(t, 200)
 	admin.post(t, deletion, step("propose")).want(t, 303)
 	admin.post(t, deletion, step("approve")).want(t, 409)
 	second.get(t, "/console/approvals").want(t, 200).has(t, "Delete a former user", "Rita")

@@ -10,17 +10,8 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 )
-
-func (a *answer) has(t testing.TB, texts ...string) *answer {
-	t.Helper()
-	for _, text := range texts {
-		if !strings.Contains(a.page, text) {
-			t.Errorf("the page lacks %q: %s", text, a.page)
-		}
-	}
-	return a
-}
 
 // Staff find corrected and monitored names, branch staff find none, and no log has the search text.
 func TestFindCustomers(t *testing.T) {
@@ -28,11 +19,11 @@ func TestFindCustomers(t *testing.T) {
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	officer := home.Key(t, access.Compliance)
-	of := specimen(t, home)
+	of := newCase(t, home)
 	session := id.WithKind(id.Session, of)
 	subject := officer.Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "subject")
-	p, branch := employ(t, n, home, "Clara", access.Compliance, access.Reviewer), employ(t, n, home, "Otto", access.Operator)
-	search := func(who *person, text string) *answer {
+	p, branch := newUser(t, n, home, "Clara", access.Compliance, access.Reviewer), newUser(t, n, home, "Otto", access.Operator)
+	search := func(who *person, text string) *response {
 		return who.post(t, "/console/find", url.Values{"text": {text}})
 	}
 	search(p, "Quellmüller").want(t, 200).has(t, "No customer found")
@@ -72,46 +63,47 @@ func TestFindCustomers(t *testing.T) {
 
 // Compliance finds a monitored customer with an open alert, and places a hold, exports and erases in a browser.
 func TestCustomerFile(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	const name = "Viktor Müller Kolobanov"
-	n := appliancetest.NodeOf(t)
+	n := startBrowserNode(t)
 	home := n.Tenant(t)
 	officer := home.Key(t, access.Compliance)
 	watch := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,"+name)).Want(t, 201)
 	officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": watch.Text(t, "waiting.id")})).Want(t, 200)
 	officer.AwaitRescreening(t, "watch")
 	officer.Do(t, "POST", "/v1/screenings/file", appliancetest.CustomersForm(t, "K-1017,"+name)).Want(t, 200)
-	p := employ(t, n, home, "Clara Meyer", access.Compliance)
+	p := newUser(t, n, home, "Clara Meyer", access.Compliance)
 	n.Clock.Stop(t) // the sign-in must stay recent, however slow the browser is
-	b := open(t, n, p)
+	b := openTab(t, n, p)
 	reach := func(page, condition string) {
 		t.Helper()
-		b.until(condition)
-		b.shot(page)
-		b.accessible(page, looks()[0], looks()[3])
+		b.waitFor(condition)
+		b.screenshot(page)
+		b.audit(page, displays()[0], displays()[3])
 	}
 	b.goTo("/console/sessions")
 	b.do(sendKeys("#find", "mueller k-1017\r"))
 	reach("found", `document.querySelector("#found a")`)
 	b.click("#found a")
-	b.until(`document.querySelector("button[value=legal]")`)
+	b.waitFor(`document.querySelector("button[value=legal]")`)
 	b.click("button[value=legal]")
-	b.until(`document.querySelector("#place-hold")`)
-	at := ask[string](b, "location.pathname")
+	b.waitFor(`document.querySelector("#place-hold")`)
+	at := evaluate[string](b, "location.pathname")
 	b.click("#place-hold summary")
 	b.do(sendKeys("#place-hold [name=reason]", "Court order 17/26"))
 	b.click("#place-hold form button")
 	reach("held", `document.querySelector("[action$=lift]") && document.body.innerText.includes("Court order 17/26")`)
-	if page := employ(t, n, home, "Rita", access.Reviewer).get(t, at+"?purpose=review").want(t, 200).has(t, "On hold").page; strings.Contains(page, "Court") {
+	if page := newUser(t, n, home, "Rita", access.Reviewer).get(t, at+"?purpose=review").want(t, 200).has(t, "On hold").page; strings.Contains(page, "Court") {
 		t.Error("a reviewer sees the reason of the hold")
 	}
 	b.click("[action$=lift] button")
-	b.until(`document.querySelector("a[href*='/erase']")`)
-	if timeline := ask[string](b, `document.querySelector(".timeline").innerText`); !strings.Contains(timeline, "Legal hold lifted by Clara Meyer") ||
+	b.waitFor(`document.querySelector("a[href*='/erase']")`)
+	if timeline := evaluate[string](b, `document.querySelector(".timeline").innerText`); !strings.Contains(timeline, "Legal hold lifted by Clara Meyer") ||
 		!strings.Contains(timeline, "Court order 17/26") {
 		t.Errorf("the timeline lacks the lifted hold: %s", timeline)
 	}
-	sent := ask[[]string](b, `(button => [button.form.getAttribute("action"), String(new URLSearchParams(new FormData(button.form, button)))])(
+	sent := evaluate[[]string](b, `(button => [button.form.getAttribute("action"), String(new URLSearchParams(new FormData(button.form, button)))])(
 		document.querySelector(".report-download [value=html]"))`)
 	fields, _ := url.ParseQuery(sent[1])
 	p.post(t, sent[0], fields).want(t, 200).has(t, name, "Court order 17/26", "Alert, not judged", "Clara Meyer")
@@ -127,7 +119,7 @@ func TestCustomerFile(t *testing.T) {
 
 	b.click("a[href*='/erase']")
 	reach("erasure", `document.querySelector("#erase-reason")`)
-	ask[string](b, `document.querySelector("#erase-reason").value = "subject_request"`)
+	evaluate[string](b, `document.querySelector("#erase-reason").value = "subject_request"`)
 	b.click("[name=confirm]")
 	b.click(".erasure button")
 	reach("erased", `document.querySelector("a[href$=certificate]")`)

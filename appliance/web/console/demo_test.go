@@ -18,8 +18,8 @@ func TestDemo(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Demo = true }))
 	link := strings.TrimPrefix(n.DemoLink(), "https://"+n.Address())
-	p := somebody(t, n)
-	secret := field(t, p.get(t, link).want(t, 200).page, staffing.DemoPath, "secret")
+	p := newVisitor(t, n)
+	secret := formValue(t, p.get(t, link).want(t, 200).page, staffing.DemoPath, "secret")
 	for _, path := range []string{"/console/sign-in", staffing.DemoPath, "/console/nothing"} {
 		if page := p.get(t, path).page; strings.Contains(page, secret) || !strings.Contains(page, demoMark) {
 			t.Errorf("%s gives the secret away, or is not marked:\n%s", path, page)
@@ -37,7 +37,7 @@ func TestDemo(t *testing.T) {
 	p.post(t, staffing.DemoPath, url.Values{"secret": {secret}}).want(t, 303)
 	n.Clock.Advance(staffing.StepUpTTL + time.Minute)
 	for _, r := range console.Routes() {
-		if r.Method != "GET" || isOpen(r) || strings.Contains(r.Path, "{") {
+		if r.Method != "GET" || isPublic(r) || strings.Contains(r.Path, "{") {
 			continue
 		}
 		// A page may need a query or a state that this node lacks, but never another role or a confirmation.
@@ -57,13 +57,13 @@ func TestDemo(t *testing.T) {
 
 	back := p.post(t, "/console/sign-out", nil).want(t, 303).header.Get("Location")
 	p.get(t, "/console/queue").want(t, 303)
-	p.post(t, staffing.DemoPath, url.Values{"secret": {field(t, p.get(t, back).want(t, 200).page, staffing.DemoPath, "secret")}}).want(t, 303)
+	p.post(t, staffing.DemoPath, url.Values{"secret": {formValue(t, p.get(t, back).want(t, 200).page, staffing.DemoPath, "secret")}}).want(t, 303)
 	p.get(t, "/console/queue").want(t, 200)
 }
 
 func TestOrdinaryNodeIsNoDemo(t *testing.T) {
 	t.Parallel()
-	p := somebody(t, appliancetest.NodeOf(t))
+	p := newVisitor(t, appliancetest.NodeOf(t))
 	p.post(t, staffing.DemoPath, url.Values{"secret": {""}}).want(t, 404)
 	if page := p.get(t, staffing.DemoPath).want(t, 404).page; strings.Contains(page, demoMark) {
 		t.Errorf("marked as a demo:\n%s", page)

@@ -2,34 +2,25 @@ package console_test
 
 import (
 	"net/url"
-	"strings"
 	"testing"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 )
-
-func (a *answer) lacks(t testing.TB, texts ...string) *answer {
-	t.Helper()
-	for _, text := range texts {
-		if strings.Contains(a.page, text) {
-			t.Errorf("the page has %q: %s", text, a.page)
-		}
-	}
-	return a
-}
 
 // A customer is rejected, blocked and erased. The branch learns no decider, the note does not outlive the erasure, and
 // the pages say what is left.
 func TestBlockedThenErased(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home, e := n.Tenant(t), appliancetest.Evidence(t)
-	p, branch := employ(t, n, home, "Carla", access.Compliance), employ(t, n, home, "Otto", access.Operator)
+	p, branch := newUser(t, n, home, "Carla", access.Compliance), newUser(t, n, home, "Otto", access.Operator)
 	key := home.Key(t, access.Operator)
 	first := key.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, e.Document, e.Selfie)).Want(t, 200).Text(t, "subject")
-	of := duplicate(t, home)
+	of := newDuplicateCase(t, home)
 	at, session := "/console/cases/"+of, id.WithKind(id.Session, of)
 	p.post(t, at+"/claim", nil).want(t, 303)
 	p.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"several_identities"}, "note": {"Tanaka"}, "blocklist": {"on"}}).want(t, 303)
@@ -44,7 +35,7 @@ func TestBlockedThenErased(t *testing.T) {
 	key.Do(t, "GET", "/v1/sessions/"+again+"?wait=30s", nil).Want(t, 200)
 	p.get(t, "/console/queue").want(t, 200).has(t, "<bdi>Started by staff</bdi>")
 
-	erase := func(subject string) (before, after *answer) {
+	erase := func(subject string) (before, after *response) {
 		at := "/console/customers/" + subject + "/erase"
 		before = p.get(t, at).want(t, 200)
 		return before, p.get(t, p.post(t, at, url.Values{"reason": {"error"}, "confirm": {subject}}).want(t, 303).header.Get("Location")).want(t, 200)

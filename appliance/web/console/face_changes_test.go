@@ -8,14 +8,16 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 )
 
 // A stranger comes with a customer's data. The case shows both people, and an approval puts the customer into the report.
 func TestAnotherFaceInTheConsole(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
-	p, branch := employ(t, n, home, "Carla", access.Compliance), *home.Key(t, access.Operator)
+	p, branch := newUser(t, n, home, "Carla", access.Compliance), *home.Key(t, access.Operator)
 	branch.Released = true // so that a selfie that equals the portrait goes to review, not to a retake
 	verify := func(portrait, selfie string) string {
 		form := appliancetest.VerificationFormOf(t, "K-1", appliancetest.PassportOf(t, portrait, 7), enginetest.Asset(t, "samples/"+selfie+".jpg"))
@@ -41,8 +43,8 @@ func TestAnotherFaceInTheConsole(t *testing.T) {
 func TestRejectedAsListed(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	home := n.Tenant(t)
-	p, of := employ(t, n, home, "Carla", access.Compliance), duplicate(t, home)
+	home := n.TestTenant(t, "specimens")
+	p, of := newUser(t, n, home, "Carla", access.Compliance), newCase(t, home)
 	p.post(t, "/console/cases/"+of+"/claim", nil).want(t, 303)
 	p.post(t, "/console/cases/"+of+"/decide", url.Values{"decision": {"reject"}, "reject": {"listed"}}).want(t, 303)
 	session := home.Key(t, access.Operator).Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, of), nil).Want(t, 200)

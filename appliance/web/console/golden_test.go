@@ -27,13 +27,13 @@ var update = flag.Bool("update", false, "rewrite the pages in testdata/golden")
 type goldenNode struct {
 	*appliancetest.Node
 	staff, platform *person
-	have            map[string]string // IDs by route parameter
+	ids             map[string]string // IDs by route parameter
 	name            string            // the specimen's, which follows the calendar
 }
 
-func populate(t *testing.T) *goldenNode {
+func newGoldenNode(t *testing.T) *goldenNode {
 	t.Helper()
-	n := &goldenNode{Node: appliancetest.NodeOf(t), have: nothing()}
+	n := &goldenNode{Node: appliancetest.NodeOf(t), ids: unknownIDs()}
 	n.Clock.Stop(t)
 	n.Clock.Advance(n.Clock.Now().Truncate(24 * time.Hour).Add(36 * time.Hour).Sub(n.Clock.Now()))
 	do := func(c *appliancetest.Client, method, path string, body *appliancetest.Body) *appliancetest.Response {
@@ -48,42 +48,42 @@ func populate(t *testing.T) *goldenNode {
 	json := appliancetest.JSON
 	made := do(n.Home.Admin, "POST", "/v1/tenants", json(`{"organisation":"Golden Bank","name":"head office","test":"specimens"}`))
 	home := &appliancetest.Tenant{ID: made.Text(t, "tenant"), Admin: n.As(made.Text(t, "key"))}
-	n.have["tenant"] = home.ID
+	n.ids["tenant"] = home.ID
 	staff := n.As(do(home.Admin, "POST", "/v1/clients", json(`{"name":"back office","roles":["operator","compliance"]}`)).Text(t, "key"))
 
-	n.have["client"] = do(home.Admin, "POST", "/v1/clients",
+	n.ids["client"] = do(home.Admin, "POST", "/v1/clients",
 		json(`{"name":"north","roles":["operator"],"branch":"north","own_branch":true,"minimum_api_version":2}`)).Text(t, "client.id")
-	do(home.Admin, "POST", "/v1/clients/"+n.have["client"]+"/keys", json(`{}`))
-	n.have["revoked"] = do(home.Admin, "POST", "/v1/clients", json(`{"name":"old","roles":["monitor","auditor"]}`)).Text(t, "client.id")
-	do(home.Admin, "DELETE", "/v1/clients/"+n.have["revoked"], nil)
+	do(home.Admin, "POST", "/v1/clients/"+n.ids["client"]+"/keys", json(`{}`))
+	n.ids["revoked"] = do(home.Admin, "POST", "/v1/clients", json(`{"name":"old","roles":["monitor","auditor"]}`)).Text(t, "client.id")
+	do(home.Admin, "DELETE", "/v1/clients/"+n.ids["revoked"], nil)
 	do(home.Admin, "POST", "/v1/connectors/secrets", json(`{"name":"registry"}`))
-	n.have["link"] = filepath.Base(do(home.Admin, "POST", "/v1/users", json(`{"name":"Ben Okafor","roles":["reviewer"]}`)).Text(t, "link"))
+	n.ids["link"] = filepath.Base(do(home.Admin, "POST", "/v1/users", json(`{"name":"Ben Okafor","roles":["reviewer"]}`)).Text(t, "link"))
 
 	p := appliancetest.Outcome(t, "review")
 	s := do(staff, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 4711", p, p))
-	n.have["session"], n.have["subject"], n.have["case"] = s.Text(t, "id"), s.Text(t, "subject"), id.WithKind(id.Case, s.Text(t, "id"))
-	n.have["entry"] = do(staff, "POST", "/v1/blocklist", uploadForm(t, map[string]string{"session": n.have["session"], "reason": "forged"})).Text(t, "id")
-	do(staff, "PUT", "/v1/holds/"+n.have["subject"], json(`{"reason":"court order"}`))
-	do(staff, "PUT", "/v1/holds/"+n.have["session"], json(`{"reason":"appeal","until":"2200-01-01T00:00:00Z"}`))
+	n.ids["session"], n.ids["subject"], n.ids["case"] = s.Text(t, "id"), s.Text(t, "subject"), id.WithKind(id.Case, s.Text(t, "id"))
+	n.ids["entry"] = do(staff, "POST", "/v1/blocklist", uploadForm(t, map[string]string{"session": n.ids["session"], "reason": "forged"})).Text(t, "id")
+	do(staff, "PUT", "/v1/holds/"+n.ids["subject"], json(`{"reason":"court order"}`))
+	do(staff, "PUT", "/v1/holds/"+n.ids["session"], json(`{"reason":"appeal","until":"2200-01-01T00:00:00Z"}`))
 	do(staff, "PUT", "/v1/retention", json(`{"pictures":60,"templates":60,"results":60}`))
-	n.have["list"] = do(staff, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Text(t, "name")
+	n.ids["list"] = do(staff, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Text(t, "name")
 
 	// The webhooks come after the verification, so that no delivery is under way.
 	do(home.Admin, "POST", "/v1/webhooks", json(`{"url":"https://localhost/all"}`))
-	n.have["webhook"] = do(home.Admin, "POST", "/v1/webhooks",
+	n.ids["webhook"] = do(home.Admin, "POST", "/v1/webhooks",
 		json(`{"url":"https://localhost/hook?token=x","events":["session.decided"],"kinds":["identity"]}`)).Text(t, "id")
-	do(home.Admin, "POST", "/v1/webhooks/"+n.have["webhook"]+"/secrets", nil)
+	do(home.Admin, "POST", "/v1/webhooks/"+n.ids["webhook"]+"/secrets", nil)
 
 	leaving := do(n.Home.Admin, "POST", "/v1/tenants", json(`{"organisation":"Leaving Bank","name":"head office"}`)).Text(t, "tenant")
 	do(n.Home.Admin, "PUT", "/v1/tenants/"+leaving+"/suspension", nil)
 	do(n.Home.Admin, "POST", "/v1/tenants/"+leaving+"/requests", json(`{"action":"delete"}`))
 
-	n.platform = employ(t, n.Node, n.Home, "Pia Lindgren", access.PlatformAdmin)
+	n.platform = newUser(t, n.Node, n.Home, "Pia Lindgren", access.PlatformAdmin)
 	n.Clock.Advance(time.Second)
-	n.staff = employ(t, n.Node, home, "Anna Quillon", access.Roles()[1:]...)
+	n.staff = newUser(t, n.Node, home, "Anna Quillon", access.Roles()[1:]...)
 	n.Clock.Advance(time.Second)
-	n.staff.post(t, "/console/cases/"+n.have["case"]+"/claim", url.Values{}).want(t, 303)
-	customer := n.staff.get(t, "/console/customers/"+n.have["subject"]).want(t, 200).page
+	n.staff.post(t, "/console/cases/"+n.ids["case"]+"/claim", url.Values{}).want(t, 303)
+	customer := n.staff.get(t, "/console/customers/"+n.ids["subject"]).want(t, 200).page
 	n.name = regexp.MustCompile(`<h1.*?<bdi>(.+?)</bdi>`).FindStringSubmatch(customer)[1]
 	return n
 }
@@ -110,13 +110,13 @@ func fixedPages() map[string]ui.Page {
 // -update and read the difference.
 func TestGoldenPages(t *testing.T) {
 	t.Parallel()
-	n := populate(t)
+	n := newGoldenNode(t)
 	const past = "?from=2020-03-02&to=2020-03-04" // today's availability and compute time are the machine's
 	queries := map[string][]string{
 		"openOverview": {past}, "openSession": {"", "?purpose=review"}, "openCustomer": {"", "?purpose=support"},
-		"openAudit": {"?action=retention.hold.set"}, "openRetention": {"?until=2200-01-01"}, "openBlocking": {"?from=" + n.have["session"]},
+		"openAudit": {"?action=retention.hold.set"}, "openRetention": {"?until=2200-01-01"}, "openBlocking": {"?from=" + n.ids["session"]},
 		"openReports": {past, "?days=1&view=reasons", "?days=1&view=review", past + "&view=fraud", past + "&view=availability", past + "&view=cost"},
-		"openClient":  {"", "/../" + n.have["revoked"]}, "exportStatistics": {past},
+		"openClient":  {"", "/../" + n.ids["revoked"]}, "exportStatistics": {past},
 	}
 	pages := map[string]string{}
 	for _, r := range console.Routes() {
@@ -127,7 +127,7 @@ func TestGoldenPages(t *testing.T) {
 		if slices.Equal(r.Roles, []access.Role{access.PlatformAdmin}) || strings.HasPrefix(path, "/console/backups") {
 			who = n.platform
 		}
-		for name, value := range n.have {
+		for name, value := range n.ids {
 			path = strings.Replace(path, "{"+name+"}", value, 1)
 		}
 		if queries[r.Operation] == nil {
@@ -147,14 +147,14 @@ func TestGoldenPages(t *testing.T) {
 		if err := look.Render(&b, &ui.Shell{Title: operation}, p); err != nil {
 			t.Fatal(err)
 		}
-		pages[operation] = n.record(operation, &answer{code: 200, page: b.String()})
+		pages[operation] = n.record(operation, &response{code: 200, page: b.String()})
 	}
 	compareGolden(t, pages)
 }
 
 // record returns a response without what differs between runs, days and model packs. Of the frame that all pages
 // share, it keeps one copy.
-func (n *goldenNode) record(operation string, a *answer) string {
+func (n *goldenNode) record(operation string, a *response) string {
 	text := strings.Join(strings.Fields(http.StatusText(a.code)+" "+a.header.Get("Location")+" "+a.header.Get("Content-Disposition")), " ") + "\n"
 	if start := strings.Index(a.page, "<main"); operation == "openQueue" {
 		text += a.page
@@ -170,7 +170,7 @@ func (n *goldenNode) record(operation string, a *answer) string {
 		{`<svg class="icon.*?</svg>`, "<svg/>"},
 		{`(name="(?:key|ticket|seen)" value|nonce|data-options)="[^"]*"`, `$1=""`},
 		{`(/console/assets/\w+)[^"]*`, "$1"},
-		{regexp.QuoteMeta(n.Address()) + "|" + regexp.QuoteMeta(n.have["link"]), "NODE"},
+		{regexp.QuoteMeta(n.Address()) + "|" + regexp.QuoteMeta(n.ids["link"]), "NODE"},
 		{`\b([a-z]{3})_[0-9A-Za-z]{26}\b`, "${1}_ID"},
 		{`…[0-9A-Za-z]{8}\b`, "…ID"},
 		{`\bp[0-9a-z]{10}\b(</)`, "LOGIN$1"},

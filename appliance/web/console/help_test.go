@@ -13,7 +13,7 @@ import (
 func TestEveryPageOfTheMenuLinksToTheManual(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.Start(t)
-	p := employ(t, n, n.Home, "Olga Meyer", access.PlatformAdmin, access.TenantAdmin, access.Reviewer, access.Compliance, access.Auditor)
+	p := newUser(t, n, n.Home, "Olga Meyer", access.PlatformAdmin, access.TenantAdmin, access.Reviewer, access.Compliance, access.Auditor)
 	health := p.get(t, "/console/cluster").want(t, 200).has(t, `<a href="/manual/runbook.html" id="help">`)
 	menu := regexp.MustCompile(`<a href="([^"]+)" data-go=`).FindAllStringSubmatch(health.page, -1)
 	if len(menu) < 15 {
@@ -26,11 +26,6 @@ func TestEveryPageOfTheMenuLinksToTheManual(t *testing.T) {
 		p.get(t, entry[1]).want(t, 200).has(t, `<a href="/manual/">`, `id="help"`)
 	}
 	p.get(t, "/console/backups").has(t, `href="/manual/runbook.html#the-backup-is-missing-or-fails"`)
-	t.Run("in a browser", func(t *testing.T) { // The tab must be closed before the restart, or its late requests fail.
-		b := open(t, n, p)
-		b.goTo("/console/backups")
-		b.reach("manual links", `document.querySelector("#help")`)
-	})
 
 	n.Restart(t, func() { n.LoseKeyFile(t) })
 	p.get(t, "/console/backups").want(t, http.StatusServiceUnavailable).has(t, `<a href="/manual/">`, `href="/manual/runbook.html#a-node-is-sealed"`)

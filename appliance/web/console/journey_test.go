@@ -18,8 +18,8 @@ func TestWithoutScript(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
-	cases := []string{specimen(t, home), specimen(t, home), specimen(t, home), specimen(t, home)}
-	p := employ(t, n, home, "Anna Meyer", access.Roles()[1:]...)
+	cases := []string{newCase(t, home), newCase(t, home), newCase(t, home), newCase(t, home)}
+	p := newUser(t, n, home, "Anna Meyer", access.Roles()[1:]...)
 	at := "/console/cases/"
 	p.post(t, "/console/queue", url.Values{"text": {cases[0]}}).want(t, 200)
 	taken := p.post(t, at+"next", nil).want(t, 303).header.Get("Location")
@@ -28,8 +28,8 @@ func TestWithoutScript(t *testing.T) {
 	}
 	page := p.get(t, taken).want(t, 200).page
 	form := func(page, decision string, more url.Values) url.Values {
-		f := url.Values{"decision": {decision}, "seen": {field(t, page, taken+"/decide", "seen")},
-			"key": {field(t, page, taken+"/decide", "key")}, "note": {"seen at the counter"}}
+		f := url.Values{"decision": {decision}, "seen": {formValue(t, page, taken+"/decide", "seen")},
+			"key": {formValue(t, page, taken+"/decide", "key")}, "note": {"seen at the counter"}}
 		maps.Copy(f, more)
 		return f
 	}
@@ -111,40 +111,40 @@ func TestWithoutScript(t *testing.T) {
 			t.Errorf("the queue is not the rest: %s", page)
 		}
 	})
-	t.Run("upload, blocklist and export", func(t *testing.T) { dailyTasks(t, p, home) })
-	t.Run("capture link", func(t *testing.T) { sendsLink(t, p) })
+	t.Run("upload, blocklist and export", func(t *testing.T) { checkDailyTasks(t, p, home) })
+	t.Run("capture link", func(t *testing.T) { checkCaptureLink(t, p) })
 	t.Run("cancel and unlock", func(t *testing.T) {
 		p.post(t, "/console/sessions/"+home.Key(t, access.Operator).Create(t)+"/cancel", nil).want(t, 303)
 		p.post(t, find(t, page, `(/console/customers/sub_[0-9a-z]+)`)+"/unlock", nil).want(t, 303)
 	})
-	t.Run("retention", func(t *testing.T) { retention(t, p, home, id.WithKind(id.Session, cases[3])) })
-	t.Run("rules and settings", func(t *testing.T) { policies(t, p, home) })
+	t.Run("retention", func(t *testing.T) { checkRetention(t, p, home, id.WithKind(id.Session, cases[3])) })
+	t.Run("rules and settings", func(t *testing.T) { checkPolicies(t, p, home) })
 	t.Run("tariff", func(t *testing.T) {
 		p.post(t, "/console/reports/tariff", url.Values{"currency": {"EUR"}, "compute_hour": {"0,4"}, "storage_gb_month": {"0.05"},
 			"storage_months": {"60"}, "review_hour": {"45"}}).want(t, 303)
 		p.get(t, "/console/reports?view=cost").want(t, 200).has(t, "Shares of the cost")
 	})
 	t.Run("personal data after a while", func(t *testing.T) {
-		p.node.Clock.Advance(12 * codeTime) // long enough to need step-up authentication
+		p.node.Clock.Advance(12 * totpPeriod) // long enough to need step-up authentication
 		picture := session + "/pictures/selfie?purpose=support"
 		p.get(t, picture, "Sec-Fetch-Dest: image").want(t, 403)
 		p.post(t, session+"/report", report).want(t, 403)
 		asked := p.get(t, session+"?purpose=support").want(t, 403).page
 		const on = "/console/account/go-on"
-		f := url.Values{"next": {field(t, asked, on, "next")}, "confirm.code": {"000000"}}
-		if next := field(t, p.post(t, on, f).want(t, 401).page, on, "next"); next != session+"?purpose=support" {
+		f := url.Values{"next": {formValue(t, asked, on, "next")}, "confirm.code": {"000000"}}
+		if next := formValue(t, p.post(t, on, f).want(t, 401).page, on, "next"); next != session+"?purpose=support" {
 			t.Errorf("after a wrong code it would go on to %s", next)
 		}
 		p.post(t, at+cases[3]+"/claim", nil).want(t, 303)
 		p.get(t, picture, "Sec-Fetch-Dest: image").want(t, 403) // a case is a purpose only for its own pictures
 		p.get(t, "/console/sessions/"+id.WithKind(id.Session, cases[3])+"/pictures/selfie?purpose=review", "Sec-Fetch-Dest: image").want(t, 200)
 		p.post(t, at+cases[3]+"/release", nil).want(t, 303)
-		f.Set("confirm.code", p.code(t))
+		f.Set("confirm.code", p.totpCode(t))
 		p.get(t, p.post(t, on, f).want(t, 303).header.Get("Location")).want(t, 200)
 		p.get(t, picture, "Sec-Fetch-Dest: image").want(t, 200)
 	})
-	t.Run("staff", func(t *testing.T) { staff(t, p, home) })
-	t.Run("account", func(t *testing.T) { account(t, p) })
+	t.Run("staff", func(t *testing.T) { checkStaff(t, p, home) })
+	t.Run("account", func(t *testing.T) { checkAccount(t, p) })
 
 	p.get(t, "/console/reports/face-changes").want(t, 200)
 	p.post(t, "/console/galleries/verify", nil).want(t, 200)
@@ -190,8 +190,8 @@ func TestWithoutScript(t *testing.T) {
 	}
 }
 
-// retention checks four-eyes approval of retention, and that a subject on hold cannot be erased.
-func retention(t *testing.T, p *person, home *appliancetest.Tenant, session string) {
+// checkRetention checks four-eyes approval of retention, and that a subject on hold cannot be erased.
+func checkRetention(t *testing.T, p *person, home *appliancetest.Tenant, session string) {
 	const path = "/console/retention"
 	two := url.Values{"pictures": {"24"}, "templates": {"24"}, "results": {"60"}}
 	if page := p.post(t, path, url.Values{"pictures": {"0"}, "templates": {"24"}, "results": {"many"}}).want(t,
@@ -205,7 +205,7 @@ func retention(t *testing.T, p *person, home *appliancetest.Tenant, session stri
 	p.post(t, path+"/withdraw", nil).want(t, 303)
 	home.Key(t, access.Compliance).Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":24,"templates":24,"results":60}`)).Want(t, 200)
 	page := p.get(t, path).want(t, 200).page
-	p.post(t, path+"/approve", url.Values{"pictures": {field(t, page, path+"/approve", "pictures")}, "templates": {"24"}, "results": {"60"}}).want(t, 303)
+	p.post(t, path+"/approve", url.Values{"pictures": {formValue(t, page, path+"/approve", "pictures")}, "templates": {"24"}, "results": {"60"}}).want(t, 303)
 
 	who := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "subject")
 	p.post(t, path+"/hold", url.Values{"held": {who}}).want(t, 400)
@@ -220,12 +220,12 @@ func retention(t *testing.T, p *person, home *appliancetest.Tenant, session stri
 	p.post(t, path+"/lift", url.Values{"held": {who}}).want(t, 303)
 }
 
-// staff invites a colleague, and does all that an administrator may.
-func staff(t *testing.T, p *person, home *appliancetest.Tenant) {
+// checkStaff invites a colleague, and does all that an administrator may.
+func checkStaff(t *testing.T, p *person, home *appliancetest.Tenant) {
 	p.post(t, "/console/staff", url.Values{"name": {"Ben"}, "login": {"has spaces"}, "role": {"reviewer"}}).want(t, 400)
 	a := p.post(t, "/console/staff", url.Values{"name": {"Ben"}, "role": {"reviewer"}}).want(t, 200)
 	link := find(t, a.page, `<code>https://[^/]+(/console/invite/[^<]+)</code>`)
-	ben := somebody(t, p.node)
+	ben := newVisitor(t, p.node)
 	ben.post(t, link, nil).want(t, 303)
 	ben.get(t, "/console/queue").want(t, 200)
 	ben.post(t, link, nil).want(t, 404) // it works once
@@ -244,17 +244,17 @@ func staff(t *testing.T, p *person, home *appliancetest.Tenant) {
 	}
 }
 
-// account tests signing out and in, and step-up authentication.
-func account(t *testing.T, p *person) {
+// checkAccount tests signing out and in, and step-up authentication.
+func checkAccount(t *testing.T, p *person) {
 	login := find(t, p.get(t, "/console/account").want(t, 200).page, `name="login" value="([^"]+)"`)
 	spare := find(t, p.post(t, "/console/account/codes", nil).want(t, 200).page, `<li><code>([^<]+)</code>`)
 	p.post(t, "/console/sign-out", nil).want(t, 303)
 	p.post(t, "/console/sign-in", url.Values{"login": {login}, "password": {"wrong"}, "code": {"000000"}, "tenant": {""}}).want(t, 401)
 	page := p.get(t, "/console/sign-in?organisation="+p.tenant+"&next=/console/staff").want(t, 200).page
-	in := url.Values{"login": {login}, "password": {password}, "tenant": {field(t, page, "/console/sign-in", "tenant")},
-		"next": {field(t, page, "/console/sign-in", "next")}}
-	p.node.Clock.Advance(codeTime) // each code works once
-	in.Set("code", p.code(t))
+	in := url.Values{"login": {login}, "password": {password}, "tenant": {formValue(t, page, "/console/sign-in", "tenant")},
+		"next": {formValue(t, page, "/console/sign-in", "next")}}
+	p.node.Clock.Advance(totpPeriod) // each code works once
+	in.Set("code", p.totpCode(t))
 	if to := p.post(t, "/console/sign-in", in).want(t, 303).header.Get("Location"); to != "/console/staff" {
 		t.Errorf("it leads to %s", to)
 	}
@@ -262,16 +262,16 @@ func account(t *testing.T, p *person) {
 	if to := p.post(t, "/console/sign-in", in).want(t, 303).header.Get("Location"); to != "/console/account?done=recovered" {
 		t.Errorf("who may have lost the phone is led to %s", to)
 	}
-	p.node.Clock.Advance(6 * codeTime * 2) // the sign-in is now too old for step-up actions
+	p.node.Clock.Advance(6 * totpPeriod * 2) // the sign-in is now too old for step-up actions
 	asked := p.post(t, "/console/staff", url.Values{"name": {"Eve Adams"}, "role": {"reviewer"}}).want(t, 403).page
 	if strings.Contains(p.get(t, "/console/staff").page, "Eve Adams") {
 		t.Error("Eve was invited without a confirmation")
 	}
-	again := url.Values{"name": {field(t, asked, "/console/staff", "name")}, "role": {field(t, asked, "/console/staff", "role")},
-		"key": {field(t, asked, "/console/staff", "key")}, "confirm.code": {p.code(t)}}
+	again := url.Values{"name": {formValue(t, asked, "/console/staff", "name")}, "role": {formValue(t, asked, "/console/staff", "role")},
+		"key": {formValue(t, asked, "/console/staff", "key")}, "confirm.code": {p.totpCode(t)}}
 	if page := p.post(t, "/console/staff", again).want(t, 200).page; !strings.Contains(page, "Eve Adams") {
 		t.Errorf("after a confirmation Eve is not invited: %s", page)
 	}
-	p.node.Clock.Advance(12 * codeTime)
-	p.post(t, "/console/account/confirm", url.Values{"code": {p.code(t)}}).want(t, 303)
+	p.node.Clock.Advance(12 * totpPeriod)
+	p.post(t, "/console/account/confirm", url.Values{"code": {p.totpCode(t)}}).want(t, 303)
 }

@@ -10,15 +10,18 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // A customer turns out to be a PEP on two lists. Two officers accept that, in the console and without scripts.
 func TestAcceptedPEP(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	home := n.Tenant(t)
-	branch, officer, e := home.Key(t, access.Operator), home.Key(t, access.Compliance), appliancetest.Evidence(t)
+	home := n.Tenant(t) // the same person must come back, and every specimen has another holder
+	e := appliancetest.Evidence(t)
+	branch, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	verify := func() *appliancetest.Response {
 		return branch.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 1", e.Document, e.Selfie)).Want(t, 200)
 	}
@@ -49,7 +52,7 @@ func TestAcceptedPEP(t *testing.T) {
 		}
 	}
 
-	clara, otto := employ(t, n, home, "Clara Meyer", access.Compliance), employ(t, n, home, "Otto Meyer", access.Compliance)
+	clara, otto := newUser(t, n, home, "Clara Meyer", access.Compliance), newUser(t, n, home, "Otto Meyer", access.Compliance)
 	at := "/console/cases/" + id.WithKind(id.Case, session)
 	has(clara.get(t, "/console/queue").want(t, 200).page, "PEP alert")
 	clara.post(t, at+"/claim", nil).want(t, 303)

@@ -15,21 +15,17 @@ import (
 func TestScreening(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	home := n.Tenant(t)
-	branch, e := home.Key(t, access.Operator), appliancetest.Evidence(t)
-	verify := func() string {
-		return branch.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 1", e.Document, e.Selfie)).Want(t,
-			200).Text(t, "id")
-	}
-	read := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+verify()+"/result", nil, "Purpose: review").Want(t, 200)
+	home := n.TestTenant(t, "specimens")
+	session := verifySpecimen(t, home, "customer 1", "approved").Text(t, "id")
+	read := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+session+"/result", nil, "Purpose: review").Want(t, 200)
 	row := fmt.Sprintf("w-1,person,%s %s,%s", read.Text(t, "document.mrz.fields.given_names"), read.Text(t, "document.mrz.fields.surname"),
 		read.Text(t, "document.mrz.fields.birth.iso"))
 
-	p, second := employ(t, n, home, "Clara Meyer", access.Compliance), employ(t, n, home, "Otto Meyer", access.Compliance)
+	p, second := newUser(t, n, home, "Clara Meyer", access.Compliance), newUser(t, n, home, "Otto Meyer", access.Compliance)
 	if page := p.get(t, "/console/lists").want(t, 200).page; !strings.Contains(page, "<strong>not screened</strong>") {
 		t.Errorf("it does not say that nobody is screened: %s", page)
 	}
-	send := func(rows ...string) *answer {
+	send := func(rows ...string) *response {
 		form := appliancetest.ListForm(t, "watch", rows...)
 		key := appliancetest.Form(t, appliancetest.Part{Name: "key", Bytes: []byte(rows[len(rows)-1])})
 		end := strings.LastIndex(string(key.Bytes), "--the-boundary") // both are one form
@@ -52,7 +48,7 @@ func TestScreening(t *testing.T) {
 	if !strings.Contains(page, "Estimated alerts: 1<") || !strings.Contains(page, "Among 1 customer. Activation would open 1 case") {
 		t.Errorf("it does not say how many cases would be opened: %s", page)
 	}
-	waiting := field(t, page, at+"/activate", "version")
+	waiting := formValue(t, page, at+"/activate", "version")
 	version := func() url.Values { return url.Values{"version": {waiting}} }
 	p.post(t, at+"/activate", version()).want(t, 303)
 	if page := p.post(t, "/console/screening", url.Values{"name": {"<b>utopia</b>"}}).want(t, 200).page; !strings.Contains(page, "w-2") ||
@@ -66,7 +62,7 @@ func TestScreening(t *testing.T) {
 
 	officer := home.Key(t, access.Compliance)
 	officer.AwaitRescreening(t, "watch")
-	of := "/console/cases/" + officer.Do(t, "GET", "/v1/sessions/"+verify(), nil).Want(t, 200).Text(t, "case")
+	of := "/console/cases/" + officer.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200).Text(t, "case")
 	p.post(t, of+"/claim", nil).want(t, 303)
 	if page = p.get(t, of).want(t, 200).page; !strings.Contains(page, "date of birth: the same") || !strings.Contains(page, "False positive</button>") {
 		t.Errorf("the case does not show the entry: %s", page)
@@ -115,18 +111,18 @@ func TestListAsABankHasIt(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
-	p, officer := employ(t, n, home, "Clara Meyer", access.Compliance), home.Key(t, access.Compliance)
+	p, officer := newUser(t, n, home, "Clara Meyer", access.Compliance), home.Key(t, access.Compliance)
 	const lists, at, header = "/console/lists", "/console/lists/watch", "WHO,LAND,Comment\n"
-	send := func(key string, pairs ...string) *answer {
+	send := func(key string, pairs ...string) *response {
 		return p.upload(t, "POST", lists, formOf(t, append(pairs, "key", key, "list", "watch")...))
 	}
 	step := send("1", "file", header+"Viktor Kolobanov,Elvish,\n,Spanish,x\n").want(t, 200).has(t, `"comment=reason" selected`).page
 	const columns = "who=name&land=nationalities&comment=reason"
-	send("2", "columns", columns, "carried", field(t, step, lists, "carried")).want(t, 422).
+	send("2", "columns", columns, "carried", formValue(t, step, lists, "carried")).want(t, 422).
 		has(t, "Elvish").has(t, "The name is empty").has(t, `"who=name" selected`)
 	send("3", "columns", columns, "file", header+"Viktor Kolobanov,Russian,Forged payslips\n").want(t, 303)
-	activate := func() *answer {
-		return p.post(t, at+"/activate", url.Values{"version": {field(t, p.get(t, at).page, at+"/activate", "version")}})
+	activate := func() *response {
+		return p.post(t, at+"/activate", url.Values{"version": {formValue(t, p.get(t, at).page, at+"/activate", "version")}})
 	}
 	activate().want(t, 303)
 	result := officer.Do(t, "POST", "/v1/screenings/file", appliancetest.CustomersForm(t, "c-1,Viktor Kolobanov")).Want(t, 200)
@@ -141,7 +137,7 @@ func TestListAsABankHasIt(t *testing.T) {
 	activate().want(t, 303)
 	entry := find(t, p.post(t, at+"/entries", url.Values{"text": {"kolob"}}).want(t, 200).has(t, "1 of 1").page, `href="(\S+/entry\?id=[^"]+)"`)
 	p.get(t, entry).want(t, 200).has(t, `value="Forged payslips"`)
-	employ(t, n, home, "Rita Meyer", access.Reviewer).get(t, entry).want(t, 200).has(t, "Reason: Forged payslips")
+	newUser(t, n, home, "Rita Meyer", access.Reviewer).get(t, entry).want(t, 200).has(t, "Reason: Forged payslips")
 	p.post(t, entry, url.Values{"remove": {"yes"}}).want(t, 303)
 	activate().want(t, 409) // half of the list would go
 	officer.Do(t, "POST", "/v1/lists/watch/entries", appliancetest.JSON(`{"name":"Otto Berg"}`)).Refused(t, "second-person")

@@ -17,8 +17,8 @@ func TestModelsPage(t *testing.T) {
 	t.Parallel()
 	const at = "/console/models"
 	n := appliancetest.Start(t)
-	anna, ben := employ(t, n, n.Home, "Anna Meyer", access.PlatformAdmin), employ(t, n, n.Home, "Ben Meyer", access.PlatformAdmin)
-	shows := func(a *answer, words ...string) string {
+	anna, ben := newUser(t, n, n.Home, "Anna Meyer", access.PlatformAdmin), newUser(t, n, n.Home, "Ben Meyer", access.PlatformAdmin)
+	shows := func(a *response, words ...string) string {
 		t.Helper()
 		for _, w := range words {
 			if !strings.Contains(a.page, w) {
@@ -28,18 +28,18 @@ func TestModelsPage(t *testing.T) {
 		return a.page
 	}
 	// send sends a step's form from a page that was loaded earlier.
-	send := func(p *person, html, step string, form url.Values) *answer {
+	send := func(p *person, html, step string, form url.Values) *response {
 		t.Helper()
 		for _, name := range []string{"revision", "proposed"} {
-			form.Set(name, field(t, html, at+"/"+step, name))
+			form.Set(name, formValue(t, html, at+"/"+step, name))
 		}
 		if step == "retire" {
-			form.Set("pack", field(t, html, at+"/retire", "pack"))
+			form.Set("pack", formValue(t, html, at+"/retire", "pack"))
 		}
 		return p.post(t, at+"/"+step, form)
 	}
 	// press sends a step's form as the page offers it.
-	press := func(p *person, page, step string, form url.Values) *answer {
+	press := func(p *person, page, step string, form url.Values) *response {
 		t.Helper()
 		return send(p, p.get(t, page).want(t, 200).page, step, form)
 	}
@@ -50,7 +50,7 @@ func TestModelsPage(t *testing.T) {
 	name := find(t, shows(anna.get(t, at), "Upload a pack file…"), `<option>([^<]+)</option>`)
 	shows(anna.upload(t, "POST", at+"?key=2", file), "Confirm that it is you")
 	shows(anna.post(t, at+"/import", url.Values{"name": {name}}), "Confirm that it is you")
-	anna.post(t, at+"/import", url.Values{"name": {name}, "confirm.code": {anna.code(t)}}).want(t, 303)
+	anna.post(t, at+"/import", url.Values{"name": {name}, "confirm.code": {anna.totpCode(t)}}).want(t, 303)
 	testwait.For(t, "the pack to load", func() bool { return !strings.Contains(anna.get(t, at).page, "not loaded") })
 
 	imported := shows(anna.get(t, at), "press “Start the shadow”")
@@ -67,7 +67,7 @@ func TestModelsPage(t *testing.T) {
 	shows(ben.get(t, at), "Anna Meyer</bdi> proposed")
 	shows(ben.get(t, "/console/approvals"), "Requested by <bdi>Anna Meyer", "A canary of")
 	shows(press(ben, at, "canary", url.Values{}), "Confirm that it is you")
-	press(ben, at, "canary", url.Values{"confirm.code": {ben.code(t)}}).want(t, 303)
+	press(ben, at, "canary", url.Values{"confirm.code": {ben.totpCode(t)}}).want(t, 303)
 	shows(ben.get(t, at), "decides 5 % of the sessions")
 	press(ben, at, "rollback", url.Values{}).want(t, 303)
 
@@ -88,12 +88,12 @@ func TestModelsPage(t *testing.T) {
 func TestModelsAccessible(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.Start(t)
-	b := open(t, n, employ(t, n, n.Home, "Anna Meyer", access.PlatformAdmin))
+	n := startBrowserNode(t)
+	b := openTab(t, n, newUser(t, n, n.Home, "Anna Meyer", access.PlatformAdmin))
 	check := func(name, path string) {
 		b.goTo(path)
-		b.accessible(name, looks()...)
-		b.shot(name)
+		b.audit(name, displays()...)
+		b.screenshot(name)
 	}
 	check("models", "/console/models")
 	admin := n.Home.Admin

@@ -12,7 +12,7 @@ import (
 func TestOtherOriginsGetNothing(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	p := employ(t, n, n.Tenant(t), "Anna", access.Reviewer)
+	p := newUser(t, n, n.Tenant(t), "Anna", access.Reviewer)
 	for _, origin := range []string{"Origin: null", "Origin: https://other.example"} {
 		p.post(t, "/console/sign-out", nil, origin, "Sec-Fetch-Site: cross-site").want(t, 403)
 		p.post(t, "/console/sign-out", nil, origin, "Sec-Fetch-Site: ").want(t, 403) // an older browser
@@ -21,7 +21,7 @@ func TestOtherOriginsGetNothing(t *testing.T) {
 			!strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe-") {
 			t.Errorf("the policy is %q", policy)
 		}
-		for _, a := range []*answer{page, p.get(t, "/v1/sessions", origin),
+		for _, a := range []*response{page, p.get(t, "/v1/sessions", origin),
 			p.send(t, "OPTIONS", "/v1/sessions", nil, origin, "Access-Control-Request-Method: POST"),
 			p.get(t, "/console/queue", origin, "Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13",
 				"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA=="),

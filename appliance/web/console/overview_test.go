@@ -9,61 +9,64 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // The head of operations reads the overview, narrows it to a branch, enters the tariff and reads the cost.
 func TestOverviewAndCost(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
+	n := startBrowserNode(t)
 	home := n.TestTenant(t, "specimens")
 	const branch = "Harbour <b>"
 	client := home.Key(t, access.Operator)
 	home.Admin.Do(t, "PUT", "/v1/clients/"+client.ID+"/branch", appliancetest.JSON(map[string]string{"branch": branch})).Want(t, 200)
-	specimen(t, home)
-	p := employ(t, n, home, "Olga Meyer", access.TenantAdmin)
-	b := open(t, n, p)
+	newCase(t, home)
+	p := newUser(t, n, home, "Olga Meyer", access.TenantAdmin)
+	b := openTab(t, n, p)
 	b.goTo("/console")
-	b.until(`location.pathname === "/console/overview" && document.querySelector(".figure-table a")`)
-	got := ask[string](b, `document.querySelector(".range ~ .stats .stat-value").textContent + " in " + document.querySelector(".figure-table a").textContent`)
+	b.waitFor(`location.pathname === "/console/overview" && document.querySelector(".figure-table a")`)
+	got := evaluate[string](b, `document.querySelector(".range ~ .stats .stat-value").textContent + " in " +
+		document.querySelector(".figure-table a").textContent`)
 	if got != "1 in "+branch {
 		t.Errorf("verifications: %s", got)
 	}
-	b.shot("overview")
+	b.screenshot("overview")
 	b.click(".twin summary")
-	b.accessible("overview", looks()...)
+	b.audit("overview", displays()...)
 	b.click(".figure-table a")
-	b.until(`document.querySelector("[name=branch]")?.value === "` + branch + `"`)
-	ask[string](b, `document.querySelector("[name=zone]").value = "Asia/Kathmandu"`)
+	b.waitFor(`document.querySelector("[name=branch]")?.value === "` + branch + `"`)
+	evaluate[string](b, `document.querySelector("[name=zone]").value = "Asia/Kathmandu"`)
 	b.click("#range button")
-	b.until(`document.querySelector(".meta")?.textContent.includes("Asia/Kathmandu` + branch + `")`)
-	p.get(t, ask[string](b, `document.getElementById("export").getAttribute("href")`)).want(t, 200).has(t, "+05:45,"+branch)
+	b.waitFor(`document.querySelector(".meta")?.textContent.includes("Asia/Kathmandu` + branch + `")`)
+	p.get(t, evaluate[string](b, `document.getElementById("export").getAttribute("href")`)).want(t, 200).has(t, "+05:45,"+branch)
 
 	b.goTo("/console/reports?view=cost")
 	b.click("#tariff")
-	b.until(`document.getElementById("prices")`)
+	b.waitFor(`document.getElementById("prices")`)
 	for field, text := range map[string]string{"currency": "chf", "compute_hour": "0,40", "storage_gb_month": "0.05", "storage_months": "60",
 		"review_hour": "45", "price_per_check": "1,25"} {
 		b.do(sendKeys("#"+field, text))
 	}
-	b.shot("tariff")
-	b.accessible("tariff", looks()[0], looks()[3])
+	b.screenshot("tariff")
+	b.audit("tariff", displays()[0], displays()[3])
 	b.click("#prices button")
-	b.until(`document.getElementById("status")?.textContent === "The tariff was saved." && document.querySelector(".method")`)
+	b.waitFor(`document.getElementById("status")?.textContent === "The tariff was saved." && document.querySelector(".method")`)
 	if text := b.text(); !strings.Contains(text, "1.25 CHF") || !strings.Contains(text, "Shares of the cost") {
 		t.Errorf("the cost report:\n%s", text)
 	}
-	b.shot("cost")
-	b.accessible("cost", looks()[0], looks()[3])
+	b.screenshot("cost")
+	b.audit("cost", displays()[0], displays()[3])
 	b.goTo("/console/reports?view=fraud")
-	b.shot("fraud")
-	b.accessible("fraud", looks()[0], looks()[3])
+	b.screenshot("fraud")
+	b.audit("fraud", displays()[0], displays()[3])
 }
 
 func TestReportRangesAndMistakes(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
-	p := employ(t, n, home, "Olga Meyer", access.TenantAdmin)
+	p := newUser(t, n, home, "Olga Meyer", access.TenantAdmin)
 	tokens := regexp.MustCompile(`[\w-]{24,}`) // random, so they can hold any short word
 	for _, view := range []string{"", "reasons", "review", "fraud", "availability", "cost"} {
 		for _, days := range []string{"1", "365"} {
@@ -77,7 +80,7 @@ func TestReportRangesAndMistakes(t *testing.T) {
 	p.get(t, "/console/overview?from=2026-03-02&to=2026-03-01").want(t, 400).has(t, `value="2026-03-02" required aria-invalid="true"`)
 	p.get(t, "/console/reports?zone=Berlin").want(t, 400).has(t, "Europe/Berlin")
 	p.get(t, "/console/reports?view=nothing").want(t, 404)
-	branch := employ(t, n, home, "Bea Meyer", access.Operator)
+	branch := newUser(t, n, home, "Bea Meyer", access.Operator)
 	page := tokens.ReplaceAllString(branch.get(t, "/console/overview").want(t, 200).has(t, "New verification").page, "")
 	if strings.Contains(page, "Fraud") || strings.Contains(page, "Cost") {
 		t.Errorf("a branch sees suspicions or costs:\n%s", page)
@@ -88,8 +91,8 @@ func TestReportRangesAndMistakes(t *testing.T) {
 	p.post(t, "/console/reports/tariff", form).want(t, 400).has(t, "Review, per hour: 1,200 can be read in two ways").has(t, `value="0,023"`)
 	form.Set("review_hour", "1200")
 	p.post(t, "/console/reports/tariff", form).want(t, 303)
-	employ(t, n, home, "Ada Meyer", access.Auditor).get(t, "/console/reports/tariff").want(t, 200).has(t, `value="0.023"`).has(t, "readonly")
-	employ(t, n, n.Tenant(t), "Otto Meyer", access.TenantAdmin).get(t, "/console/reports?view=cost").want(t, 200).has(t, "There is no tariff yet.")
+	newUser(t, n, home, "Ada Meyer", access.Auditor).get(t, "/console/reports/tariff").want(t, 200).has(t, `value="0.023"`).has(t, "readonly")
+	newUser(t, n, n.Tenant(t), "Otto Meyer", access.TenantAdmin).get(t, "/console/reports?view=cost").want(t, 200).has(t, "There is no tariff yet.")
 }
 
 // An alert from a customer file has the deadline of monitoring. Once that has passed, the overview and the API say so.
@@ -110,11 +113,11 @@ func TestOverviewShowsTheBacklog(t *testing.T) {
 		}
 	}
 	const one, inMenu = `</a></dt><dd class="stat-value"><bdi>1</bdi>`, `Case queue</span><span class="count">1<`
-	p := employ(t, n, home, "Clara Meyer", access.Compliance)
+	p := newUser(t, n, home, "Clara Meyer", access.Compliance)
 	p.get(t, "/console/overview").want(t, 200).has(t, `/console/queue">Open cases`+one, `?view=overdue">Overdue cases`+one,
 		`?order=oldest">Oldest open case`, `Deadlines met</dt><dd class="stat-value"><bdi>0%`, inMenu)
 	for role, hidden := range map[access.Role]string{access.Reviewer: inMenu, access.TenantAdmin: "/console/queue", access.Operator: "Open cases"} {
-		if strings.Contains(employ(t, n, home, "Olga Meyer", role).get(t, "/console/overview").want(t, 200).page, hidden) {
+		if strings.Contains(newUser(t, n, home, "Olga Meyer", role).get(t, "/console/overview").want(t, 200).page, hidden) {
 			t.Errorf("the role %s sees %s", role, hidden)
 		}
 	}

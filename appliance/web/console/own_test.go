@@ -37,7 +37,7 @@ func TestAddressOfItsOwn(t *testing.T) {
 func TestReports(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	p := somebody(t, n)
+	p := newVisitor(t, n)
 	n.Clock.Advance(time.Minute)
 	n.Clock.Stop(t)
 	for range 50 {

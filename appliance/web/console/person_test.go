@@ -16,6 +16,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testwait"
 )
 
 const password = "three brown horses at dawn"
@@ -30,43 +31,43 @@ type person struct {
 	tenant string
 }
 
-// codeTime is how long an authenticator shows a code.
-const codeTime = 30 * time.Second
+// totpPeriod is how long an authenticator shows a code.
+const totpPeriod = 30 * time.Second
 
-// answer is the response to a person's request.
-type answer struct {
+// response is the response to a person's request.
+type response struct {
 	code   int
 	header http.Header
 	page   string
 }
 
-// somebody returns a visitor who is not signed in.
-func somebody(t testing.TB, n *appliancetest.Node) *person {
+// newVisitor returns a visitor who is not signed in.
+func newVisitor(t testing.TB, n *appliancetest.Node) *person {
 	return &person{node: n, http: n.Dial(t, nil)}
 }
 
-// employ invites a person through the API, follows the link and sets a password.
-func employ(t testing.TB, n *appliancetest.Node, of *appliancetest.Tenant, name string, roles ...access.Role) *person {
+// newUser invites a person through the API, follows the link and sets a password.
+func newUser(t testing.TB, n *appliancetest.Node, of *appliancetest.Tenant, name string, roles ...access.Role) *person {
 	t.Helper()
 	a := of.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(map[string]any{"name": name, "roles": roles})).Want(t, 201)
-	p := somebody(t, n)
+	p := newVisitor(t, n)
 	p.name, p.tenant = name, of.ID
 	link := strings.TrimPrefix(a.Text(t, "link"), "https://"+n.Address())
 	if page := p.get(t, link).want(t, 200).page; !strings.Contains(page, html.EscapeString(name)) {
 		t.Fatalf("the invitation is not for %q:\n%s", name, page)
 	}
 	p.post(t, link, nil).want(t, 303)
-	p.choose(t, "p"+strings.ToLower(a.Text(t, "id")[20:]))
+	p.setPassword(t, "p"+strings.ToLower(a.Text(t, "id")[20:]))
 	return p
 }
 
-// choose sets a login name, a password and an authenticator.
-func (p *person) choose(t testing.TB, login string) {
+// setPassword sets a login name, a password and an authenticator.
+func (p *person) setPassword(t testing.TB, login string) {
 	t.Helper()
 	page := p.get(t, "/console/account").want(t, 200).page
 	p.key = find(t, page, `<p><code>([A-Z2-7]{32})</code></p>`)
 	a := p.post(t, "/console/account/password", url.Values{"login": {login}, "password": {password},
-		"ticket": {field(t, page, "/console/account/password", "ticket")}, "code": {p.code(t)}}).want(t, 200)
+		"ticket": {formValue(t, page, "/console/account/password", "ticket")}, "code": {p.totpCode(t)}}).want(t, 200)
 	if n := len(regexp.MustCompile(`<li><code>`).FindAllString(a.page, -1)); n != 8 {
 		t.Fatalf("%d recovery codes:\n%s", n, a.page)
 	}
@@ -76,10 +77,10 @@ func (p *person) choose(t testing.TB, login string) {
 func TestRefusedPasswordKeepsTheAuthenticator(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	p := employ(t, n, n.Home, "Reviewer", access.Reviewer)
+	p := newUser(t, n, n.Home, "Reviewer", access.Reviewer)
 	const form, shownKey = "/console/account/password", `<p><code>([A-Z2-7]{32})</code></p>`
 	send := func(page, password string, status int) string {
-		return p.post(t, form, url.Values{"password": {password}, "ticket": {field(t, page, form, "ticket")}, "code": {p.code(t)}}).want(t, status).page
+		return p.post(t, form, url.Values{"password": {password}, "ticket": {formValue(t, page, form, "ticket")}, "code": {p.totpCode(t)}}).want(t, status).page
 	}
 	page := p.get(t, "/console/account").want(t, 200).page
 	p.key = find(t, page, shownKey)
@@ -91,7 +92,7 @@ func TestRefusedPasswordKeepsTheAuthenticator(t *testing.T) {
 	}
 }
 
-func (p *person) code(t testing.TB) string {
+func (p *person) totpCode(t testing.TB) string {
 	t.Helper()
 	code, err := totp.GenerateCode(p.key, p.node.Clock.Now())
 	if err != nil {
@@ -109,8 +110,8 @@ func find(t testing.TB, page, pattern string) string {
 	return html.UnescapeString(m[1])
 }
 
-// field returns a field of the form with the given action.
-func field(t testing.TB, page, action, name string) string {
+// formValue returns a field of the form with the given action.
+func formValue(t testing.TB, page, action, name string) string {
 	t.Helper()
 	_, form, found := strings.Cut(page, `action="`+action+`"`)
 	if !found {
@@ -120,13 +121,13 @@ func field(t testing.TB, page, action, name string) string {
 	return find(t, form, `name="`+regexp.QuoteMeta(name)+`" value="([^"]*)"`)
 }
 
-func (p *person) get(t testing.TB, path string, headers ...string) *answer {
+func (p *person) get(t testing.TB, path string, headers ...string) *response {
 	t.Helper()
 	return p.send(t, "GET", path, nil, headers...)
 }
 
 // post posts a form, adding a key if it has none, as a page would.
-func (p *person) post(t testing.TB, path string, form url.Values, headers ...string) *answer {
+func (p *person) post(t testing.TB, path string, form url.Values, headers ...string) *response {
 	t.Helper()
 	if form == nil {
 		form = url.Values{}
@@ -137,7 +138,7 @@ func (p *person) post(t testing.TB, path string, form url.Values, headers ...str
 	return p.send(t, "POST", path, form, headers...)
 }
 
-func (p *person) send(t testing.TB, method, path string, form url.Values, headers ...string) *answer {
+func (p *person) send(t testing.TB, method, path string, form url.Values, headers ...string) *response {
 	t.Helper()
 	body := &appliancetest.Body{Bytes: []byte(form.Encode())}
 	if form != nil {
@@ -146,7 +147,7 @@ func (p *person) send(t testing.TB, method, path string, form url.Values, header
 	return p.upload(t, method, path, body, headers...)
 }
 
-func (p *person) upload(t testing.TB, method, path string, body *appliancetest.Body, headers ...string) *answer {
+func (p *person) upload(t testing.TB, method, path string, body *appliancetest.Body, headers ...string) *response {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, "https://"+p.node.Address()+path, bytes.NewReader(body.Bytes))
 	if err != nil {
@@ -181,13 +182,52 @@ func (p *person) upload(t testing.TB, method, path string, body *appliancetest.B
 			p.cookie = append(p.cookie, &http.Cookie{Name: c.Name, Value: c.Value})
 		}
 	}
-	return &answer{res.StatusCode, res.Header, string(b)}
+	return &response{res.StatusCode, res.Header, string(b)}
 }
 
-func (a *answer) want(t testing.TB, code int) *answer {
+func (a *response) want(t testing.TB, code int) *response {
 	t.Helper()
 	if a.code != code {
 		t.Fatalf("%d, want %d: %s\n%s", a.code, code, a.header.Get("Location"), a.page)
 	}
 	return a
+}
+
+// has checks that the HTML contains each of the texts.
+func (a *response) has(t testing.TB, texts ...string) *response {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(a.page, text) {
+			t.Errorf("the page lacks %q: %s", text, a.page)
+		}
+	}
+	return a
+}
+
+// lacks checks that the HTML contains none of the texts.
+func (a *response) lacks(t testing.TB, texts ...string) *response {
+	t.Helper()
+	for _, text := range texts {
+		if strings.Contains(a.page, text) {
+			t.Errorf("the page has %q: %s", text, a.page)
+		}
+	}
+	return a
+}
+
+// hasText checks that the unescaped HTML contains each of the texts.
+func (a *response) hasText(t testing.TB, texts ...string) *response {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(html.UnescapeString(a.page), text) {
+			t.Fatalf("no %q in\n%s", text, a.page)
+		}
+	}
+	return a
+}
+
+// waitForText reloads a page until it contains the text.
+func (p *person) waitForText(t testing.TB, path, text string) {
+	t.Helper()
+	testwait.For(t, path+" shows "+text, func() bool { return strings.Contains(p.get(t, path).page, text) })
 }

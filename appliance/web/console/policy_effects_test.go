@@ -13,23 +13,23 @@ import (
 func TestSettingsEffects(t *testing.T) {
 	t.Parallel()
 	const hooks, settings = integrations + "/webhooks", "/console/settings"
-	n := loopbackNode(t)
+	n := appliancetest.Start(t, allowLoopback())
 	n.Clock.Stop(t) // the sign-in must stay recent
-	p := employ(t, n, n.Home, "Anna Meyer", access.TenantAdmin)
+	p := newUser(t, n, n.Home, "Anna Meyer", access.TenantAdmin)
 	address, _ := loopbackService(t)
 	submit := func(text string) {
 		n.Home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(object{"document": text})).Want(t, 200)
 	}
-	switches := func(a *answer, path, to string) {
+	switches := func(a *response, path, to string) {
 		t.Helper()
 		if got := find(t, a.page, `(?s)Webhook `+address+path+`</bdi>.*?switched (on|off)`); got != to {
 			t.Errorf("%s is switched %s, want %s", path, got, to)
 		}
 	}
-	add := func(pairs ...string) *answer { return p.post(t, hooks, confirmed(pairs...)) }
+	add := func(pairs ...string) *response { return p.post(t, hooks, confirmedForm(pairs...)) }
 
-	add("url", address+"/own").want(t, 200).says(t, "nothing is sent to this address")
-	add("url", address+"/own").want(t, 409).says(t, "already exists", `name="duplicate"`)
+	add("url", address+"/own").want(t, 200).hasText(t, "nothing is sent to this address")
+	add("url", address+"/own").want(t, 409).hasText(t, "already exists", `name="duplicate"`)
 	add("url", address+"/own", "duplicate", "yes").want(t, 200)
 	fixed := "format: 1\nchanges: {second_person: true}\nwebhooks: [{url: '" + address + "/fixed'}]\n"
 	preview := p.post(t, settings+"/trial", url.Values{"document": {fixed}, "seen": {"0"}}).want(t, 200)
@@ -37,12 +37,12 @@ func TestSettingsEffects(t *testing.T) {
 	switches(preview, "/fixed", "on")
 	submit(fixed)
 
-	at := find(t, p.get(t, hooks).says(t, "The settings control the list").page, `href="([^"]+)"><bdi>`+address+`/fixed`)
-	if strings.Contains(p.get(t, at).says(t, "adds it again").page, "nothing is sent") {
+	at := find(t, p.get(t, hooks).hasText(t, "The settings control the list").page, `href="([^"]+)"><bdi>`+address+`/fixed`)
+	if strings.Contains(p.get(t, at).hasText(t, "adds it again").page, "nothing is sent") {
 		t.Error("the form promises what the settings will undo")
 	}
-	p.post(t, at+"/delete", confirmed()).want(t, 303)
-	add("url", address+"/later").want(t, 200).says(t, "The settings control the list")
+	p.post(t, at+"/delete", confirmedForm()).want(t, 303)
+	add("url", address+"/later").want(t, 200).hasText(t, "The settings control the list")
 	submit(fixed + "minimum_age: 21\n")
 	for _, path := range []string{hooks, "/console/approvals"} {
 		switches(p.get(t, path), "/fixed", "on")
@@ -50,12 +50,12 @@ func TestSettingsEffects(t *testing.T) {
 	}
 
 	answerForm := func(approve string) url.Values {
-		return url.Values{"change": {field(t, p.get(t, settings).page, settings+"/approval", "change")}, "approve": {approve}}
+		return url.Values{"change": {formValue(t, p.get(t, settings).page, settings+"/approval", "change")}, "approve": {approve}}
 	}
 	late := answerForm("yes")
 	submit(fixed + "minimum_age: 22\n")
 	to := p.post(t, settings+"/approval", late).want(t, 303).header.Get("Location")
-	p.get(t, to).want(t, 200).says(t, "<h1>Approvals", "Version 2 of the settings was replaced by version 3")
+	p.get(t, to).want(t, 200).hasText(t, "<h1>Approvals", "Version 2 of the settings was replaced by version 3")
 	p.post(t, settings+"/approval", answerForm("no")).want(t, 303)
 	submit(fixed + "minimum_age: 23\n")
 	page := p.get(t, settings).page
@@ -67,7 +67,7 @@ func TestSettingsEffects(t *testing.T) {
 
 	p.post(t, settings+"/trial", url.Values{"seen": {"0"}, "minimum_age": {"1"}, "minimum_age.0.0": {"many"}, "documents": {"0"},
 		"thresholds.match_fmr": {"1"}, "thresholds.match_fmr.0.0": {"7"}}).want(t, 422).
-		says(t, "has 3 errors", "Accepted documents:</a>", `"many" is not a whole number<`, "Face match must be")
+		hasText(t, "has 3 errors", "Accepted documents:</a>", `"many" is not a whole number<`, "Face match must be")
 }
 
 // A tenant's own reason has one label on all pages: its rule's text, or else its code.
@@ -75,7 +75,7 @@ func TestOwnReasonLabel(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
-	p := employ(t, n, home, "Anna Meyer", access.Compliance)
+	p := newUser(t, n, home, "Anna Meyer", access.Compliance)
 	const set = "format: 1\nname: bank\nversion: 1\nextends: default\n"
 	activate := func(text string) {
 		home.Admin.Do(t, "POST", "/v1/rules", appliancetest.JSON(object{"document": text})).Want(t, 200)
@@ -83,11 +83,11 @@ func TestOwnReasonLabel(t *testing.T) {
 	shows := func(label string) {
 		t.Helper()
 		for _, path := range []string{"/console/overview", "/console/reports?view=reasons", "/console/queue"} {
-			p.get(t, path).want(t, 200).says(t, label)
+			p.get(t, path).want(t, 200).hasText(t, label)
 		}
 	}
 	activate(set + "rules: [{id: x, when: 'age > 0', outcome: review, reason: bank.too_narrow, text: a narrow margin}]\n")
-	specimen(t, home)
+	newCase(t, home)
 	shows("a narrow margin")
 	activate(set)
 	shows("bank.too_narrow")

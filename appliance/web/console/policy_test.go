@@ -9,20 +9,21 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
-// policies checks that an administrator previews and changes policies, with four-eyes approval once that is
+// checkPolicies checks that an administrator previews and changes policies, with four-eyes approval once that is
 // enabled.
-func policies(t *testing.T, p *person, home *appliancetest.Tenant) {
-	clara := employ(t, p.node, home, "Clara", access.Compliance)
+func checkPolicies(t *testing.T, p *person, home *appliancetest.Tenant) {
+	clara := newUser(t, p.node, home, "Clara", access.Compliance)
 	for _, c := range []struct{ path, text, wrong, says, shows string }{
 		{"/console/rules", "format: 1\nname: bank\nversion: 1\nextends: default\n", "extends: nothing", "a set can only extend default", "bank"},
 		{"/console/settings", "format: 1\nthresholds: {match_fmr: 0.001}\n", "colour: 3", "unknown member", " (default)</bdi>"},
 	} {
 		previewed, beside := "", ""
-		send := func(path, text string, code int) *answer {
+		send := func(path, text string, code int) *response {
 			t.Helper()
-			seen := field(t, p.get(t, c.path).want(t, 200).page, c.path+"/trial", "seen")
+			seen := formValue(t, p.get(t, c.path).want(t, 200).page, c.path+"/trial", "seen")
 			return p.post(t, c.path+path, url.Values{"document": {text}, "seen": {seen}, "previewed": {previewed}, "beside": {beside}}).want(t, code)
 		}
 		if a := send("/trial", strings.Replace(c.text, "format: 1", "format: 1\n"+c.wrong, 1), 422); !strings.Contains(a.page, c.says) ||
@@ -35,7 +36,7 @@ func policies(t *testing.T, p *person, home *appliancetest.Tenant) {
 			!strings.Contains(a.page, c.shows) {
 			t.Errorf("%s does not say what would change: %s", c.path, a.page)
 		}
-		previewed, beside = field(t, a.page, c.path+"/trial", "previewed"), field(t, a.page, c.path+"/trial", "beside")
+		previewed, beside = formValue(t, a.page, c.path+"/trial", "previewed"), formValue(t, a.page, c.path+"/trial", "beside")
 		if page := send("", c.text+"# edited\n", 400).page; !strings.Contains(page, "changed since its preview") || !strings.Contains(page, "# edited") {
 			t.Errorf("%s does not return the edited draft: %s", c.path, page)
 		}
@@ -45,43 +46,44 @@ func policies(t *testing.T, p *person, home *appliancetest.Tenant) {
 	preview := func(text string) url.Values {
 		const trial = "/console/settings/trial"
 		page := p.post(t, trial, url.Values{"document": {text}, "seen": {"0"}}).want(t, 200).page
-		return url.Values{"document": {text}, "seen": {field(t, page, trial, "seen")}, "previewed": {field(t, page, trial, "previewed")},
-			"beside": {field(t, page, trial, "beside")}}
+		return url.Values{"document": {text}, "seen": {formValue(t, page, trial, "seen")}, "previewed": {formValue(t, page, trial, "previewed")},
+			"beside": {formValue(t, page, trial, "beside")}}
 	}
 	first, second := preview("format: 1\nchanges: {second_person: true}\n"), preview("format: 1\n")
 	p.post(t, "/console/settings", first).want(t, 303)
-	p.post(t, "/console/settings", second).want(t, 409).says(t, "The preview is out of date") // somebody was faster
+	p.post(t, "/console/settings", second).want(t, 409).hasText(t, "The preview is out of date") // somebody was faster
 	for _, path := range []string{"/console/rules", "/console/settings"} {
-		seen := field(t, p.get(t, path).page, path+"/trial", "seen")
+		seen := formValue(t, p.get(t, path).page, path+"/trial", "seen")
 		p.post(t, path+"/undo", url.Values{"seen": {seen}}).want(t, map[string]int{"/console/rules": 404, "/console/settings": 303}[path])
 	}
-	change := url.Values{"change": {field(t, clara.get(t, "/console/settings").page, "/console/settings/approval", "change")}, "approve": {"yes"}}
+	change := url.Values{"change": {formValue(t, clara.get(t, "/console/settings").page, "/console/settings/approval", "change")}, "approve": {"yes"}}
 	p.post(t, "/console/settings/approval", change).want(t, 409)
 	clara.post(t, "/console/settings/approval", change).want(t, 303)
-	p.get(t, p.post(t, "/console/settings/approval", change).want(t, 303).header.Get("Location")).says(t, "no longer awaits approval")
+	p.get(t, p.post(t, "/console/settings/approval", change).want(t, 303).header.Get("Location")).hasText(t, "no longer awaits approval")
 }
 
 // fillSetting replaces the value of a text input, as typing does.
 func (b *tab) fillSetting(name, text string) {
 	b.t.Helper()
-	ask[*string](b, `void (document.querySelector('[name="`+name+`"]').value = "")`)
+	evaluate[*string](b, `void (document.querySelector('[name="`+name+`"]').value = "")`)
 	b.do(sendKeys(`[name="`+name+`"]`, text))
 }
 
-// sendDraft clicks a button that loads a page, and waits until a script is true in that page.
-func (b *tab) sendDraft(button, script string) {
+// submitAndWait clicks a button that loads a page, and waits until a script is true in that page.
+func (b *tab) submitAndWait(button, script string) {
 	b.t.Helper()
-	ask[bool](b, `document.body.classList.toggle("sent", true)`)
+	evaluate[bool](b, `document.body.classList.toggle("sent", true)`)
 	b.click(button)
-	b.until(`!document.body.classList.contains("sent") && (` + script + `)`)
+	b.waitFor(`!document.body.classList.contains("sent") && (` + script + `)`)
 }
 
 // Two administrators change settings at the same time, and approve each other's changes.
 func TestSettingsForm(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
+	n := startBrowserNode(t)
 	home := n.TestTenant(t, "specimens")
-	specimen(t, home)
+	newCase(t, home)
 	const byAPI = `# agreed in March
 format: 1
 thresholds: {search_fpir: 0.00123456789012345}
@@ -96,33 +98,33 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 		home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": text})).Want(t, 200)
 	}
 	publish(byAPI)
-	anna, ben := employ(t, n, home, "Anna Meyer", access.TenantAdmin), employ(t, n, home, "Ben Meyer", access.Compliance)
-	auditor := employ(t, n, home, "Aud Meyer", access.Auditor)
+	anna, ben := newUser(t, n, home, "Anna Meyer", access.TenantAdmin), newUser(t, n, home, "Ben Meyer", access.Compliance)
+	auditor := newUser(t, n, home, "Aud Meyer", access.Auditor)
 	n.Clock.Stop(t) // the sign-ins must stay recent, however slow the browser is
-	b := open(t, n, anna)
+	b := openTab(t, n, anna)
 	b.goTo("/console/settings")
-	b.sendDraft("#preview", `document.querySelector("#tried")?.innerText.includes("No changes.") && !document.querySelector("#publish")`)
+	b.submitAndWait("#preview", `document.querySelector("#tried")?.innerText.includes("No changes.") && !document.querySelector("#publish")`)
 
 	b.fillSetting("thresholds.match_fmr.0.0", "7")
 	b.fillSetting("minimum_age.0.0", "21")
-	b.sendDraft("#preview", `document.getElementById("thresholds.match_fmr.hint").innerText.includes("Face match must be")`)
-	b.shot("settings error")
+	b.submitAndWait("#preview", `document.getElementById("thresholds.match_fmr.hint").innerText.includes("Face match must be")`)
+	b.screenshot("settings error")
 	b.fillSetting("thresholds.match_fmr.0.0", "0.01")
 	b.click(`[name="changes.second_person.0.0"][value=on]`)
-	b.sendDraft("#preview", `document.querySelector("#tried")?.innerText.includes("18 years (default)")`)
-	b.shot("settings preview")
-	b.accessible("settings preview", looks()...)
+	b.submitAndWait("#preview", `document.querySelector("#tried")?.innerText.includes("18 years (default)")`)
+	b.screenshot("settings preview")
+	b.audit("settings preview", displays()...)
 
 	// What was not previewed is not published: neither an edited draft, nor one that another version has overtaken.
 	b.fillSetting("minimum_age.0.0", "25")
-	b.until(`document.querySelector("#publish").disabled && !document.querySelector("#stale").hidden`)
-	ask[bool](b, `document.querySelector("#publish").disabled = false`)
-	b.sendDraft("#publish", `document.querySelector("#trouble")?.innerText.includes("changed since its preview")`)
-	b.sendDraft("#preview", `document.querySelector("#publish")`)
+	b.waitFor(`document.querySelector("#publish").disabled && !document.querySelector("#stale").hidden`)
+	evaluate[bool](b, `document.querySelector("#publish").disabled = false`)
+	b.submitAndWait("#publish", `document.querySelector("#trouble")?.innerText.includes("changed since its preview")`)
+	b.submitAndWait("#preview", `document.querySelector("#publish")`)
 	publish(byAPI + "four_eyes: {cooling_off_hours: 48}\n")
-	b.sendDraft("#publish", `document.querySelector("#trouble")?.innerText.includes("changed after your preview")`)
-	b.sendDraft("#preview", `document.querySelectorAll("#tried .changes > div").length === 3`)
-	b.sendDraft("#publish", `document.getElementById("status").textContent.startsWith("Published.")`)
+	b.submitAndWait("#publish", `document.querySelector("#trouble")?.innerText.includes("changed after your preview")`)
+	b.submitAndWait("#preview", `document.querySelectorAll("#tried .changes > div").length === 3`)
+	b.submitAndWait("#publish", `document.getElementById("status").textContent.startsWith("Published.")`)
 	for _, part := range []string{"# agreed in March", "0.00123456789012345", "[UTO, AUT]", "priority: 0", "[un, eu]", "unavailable_after_days: 0",
 		"webhooks: []", "gültig", "cooling_off_hours: 48", "minimum_age: 25", "match_fmr: 0.0001"} {
 		if text := stored(); !strings.Contains(text, part) {
@@ -136,8 +138,8 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	b.click(`[id="review.reasons"] summary`)
 	b.fillSetting("review.reasons.2.0", "selfie")
 	b.click(`[name="review.reasons.2.2"][value=on]`)
-	b.sendDraft("#preview", `document.querySelector("#publish")?.innerText.includes("for approval")`)
-	b.sendDraft("#publish", `document.getElementById("status").textContent.startsWith("Proposed.")`)
+	b.submitAndWait("#preview", `document.querySelector("#publish")?.innerText.includes("for approval")`)
+	b.submitAndWait("#publish", `document.getElementById("status").textContent.startsWith("Proposed.")`)
 	home.Admin.Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":24,"templates":24,"results":60}`)).Want(t, 200)
 	if page := anna.get(t, "/console/approvals").want(t, 200).has(t, "Your request").page; strings.Contains(page, `name="approve" value="yes"`) {
 		t.Errorf("Anna is offered to approve her own request:\n%s", page)
@@ -145,25 +147,25 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	if page := auditor.get(t, "/console/approvals").want(t, 200).has(t, "Settings: version 4").page; strings.Contains(page, `name="back"`) {
 		t.Errorf("an auditor is offered to decide:\n%s", page)
 	}
-	employ(t, n, n.Tenant(t), "stranger", access.Compliance).get(t, "/console/approvals").want(t, 200).has(t, "No pending approvals.")
-	b = open(t, n, ben)
+	newUser(t, n, n.Tenant(t), "stranger", access.Compliance).get(t, "/console/approvals").want(t, 200).has(t, "No pending approvals.")
+	b = openTab(t, n, ben)
 	b.goTo("/console/approvals")
-	b.until(`document.querySelector("nav [data-go=p] .count").textContent.startsWith("2") && document.body.innerText.includes("selfie, Second review on")`)
-	b.shot("approvals")
-	b.accessible("approvals", looks()...)
-	b.sendDraft(`[action="/console/settings/approval"] .primary`, `document.querySelectorAll(".approvals > li").length === 1`)
-	b.sendDraft(`[action="/console/retention/withdraw"] button`, `document.body.innerText.includes("No pending approvals.")`)
+	b.waitFor(`document.querySelector("nav [data-go=p] .count").textContent.startsWith("2") && document.body.innerText.includes("selfie, Second review on")`)
+	b.screenshot("approvals")
+	b.audit("approvals", displays()...)
+	b.submitAndWait(`[action="/console/settings/approval"] .primary`, `document.querySelectorAll(".approvals > li").length === 1`)
+	b.submitAndWait(`[action="/console/retention/withdraw"] button`, `document.body.innerText.includes("No pending approvals.")`)
 	if text := stored(); !strings.Contains(text, "selfie:") || strings.Contains(text, "priority: 0") {
 		t.Errorf("after the approval:\n%s", text)
 	}
 
 	// An error in the rules leads to its line.
 	b.goTo("/console/rules")
-	b.sendDraft("#preview", `document.querySelector("#tried")?.innerText.includes("No changes.")`)
-	ask[string](b, `((e) => e.value = e.value.replace('failed("subject.reference")', "agee < 18"))(document.querySelector("#document"))`)
-	b.sendDraft("#preview", `document.querySelector("#trouble")?.innerText.includes('did you mean "age"?')`)
+	b.submitAndWait("#preview", `document.querySelector("#tried")?.innerText.includes("No changes.")`)
+	evaluate[string](b, `((e) => e.value = e.value.replace('failed("subject.reference")', "agee < 18"))(document.querySelector("#document"))`)
+	b.submitAndWait("#preview", `document.querySelector("#trouble")?.innerText.includes('did you mean "age"?')`)
 	b.click("[data-line]")
-	b.until(`((e) => e.value.slice(e.selectionStart, e.selectionEnd).trim() === "when: agee < 18")(document.activeElement)`)
-	b.shot("rules error")
-	b.accessible("rules error", looks()[:2]...)
+	b.waitFor(`((e) => e.value.slice(e.selectionStart, e.selectionEnd).trim() === "when: agee < 18")(document.activeElement)`)
+	b.screenshot("rules error")
+	b.audit("rules error", displays()[:2]...)
 }

@@ -12,16 +12,14 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
-	"gatehouse/appliance"
 	staffing "gatehouse/appliance/account/staff"
 	"gatehouse/appliance/appliancetest"
-	"gatehouse/appliance/base/egress"
+	"gatehouse/store/testtier"
 )
 
 type object = map[string]any
@@ -87,8 +85,8 @@ func mockProvider(t *testing.T, issue func(request url.Values) object) (issuer s
 	return issuer
 }
 
-// atProvider starts a sign-in and returns the path to which the provider redirects.
-func (p *person) atProvider(t *testing.T, query string) string {
+// signInAtProvider starts a sign-in and returns the path to which the provider redirects.
+func (p *person) signInAtProvider(t *testing.T, query string) string {
 	t.Helper()
 	browser := &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	a, err := browser.Get(p.get(t, "/console/sign-in/provider"+query).want(t, 303).header.Get("Location"))
@@ -103,11 +101,8 @@ func (p *person) atProvider(t *testing.T, query string) string {
 	return back.RequestURI()
 }
 
-func TestProviders(t *testing.T) {
-	t.Parallel()
-	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) {
-		c.ProviderNetworks = egress.Networks{netip.MustParsePrefix("127.0.0.1/32")}
-	}))
+// providerSetter starts a provider, and returns a function that configures it in the node with the given settings.
+func providerSetter(t *testing.T, n *appliancetest.Node) func(*testing.T, object) *appliancetest.Response {
 	// The client ID chooses the provider's behaviour.
 	issuer := mockProvider(t, func(q url.Values) object {
 		if q.Get("client_id") == "adfs" && q.Get("response_mode") == "form_post" && q.Get("scope") == "openid allatclaims" {
@@ -119,10 +114,16 @@ func TestProviders(t *testing.T) {
 			"hasgroups": {"hasgroups": true},
 		}[q.Get("client_id")]
 	})
-	set := func(t *testing.T, settings object) *appliancetest.Response {
+	return func(t *testing.T, settings object) *appliancetest.Response {
 		settings["issuer"], settings["groups"] = issuer, []object{{"name": "kyc", "role": "reviewer"}}
 		return n.Home.Admin.Do(t, "PUT", "/v1/provider", appliancetest.JSON(settings))
 	}
+}
+
+func TestProviders(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.Start(t, allowLoopback())
+	set := providerSetter(t, n)
 	profile := []string{"profile"}
 	for _, c := range []struct {
 		settings    object
@@ -137,8 +138,8 @@ func TestProviders(t *testing.T) {
 		{object{"client": "overage", "scopes": profile, "claim": "roles"}, "", "You are signed in"},
 	} {
 		set(t, c.settings).Want(t, 200)
-		p := somebody(t, n)
-		if page := html.UnescapeString(p.get(t, p.atProvider(t, c.query)).page); !strings.Contains(page, c.want) {
+		p := newVisitor(t, n)
+		if page := html.UnescapeString(p.get(t, p.signInAtProvider(t, c.query)).page); !strings.Contains(page, c.want) {
 			t.Errorf("%v: want %q in\n%s", c.settings, c.want, page)
 		}
 	}
@@ -148,12 +149,12 @@ func TestProviders(t *testing.T) {
 
 	t.Run("a form with another browser's response", func(t *testing.T) {
 		set(t, object{"client": "keycloak", "scopes": profile}).Want(t, 200)
-		theirs, err := url.Parse(somebody(t, n).atProvider(t, ""))
+		theirs, err := url.Parse(newVisitor(t, n).signInAtProvider(t, ""))
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := somebody(t, n)
-		p.atProvider(t, "")
+		p := newVisitor(t, n)
+		p.signInAtProvider(t, "")
 		relayed := p.post(t, staffing.ProviderPath, theirs.Query(), "Sec-Fetch-Site: cross-site").want(t, 303)
 		if page := p.get(t, relayed.header.Get("Location")).page; !strings.Contains(page, "not started in this browser") {
 			t.Error(page)
@@ -161,16 +162,20 @@ func TestProviders(t *testing.T) {
 		p.get(t, "/console/queue").want(t, 303)
 		p.post(t, staffing.ProviderPath, url.Values{"code": {strings.Repeat("x", 7000)}}).want(t, 400)
 	})
+}
 
-	// Only a browser applies SameSite. The console is at localhost and the provider at 127.0.0.1, which is another site.
-	t.Run("form_post", func(t *testing.T) {
-		a := set(t, object{"client": "adfs", "scopes": []string{"allatclaims", "openid"}, "form_post": true}).Want(t, 200)
-		if a.Text(t, "form_post") != "true" || !strings.Contains(string(a.Body), "allatclaims") {
-			t.Errorf("%s", a.Body)
-		}
-		b := open(t, n, nil)
-		b.goTo("/console/sign-in/provider")
-		b.click("#return")
-		b.until(`location.pathname === "/console/queue" && document.body.textContent.includes("anna@bank.example")`)
-	})
+// Only a browser applies SameSite. The console is at localhost and the provider at 127.0.0.1, which is another site.
+func TestProviderPostsAForm(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := startBrowserNode(t, allowLoopback())
+	set := providerSetter(t, n)
+	a := set(t, object{"client": "adfs", "scopes": []string{"allatclaims", "openid"}, "form_post": true}).Want(t, 200)
+	if a.Text(t, "form_post") != "true" || !strings.Contains(string(a.Body), "allatclaims") {
+		t.Errorf("%s", a.Body)
+	}
+	b := openTab(t, n, nil)
+	b.goTo("/console/sign-in/provider")
+	b.click("#return")
+	b.waitFor(`location.pathname === "/console/queue" && document.body.textContent.includes("anna@bank.example")`)
 }

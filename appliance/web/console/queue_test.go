@@ -20,9 +20,9 @@ func TestQueueAndAssignment(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
-	first, second := specimen(t, home), specimen(t, home)
-	anna, ben := employ(t, n, home, "Anna", access.Reviewer), employ(t, n, home, "Ben <b>", access.Reviewer)
-	employ(t, n, home, "Auditor", access.Auditor)
+	first, second := newCase(t, home), newCase(t, home)
+	anna, ben := newUser(t, n, home, "Anna", access.Reviewer), newUser(t, n, home, "Ben <b>", access.Reviewer)
+	newUser(t, n, home, "Auditor", access.Auditor)
 	listed := func(p *person, query string, want ...string) string {
 		t.Helper()
 		page := p.get(t, "/console/queue?"+query).want(t, 200).page
@@ -100,10 +100,10 @@ func TestQueueSearchAndDecided(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
-	first := specimen(t, home)
-	anna := employ(t, n, home, "Anna", access.Reviewer)
+	first := newCase(t, home)
+	anna := newUser(t, n, home, "Anna", access.Reviewer)
 	rows := regexp.MustCompile(`href="/console/cases/(cas_\w+)" data-row`)
-	want := func(a *answer, cases ...string) string {
+	want := func(a *response, cases ...string) string {
 		t.Helper()
 		var got []string
 		for _, m := range rows.FindAllStringSubmatch(a.want(t, 200).page, -1) {
@@ -128,7 +128,7 @@ func TestQueueSearchAndDecided(t *testing.T) {
 	audited(2)
 	sender := home.Key(t, access.Operator)
 	home.Admin.Do(t, "PUT", "/v1/clients/"+sender.ID+"/branch", appliancetest.JSON(`{"branch":"Old Town"}`)).Want(t, 200)
-	second := specimen(t, home)
+	second := newCase(t, home)
 	want(anna.get(t, "/console/queue", refresh), first, second)
 	audited(3)
 
@@ -155,23 +155,39 @@ func TestQueueSearchAndDecided(t *testing.T) {
 	}
 	want(anna.get(t, "/console/queue"))
 	want(anna.get(t, "/console/queue?view=decided"), first, second)
-	want(employ(t, n, n.Tenant(t), "Stranger", access.Reviewer).get(t, "/console/queue?view=decided"))
+	want(newUser(t, n, n.Tenant(t), "Stranger", access.Reviewer).get(t, "/console/queue?view=decided"))
+}
 
-	b := open(t, n, anna)
+// The search of the decided cases works in a browser, and keeps its text out of the address.
+func TestDecidedCasesInBrowser(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := startBrowserNode(t)
+	home := n.TestTenant(t, "specimens")
+	first, second := newCase(t, home), newCase(t, home)
+	anna := newUser(t, n, home, "Anna", access.Reviewer)
+	for _, of := range []string{first, second} {
+		anna.post(t, "/console/cases/"+of+"/claim", nil).want(t, 303)
+		anna.post(t, "/console/cases/"+of+"/decide", url.Values{"decision": {"reject"}, "reject": {"not_live"}}).want(t, 303)
+	}
+	testwait.For(t, "the search index is built", func() bool {
+		return !strings.Contains(anna.post(t, "/console/queue", url.Values{"text": {"anna"}}).page, "still being built")
+	})
+	b := openTab(t, n, anna)
 	b.goTo("/console/queue?view=decided")
-	b.shot("queue-decided")
-	b.accessible("queue-decided", looks()[0], looks()[3])
-	ask[bool](b, `(document.getElementById("queue-search").value = "`+first[len(first)-8:]+`", document.getElementById("apply").click(), true)`)
-	b.until(`document.querySelectorAll("[data-row]").length == 1 && !location.search`)
+	b.screenshot("queue-decided")
+	b.audit("queue-decided", displays()[0], displays()[3])
+	evaluate[bool](b, `(document.getElementById("queue-search").value = "`+first[len(first)-8:]+`", document.getElementById("apply").click(), true)`)
+	b.waitFor(`document.querySelectorAll("[data-row]").length == 1 && !location.search`)
 }
 
 // Compliance rejects a case and blocks its face in one step. The decided case shows its outcome, and its evidence for a purpose.
 func TestRejectAndBlock(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	home := n.Tenant(t)
-	of := duplicate(t, home)
-	at, p := "/console/cases/"+of, employ(t, n, home, "Carla", access.Compliance)
+	home := n.TestTenant(t, "specimens")
+	of := newCase(t, home)
+	at, p := "/console/cases/"+of, newUser(t, n, home, "Carla", access.Compliance)
 	p.post(t, at+"/blocklist", url.Values{"note": {"too early"}}).want(t, 409)
 	p.post(t, at+"/claim", nil).want(t, 303)
 	form := url.Values{"decision": {"reject"}, "reject": {"several_identities"}, "blocklist": {"on"}, "then": {"stop"}, "key": {"once"}}
@@ -188,7 +204,7 @@ func TestRejectAndBlock(t *testing.T) {
 	}
 	p.get(t, find(t, p.get(t, at+"?purpose=review").want(t, 200).page, `src="(/console/sessions/[^"]+)"`), "Sec-Fetch-Dest: image").want(t, 200)
 	p.post(t, at+"/blocklist", url.Values{"note": {"a second reason"}}).want(t, 303)
-	n.Clock.Advance(12 * codeTime)
+	n.Clock.Advance(12 * totpPeriod)
 	p.get(t, at+"?purpose=review").want(t, 403)
 }
 
@@ -196,22 +212,22 @@ func TestRejectAndBlock(t *testing.T) {
 func TestCaseOnOneScreen(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
+	n := startBrowserNode(t)
 	home := n.TestTenant(t, "specimens")
-	officer, p := home.Key(t, access.Compliance), employ(t, n, home, "Carla Meyer", access.Compliance)
-	doubt, alert := specimen(t, home), home.Key(t, access.Operator).UnreadCase(t)
+	officer, p := home.Key(t, access.Compliance), newUser(t, n, home, "Carla Meyer", access.Compliance)
+	doubt, alert := newCase(t, home), home.Key(t, access.Operator).UnreadCase(t)
 	version := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,Emeka Zoltowska")).Want(t, 201).Text(t, "waiting.id")
 	officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
 	officer.AwaitRescreening(t, "watch")
 	p.post(t, "/console/cases/"+alert+"/claim", nil).want(t, 303)
 	p.post(t, "/console/cases/"+alert+"/identity", url.Values{"name": {"Emeka Zoltowska"}, "birth_date": {"1974"},
 		"document_number": {"L898902C3"}}).want(t, 303)
-	b := open(t, n, p)
+	b := openTab(t, n, p)
 	for _, c := range []struct{ name, id, evidence string }{{"doubt", doubt, ".data tbody tr"}, {"alert", alert, ".judge"}} {
 		p.post(t, "/console/cases/"+c.id+"/claim", nil).want(t, 303)
 		b.goTo("/console/cases/" + c.id)
 		b.fitsOnScreen(c.name, c.evidence)
-		b.accessible(c.name, looks()[0], looks()[3])
+		b.audit(c.name, displays()[0], displays()[3])
 	}
 	b.goTo("/console/queue")
 	b.fitsOnScreen("queue", ".cases")
@@ -220,11 +236,11 @@ func TestCaseOnOneScreen(t *testing.T) {
 // fitsOnScreen checks that an element and the main button can be seen at 1440 × 900 without scrolling.
 func (b *tab) fitsOnScreen(name, selector string) {
 	b.t.Helper()
-	b.until(`[...document.images].every((i) => i.complete && i.naturalWidth > 0)`)
-	b.shot(name)
-	b.as(look{width: 1440, height: 900, scale: 1})
+	b.waitFor(`[...document.images].every((i) => i.complete && i.naturalWidth > 0)`)
+	b.screenshot(name)
+	b.setDisplay(display{width: 1440, height: 900, scale: 1})
 	for _, one := range []string{selector, ".primary"} {
-		if end := ask[float64](b, `document.querySelector("main `+one+`").getBoundingClientRect().bottom + scrollY`); end > 900 {
+		if end := evaluate[float64](b, `document.querySelector("main `+one+`").getBoundingClientRect().bottom + scrollY`); end > 900 {
 			b.t.Errorf("%s: %s ends at %.0f px", name, one, end)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	restore "gatehouse/appliance/offline"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -53,6 +54,7 @@ func restoreScreenedBackup(t *testing.T) (*appliancetest.Node, *screenedBackup) 
 
 // Compliance previews, paces and starts the rescreening that finds the customers whom 0.3.0 has missed.
 func TestRescreeningAfterUpgrade(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, b := restoreScreenedBackup(t)
 	admin, staff := n.As(b.Admin), n.As(b.Operator)
@@ -86,13 +88,13 @@ func TestRescreeningAfterUpgrade(t *testing.T) {
 		}
 	}
 
-	p := employ(t, n, &appliancetest.Tenant{Admin: admin}, "Clara Meyer", access.Compliance)
+	p := newUser(t, n, &appliancetest.Tenant{Admin: admin}, "Clara Meyer", access.Compliance)
 	for _, path := range []string{"/console/queue", "/console/lists", "/console/rescreening"} {
 		if page := p.get(t, path).want(t, 200).page; !strings.Contains(page, due) {
 			t.Errorf("%s does not say that it is due: %s", path, page)
 		}
 	}
-	start := func(maxOpen string) *answer {
+	start := func(maxOpen string) *response {
 		return p.post(t, "/console/rescreening", url.Values{"step": {"start"}, "max_open": {maxOpen}, "deadline_days": {"7"}})
 	}
 	if page := start("many").want(t, 400).page; !strings.Contains(page, "from 1 to 1000") {

@@ -27,7 +27,7 @@ func TestRetentionIsRolledBack(t *testing.T) {
 	})
 
 	const page = "/console/retention"
-	carla := employ(t, n, home, "Carla", access.Compliance)
+	carla := newUser(t, n, home, "Carla", access.Compliance)
 	carla.post(t, page, url.Values{"pictures": {"36"}, "templates": {"24"}, "results": {"60"}}).want(t, 303)
 	carla.get(t, page).want(t, 200).has(t, "<b>Version 2</b>: pictures 3 years", "by <bdi>Carla", "approved by", "Roll back to version 1")
 	carla.post(t, page+"/undo", url.Values{"version": {"first"}}).want(t, 400).has(t, "Choose a version")

@@ -32,7 +32,7 @@ func TestDeletedTenantKeepsNoCredential(t *testing.T) {
 	}
 	bank.Admin.Do(t, "PUT", "/v1/token-issuer", appliancetest.JSON(fmt.Sprintf(
 		`{"issuer":"https://login.bank.example","audience":"api","roles":[{"name":"verify","role":"operator"}],"keys":%q}`, keys))).Want(t, 200)
-	clients, reviewer := []*appliancetest.Client{bank.Key(t, access.Operator), n.As(token)}, employ(t, n, bank, "Anna", access.Reviewer)
+	clients, reviewer := []*appliancetest.Client{bank.Key(t, access.Operator), n.As(token)}, newUser(t, n, bank, "Anna", access.Reviewer)
 	for _, c := range clients {
 		c.Do(t, "GET", "/v1/sessions", nil).Want(t, 200)
 	}

@@ -14,14 +14,14 @@ import (
 func TestSealed(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	olga, rita := employ(t, n, n.Home, "Olga Meyer", access.PlatformAdmin), employ(t, n, n.Home, "Rita Meyer", access.Reviewer)
+	olga, rita := newUser(t, n, n.Home, "Olga Meyer", access.PlatformAdmin), newUser(t, n, n.Home, "Rita Meyer", access.Reviewer)
 	n.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
 	if a := rita.get(t, "/console/queue").want(t, 503); !strings.Contains(a.page, "sealed") || strings.Contains(a.page, "/console/unseal") {
 		t.Errorf("a reviewer reads\n%s", a.page)
 	}
 	page := olga.get(t, "/console/cluster").want(t, 503).page
-	unseal := func(name, value string) *answer {
-		return olga.post(t, "/console/unseal", url.Values{"key": {field(t, page, "/console/unseal", "key")}, name: {value}})
+	unseal := func(name, value string) *response {
+		return olga.post(t, "/console/unseal", url.Values{"key": {formValue(t, page, "/console/unseal", "key")}, name: {value}})
 	}
 	if a := unseal("passphrase", "not this one"); a.code != 422 || !strings.Contains(a.page, `role="alert"`) || strings.Contains(a.page, "not this one") {
 		t.Errorf("%d: a wrong passphrase leads to\n%s", a.code, a.page)

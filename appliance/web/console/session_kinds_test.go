@@ -13,8 +13,8 @@ func TestSessionKinds(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
-	p, op := employ(t, n, home, "Otto", access.Operator, access.Reviewer), home.Key(t, access.Operator)
-	start := func(kind, key string, document, selfie []byte) *answer {
+	p, op := newUser(t, n, home, "Otto", access.Operator, access.Reviewer), home.Key(t, access.Operator)
+	start := func(kind, key string, document, selfie []byte) *response {
 		fields := map[string]string{"key": key, "reference": "anna", "consent": "given", "consent.text_version": "1", "consent.channel": "branch",
 			"consent.when": "now", "document_front": string(document)}
 		if selfie != nil {
@@ -23,7 +23,7 @@ func TestSessionKinds(t *testing.T) {
 		}
 		return p.upload(t, "POST", newVerification+"?kind="+kind, uploadForm(t, fields))
 	}
-	settled := func(a *answer) (progress string, session *appliancetest.Response) {
+	settled := func(a *response) (progress string, session *appliancetest.Response) {
 		progress = a.want(t, 303).header.Get("Location")
 		return progress, op.Do(t, "GET", "/v1/sessions/"+find(t, progress, `(ses_\w+)`)+"?wait=30s", nil)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 // configure replaces a tenant's settings.
@@ -23,12 +24,12 @@ func TestTellerSeesWhomTheyVerified(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home, e := n.Tenant(t), appliancetest.Evidence(t)
-	p := employ(t, n, home, "Otto", access.Operator)
+	p := newUser(t, n, home, "Otto", access.Operator)
 	user := find(t, string(home.Admin.Do(t, "GET", "/v1/users", nil).Want(t, 200).Body), `(usr_\w+)`)
-	admin := employ(t, n, home, "Olga", access.TenantAdmin)
+	admin := newUser(t, n, home, "Olga", access.TenantAdmin)
 	admin.post(t, "/console/staff/"+user+"/branch", url.Values{"branch": {"Harbour"}, "own_branch": {"on"}}).want(t, 303)
-	n.Clock.Advance(codeTime) // the change has signed the teller out
-	p.post(t, "/console/sign-in", url.Values{"login": {"p" + user[20:]}, "password": {password}, "code": {p.code(t)}, "tenant": {p.tenant}}).want(t, 303)
+	n.Clock.Advance(totpPeriod) // the change has signed the teller out
+	p.post(t, "/console/sign-in", url.Values{"login": {"p" + user[20:]}, "password": {password}, "code": {p.totpCode(t)}, "tenant": {p.tenant}}).want(t, 303)
 	verify := func(query string, form *appliancetest.Body) (result, details string) {
 		at := p.upload(t, "POST", newVerification+query, form).want(t, 303).header.Get("Location")
 		session := find(t, at, `(ses_\w+)`)
@@ -45,7 +46,7 @@ func TestTellerSeesWhomTheyVerified(t *testing.T) {
 	if found := regexp.MustCompile(`[0-9a-f]{64}|nod_\w{20}|<dt>Rules|Decided on|Stage times|FMR |FPIR |false match`).FindString(page); found != "" {
 		t.Errorf("the teller sees %q", found)
 	}
-	employ(t, n, home, "Rita", access.Reviewer).get(t, details).want(t, 200).has(t, name, "<dt>Rules", "Decided on", "FMR ",
+	newUser(t, n, home, "Rita", access.Reviewer).get(t, details).want(t, 200).has(t, name, "<dt>Rules", "Decided on", "FMR ",
 		"Stage times", ">liveness</dt>", ">total</dt>")
 	admin.get(t, "/console/overview?branch=Harbour").want(t, 200).has(t, `Verifications</dt><dd class="stat-value"><bdi>1<`)
 
@@ -61,13 +62,13 @@ func TestTellerSeesWhomTheyVerified(t *testing.T) {
 func TestConsentVersions(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
-	home, e := n.Tenant(t), appliancetest.Evidence(t)
-	p, key := employ(t, n, home, "Otto", access.Operator), home.Key(t, access.Operator)
+	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
+	p, key := newUser(t, n, home, "Otto", access.Operator), home.Key(t, access.Operator)
 	p.get(t, newVerification).want(t, 200).has(t, `value="built-in-1"`, "I agree that the pictures", "Ich willige ein", "Another version")
-	p.upload(t, "POST", newVerification, verificationForm(t, e.Document, e.Selfie, "consent.text_version", "", "consent.other_version", "v9")).want(t, 303)
+	p.upload(t, "POST", newVerification, verificationForm(t, good, good, "consent.text_version", "", "consent.other_version", "v9")).want(t, 303)
 
 	configure(t, home, `capture: {consent: {en: {version: v2, text: "Yes <b>"}}, other_consent_versions: [paper-7], refuse_unknown_consent: true}`)
-	page := p.upload(t, "POST", newVerification, verificationForm(t, e.Document, e.Selfie)).want(t, 400).
+	page := p.upload(t, "POST", newVerification, verificationForm(t, good, good)).want(t, 400).
 		has(t, `id="error-consent.text_version"`, `value="v2"`, "Yes &lt;b&gt;", `value="paper-7"`).page
 	if strings.Contains(page, "built-in-1") || strings.Contains(page, "Another version") {
 		t.Errorf("the form offers a version that is refused:\n%s", page)
@@ -82,28 +83,30 @@ func TestConsentVersions(t *testing.T) {
 
 // A teller takes pictures with two cameras, retakes and removes one, and sends the form.
 func TestCounterCamera(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
-	p := employ(t, n, n.Tenant(t), "Otto", access.Operator)
+	n := startBrowserNode(t)
+	p := newUser(t, n, n.Tenant(t), "Otto", access.Operator)
 	if policy := p.get(t, "/console/sessions").header.Get("Permissions-Policy"); !strings.Contains(policy, "camera=()") {
 		t.Errorf("a page without pictures to take has the policy %q", policy)
 	}
-	b := open(t, n, p)
+	b := openTab(t, n, p)
 	const live, track = `!document.getElementById("shutter").disabled`, `document.querySelector("video").srcObject.getTracks()[0]`
 	aim := func(field string) (camera string) {
 		b.click("[name=" + field + "] ~ .photo .take")
-		b.until(live)
-		return ask[string](b, track+".label")
+		b.waitFor(live)
+		return evaluate[string](b, track+".label")
 	}
 	shoot := func(field string) {
-		ask[*string](b, `void (window.track = `+track+`)`)
+		evaluate[*string](b, `void (window.track = `+track+`)`)
 		b.click("#shutter")
-		b.until(`track.readyState === "ended" && document.querySelector("[name=` + field + `] ~ .photo canvas").checkVisibility()`)
+		b.waitFor(`track.readyState === "ended" && document.querySelector("[name=` + field + `] ~ .photo canvas").checkVisibility()`)
 	}
 	b.goTo(newVerification)
 	first := aim("document_front")
-	ask[bool](b, `((s) => { s.selectedIndex = 1 - s.selectedIndex; return s.dispatchEvent(new Event("change")) })(document.querySelector("#camera select"))`)
-	b.reach("camera", live)
+	evaluate[bool](b, `((s) => { s.selectedIndex = 1 - s.selectedIndex; return s.dispatchEvent(new Event("change")) })(
+		document.querySelector("#camera select"))`)
+	b.waitAndAudit("camera", live)
 	shoot("document_front")
 	if aim("document_back") == first {
 		t.Error("the camera for documents is not remembered")
@@ -114,15 +117,15 @@ func TestCounterCamera(t *testing.T) {
 		aim("selfie")
 		shoot("selfie")
 	}
-	if got := ask[string](b, `[...document.querySelectorAll(".uploads input")].map((e) => e.files[0]?.type).join()`); got != "image/jpeg,,image/jpeg" {
+	if got := evaluate[string](b, `[...document.querySelectorAll(".uploads input")].map((e) => e.files[0]?.type).join()`); got != "image/jpeg,,image/jpeg" {
 		t.Errorf("the form has the files %q", got)
 	}
 	for _, choice := range []string{"branch", "now", "built-in-1", "given"} {
 		b.click("[value=" + choice + "]")
 	}
-	b.reach("photos", "true")
+	b.waitAndAudit("photos", "true")
 	b.click("#verification button.large")
-	b.until(`document.getElementById("retake")`) // the fake camera shows neither a document nor a face
+	b.waitFor(`document.getElementById("retake")`) // the fake camera shows neither a document nor a face
 	aim("selfie")
 	shoot("selfie")
 }

@@ -9,15 +9,17 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 func TestLockedTenantIsShown(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.HSM, c.TenantKeyEvery = token.Config, 240*time.Millisecond }))
 	bank := n.Tenant(t)
-	olga, rita := employ(t, n, n.Home, "Olga Meyer", access.PlatformAdmin), employ(t, n, bank, "Rita Meyer", access.Reviewer)
+	olga, rita := newUser(t, n, n.Home, "Olga Meyer", access.PlatformAdmin), newUser(t, n, bank, "Rita Meyer", access.Reviewer)
 	n.Home.Admin.Do(t, "PUT", "/v1/tenants/"+bank.ID+"/key", appliancetest.JSON(`{"hsm_key":"<bank>","create":true}`)).Want(t, 200)
 	rita.get(t, "/console/queue").want(t, 200)
 	page := olga.get(t, "/console/cluster").want(t, 200).page

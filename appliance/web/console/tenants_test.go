@@ -15,8 +15,8 @@ func TestTenantsPage(t *testing.T) {
 	const path = "/console/tenants"
 	n := appliancetest.Start(t, appliancetest.Port())
 	bank := n.Tenant(t)
-	anna, ben := employ(t, n, n.Home, "Anna Meyer", access.PlatformAdmin), employ(t, n, n.Home, "Ben Meyer", access.PlatformAdmin)
-	clara := employ(t, n, bank, "Clara Meyer", access.Compliance, access.Reviewer)
+	anna, ben := newUser(t, n, n.Home, "Anna Meyer", access.PlatformAdmin), newUser(t, n, n.Home, "Ben Meyer", access.PlatformAdmin)
+	clara := newUser(t, n, bank, "Clara Meyer", access.Compliance, access.Reviewer)
 	about := url.Values{"tenant": {bank.ID}}
 	anna.get(t, path).want(t, 200).has(t, bank.ID).has(t, "Holds the platform administrators")
 	anna.post(t, path+"/delete", about).want(t, 409).has(t, "suspended tenant can be deleted")
@@ -34,11 +34,8 @@ func TestTenantsPage(t *testing.T) {
 	anna.post(t, path+"/delete", about).want(t, 303)
 	ben.get(t, "/console/approvals").want(t, 200).has(t, "Delete the tenant")
 	page := ben.get(t, path).want(t, 200).has(t, "Delete permanently").page
-	approve := url.Values{"tenant": {bank.ID}, "request": {field(t, page, path+"/approval", "request")}, "approve": {"yes"}}
+	approve := url.Values{"tenant": {bank.ID}, "request": {formValue(t, page, path+"/approval", "request")}, "approve": {"yes"}}
 	ben.post(t, path+"/approval", approve).want(t, 400).has(t, "nothing was deleted")
-	b := open(t, n, ben)
-	b.goTo(path)
-	b.shot("tenants")
 	approve.Set("typed", bank.ID)
 	anna.post(t, path+"/approval", approve).want(t, 409)
 	ben.post(t, path+"/approval", approve).want(t, 303)

@@ -14,7 +14,7 @@ func TestStorageTier(t *testing.T) {
 	t.Parallel()
 	const at = "/console/backups/tier"
 	n, dir := appliancetest.Start(t), t.TempDir()
-	p := employ(t, n, n.Home, "Olga Meyer", access.PlatformAdmin)
+	p := newUser(t, n, n.Home, "Olga Meyer", access.PlatformAdmin)
 	n.Clock.Stop(t) // the sign-in must stay recent
 	p.get(t, "/console/backups").want(t, 200).has(t, `href="`+at+`"`)
 	p.get(t, at).want(t, 200).has(t, "There is no storage tier")
@@ -23,10 +23,8 @@ func TestStorageTier(t *testing.T) {
 		t.Error("a refused form shows the secret again")
 	}
 	p.post(t, at, url.Values{"target": {dir}, "after_days": {"30"}}).want(t, 303)
-	b := open(t, n, p)
-	b.goTo(at)
-	b.reach("storage tier", `document.body.innerText.includes("no backup is enabled")`)
-	if page := employ(t, n, n.Tenant(t), "Max", access.Monitor).get(t, at).want(t, 200).has(t, "A storage tier is enabled").page; strings.Contains(page, dir) {
+	p.get(t, at).want(t, 200).has(t, "no backup is enabled")
+	if page := newUser(t, n, n.Tenant(t), "Max", access.Monitor).get(t, at).want(t, 200).has(t, "A storage tier is enabled").page; strings.Contains(page, dir) {
 		t.Error("another tenant sees the destination")
 	}
 	p.post(t, at+"/disable", nil).want(t, 400)

@@ -14,7 +14,7 @@ func TestTrustStore(t *testing.T) {
 	const path = "/console/settings/trust"
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
-	anna, ben := employ(t, n, home, "Anna Meyer", access.TenantAdmin), employ(t, n, home, "Ben Meyer", access.Compliance)
+	anna, ben := newUser(t, n, home, "Anna Meyer", access.TenantAdmin), newUser(t, n, home, "Ben Meyer", access.Compliance)
 	issuer, err := testissuer.New(testissuer.Options{Country: "DE", Seed: "console"})
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +30,7 @@ func TestTrustStore(t *testing.T) {
 	anna.upload(t, "POST", path, appliancetest.Form(t, file, pin)).want(t, 303)
 	ben.get(t, "/console/approvals").want(t, 200).has(t, "CSCAs: 1 added, 0 removed")
 	page := ben.get(t, path).want(t, 200).has(t, issuer.CSCA.Fingerprint()).has(t, "1 unusable").page
-	approve := url.Values{"version": {field(t, page, path+"/approval", "version")}, "approve": {"yes"}}
+	approve := url.Values{"version": {formValue(t, page, path+"/approval", "version")}, "approve": {"yes"}}
 	anna.post(t, path+"/approval", approve).want(t, 409)
 	home.Admin.Do(t, "POST", "/v1/trust/approval", appliancetest.JSON(map[string]any{"version": approve.Get("version"), "approve": true})).
 		Refused(t, "second-person") // this key has invited Anna
@@ -38,9 +38,9 @@ func TestTrustStore(t *testing.T) {
 	anna.upload(t, "POST", path, appliancetest.Form(t, file)).want(t, 200).has(t, "Nothing new was found")
 	anna.get(t, path).want(t, 200).has(t, "1 certificate of 1 country").has(t, "Root's SHA-256")
 	anna.post(t, path+"/removal", url.Values{"remove": {issuer.CSCA.Fingerprint()}}).want(t, 303)
-	employ(t, n, home, "Ada Meyer", access.Auditor).get(t, path).want(t, 200).has(t, "list-de").has(t, "Distrusted CSCA").
+	newUser(t, n, home, "Ada Meyer", access.Auditor).get(t, path).want(t, 200).has(t, "list-de").has(t, "Distrusted CSCA").
 		has(t, "To remove").has(t, "list-de is removed too")
-	employ(t, n, n.Tenant(t), "Otto Meyer", access.TenantAdmin).get(t, path).want(t, 200).has(t, "Nothing is trusted yet")
+	newUser(t, n, n.Tenant(t), "Otto Meyer", access.TenantAdmin).get(t, path).want(t, 200).has(t, "Nothing is trusted yet")
 	logged := map[string]int{}
 	for _, l := range home.Leaves(t) {
 		logged[l.Action]++
@@ -48,7 +48,4 @@ func TestTrustStore(t *testing.T) {
 	if logged["trust.propose"] != 2 || logged["trust.approve"] != 1 {
 		t.Errorf("logged: %v", logged)
 	}
-	b := open(t, n, ben)
-	b.goTo(path)
-	b.shot("trust")
 }

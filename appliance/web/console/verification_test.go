@@ -6,16 +6,13 @@ import (
 	"maps"
 	"mime/multipart"
 	"net/url"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/chromedp/chromedp"
-
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 const newVerification = "/console/sessions/new"
@@ -38,30 +35,12 @@ func verificationForm(t testing.TB, document, selfie []byte, more ...string) *ap
 	return uploadForm(t, fields)
 }
 
-// choose puts a file into a file field.
-func (b *tab) choose(field string, data []byte) {
-	b.t.Helper()
-	path := filepath.Join(b.t.TempDir(), "picture.jpg")
-	if err := os.WriteFile(path, data, 0o600); err != nil {
-		b.t.Fatal(err)
-	}
-	b.do(chromedp.SetUploadFiles(chromedp.CSS("[name="+field+"]"), []string{path}))
-}
-
-// reach waits for a page, and checks that it is accessible.
-func (b *tab) reach(page, condition string) {
-	b.t.Helper()
-	b.until(condition)
-	b.shot(page)
-	b.accessible(page, looks()[0], looks()[3])
-}
-
 // A refused form names every mistake beside its field, keeps the text, and creates no session.
 func TestUploadMistakes(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home, e := n.Tenant(t), appliancetest.Evidence(t)
-	p := employ(t, n, home, "Otto", access.Operator)
+	p := newUser(t, n, home, "Otto", access.Operator)
 	if page := p.get(t, newVerification).want(t, 200).page; strings.Contains(page, " checked") || strings.Contains(page, " selected") {
 		t.Error("a part of the consent is preselected")
 	}
@@ -89,8 +68,8 @@ func TestUploadMistakes(t *testing.T) {
 	p.get(t, "/console/sessions").want(t, 200).has(t, "No verifications to show")
 }
 
-// dailyTasks uploads a verification with a retake, blocks its face, ends the relationship and exports the list.
-func dailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
+// checkDailyTasks uploads a verification with a retake, blocks its face, ends the relationship and exports the list.
+func checkDailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	good, blurred := appliancetest.Outcome(t, "approved"), appliancetest.Outcome(t, "document.blurred")
 	start := func() string {
 		return p.upload(t, "POST", newVerification, verificationForm(t, blurred, good)).want(t, 303).header.Get("Location")
@@ -104,19 +83,19 @@ func dailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	if again := start(); again != at {
 		t.Errorf("sent twice, the form leads to %s and %s", at, again)
 	}
-	seen := field(t, p.get(t, at).want(t, 200).has(t, "Tries left: 2").page, at, "seen")
+	seen := formValue(t, p.get(t, at).want(t, 200).has(t, "Tries left: 2").page, at, "seen")
 	p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "document_front": "a letter"})).want(t, 400).has(t, "error-document_front")
 	for range 2 {
 		p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "document_front": string(blurred)})).want(t, 303)
 		settled()
 	}
-	seen = field(t, p.get(t, at).want(t, 200).has(t, "Tries left: 1").page, at, "seen")
+	seen = formValue(t, p.get(t, at).want(t, 200).has(t, "Tries left: 1").page, at, "seen")
 	p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "document_front": string(good)})).want(t, 303)
 	customer := settled().Text(t, "subject")
 	p.get(t, at).want(t, 200).has(t, "<h2>Approved</h2>")
 
 	const add = "/console/blocklist/new"
-	for _, bad := range []map[string]string{{"reason": "x"}, {"reason": "x", "from": nothing()["subject"]}, {"from": session},
+	for _, bad := range []map[string]string{{"reason": "x"}, {"reason": "x", "from": unknownIDs()["subject"]}, {"from": session},
 		{"reason": "x", "face": "a letter"}} {
 		bad["key"] = "k"
 		p.upload(t, "POST", add, uploadForm(t, bad)).want(t, 400).has(t, `class="error"`)
@@ -165,8 +144,8 @@ func TestFilterByMetadata(t *testing.T) {
 			`"},"consent":{"text_version":"1","channel":"web","given_at":"2025-01-01T00:00:00Z"}}`)).Want(t, 201).Text(t, "id")
 	}
 	savings, loan := create("savings"), create("loan")
-	p := employ(t, n, home, "Clara", access.Compliance)
-	for _, a := range []*answer{p.get(t, "/console/sessions?metadata=Product:+savings"),
+	p := newUser(t, n, home, "Clara", access.Compliance)
+	for _, a := range []*response{p.get(t, "/console/sessions?metadata=Product:+savings"),
 		p.post(t, "/console/sessions/export", url.Values{"purpose": {"audit"}, "metadata": {"product:savings"}})} {
 		if strings.Contains(a.want(t, 200).has(t, savings).page, loan) {
 			t.Errorf("the filter lets another product through: %s", a.page)
@@ -177,66 +156,67 @@ func TestFilterByMetadata(t *testing.T) {
 
 // Staff verify a customer with a retake, and block and unblock faces, in a browser.
 func TestUploadAndBlock(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
-	n := appliancetest.NodeOf(t)
+	n := startBrowserNode(t)
 	e := appliancetest.Evidence(t)
-	p := employ(t, n, n.Tenant(t), "Clara Meyer", access.Operator, access.Compliance)
+	p := newUser(t, n, n.Tenant(t), "Clara Meyer", access.Operator, access.Compliance)
 	n.Clock.Stop(t) // the sign-in must stay recent, however slow the browser is
-	b := open(t, n, p)
+	b := openTab(t, n, p)
 	b.goTo("/console/sessions")
 	b.click(`.page-head a[href$="/new"]`)
-	b.reach("new verification", `document.getElementById("verification")`)
+	b.waitAndAudit("new verification", `document.getElementById("verification")`)
 	b.do(sendKeys("[name=reference]", "K-2041"))
 	for _, choice := range []string{"branch", "now", "built-in-1", "given"} {
 		b.click("[value=" + choice + "]")
 	}
-	b.choose("document_front", e.Document)
-	b.choose("document_back", nil)
-	b.choose("selfie", []byte("a letter"))
-	b.forgive("400")
+	b.chooseFile("document_front", e.Document)
+	b.chooseFile("document_back", nil)
+	b.chooseFile("selfie", []byte("a letter"))
+	b.ignoreError("400")
 	b.click("#verification button.large")
-	b.reach("bad files", `document.getElementById("error-selfie") && document.getElementById("error-document_back")`)
-	b.choose("document_front", e.Document)
-	b.choose("selfie", e.Document)
+	b.waitAndAudit("bad files", `document.getElementById("error-selfie") && document.getElementById("error-document_back")`)
+	b.chooseFile("document_front", e.Document)
+	b.chooseFile("selfie", e.Document)
 	b.click("#verification button.large")
-	b.reach("retake", `document.getElementById("retake")`)
-	b.choose("selfie", e.Selfie)
+	b.waitAndAudit("retake", `document.getElementById("retake")`)
+	b.chooseFile("selfie", e.Selfie)
 	b.click("#retake button.large")
-	b.reach("result", `document.querySelector("#result h2")?.textContent === "Approved"`)
+	b.waitAndAudit("result", `document.querySelector("#result h2")?.textContent === "Approved"`)
 
 	b.click("#result a")
-	b.until(`document.querySelector("a[href*='blocklist/new']")`)
+	b.waitFor(`document.querySelector("a[href*='blocklist/new']")`)
 	b.click("a[href*='blocklist/new']")
-	b.until(`document.querySelector("#blocking .alert")?.textContent.includes("K-2041")`)
+	b.waitFor(`document.querySelector("#blocking .alert")?.textContent.includes("K-2041")`)
 	b.do(sendKeys("[name=reason]", "Opened accounts for other people"))
 	b.click("#blocking button")
-	b.until(`document.querySelector("#blocked tbody")`)
+	b.waitFor(`document.querySelector("#blocked tbody")`)
 	b.click(".page-head .primary")
-	b.reach("block a picture", `document.querySelector("[name=face]")`)
+	b.waitAndAudit("block a picture", `document.querySelector("[name=face]")`)
 	b.do(sendKeys("[name=reason]", "Police notice 17/26"))
-	b.choose("face", e.Stranger)
+	b.chooseFile("face", e.Stranger)
 	b.click("#blocking button")
-	b.reach("blocklist", `document.querySelectorAll("#blocked tbody tr").length === 2`)
+	b.waitAndAudit("blocklist", `document.querySelectorAll("#blocked tbody tr").length === 2`)
 	b.click("#blocked a[href$=remove]")
-	b.reach("unblock", `document.getElementById("unblocking")`)
-	ask[string](b, `document.querySelector("[name=reason]").value = "error"`)
+	b.waitAndAudit("unblock", `document.getElementById("unblocking")`)
+	evaluate[string](b, `document.querySelector("[name=reason]").value = "error"`)
 	b.click("#unblocking button")
-	b.until(`document.querySelectorAll("#blocked tbody tr").length === 1`)
+	b.waitFor(`document.querySelectorAll("#blocked tbody tr").length === 1`)
 
 	b.goTo("/console/sessions")
-	b.reach("customers", `document.querySelector(".page-head a[href*=export]")`)
+	b.waitAndAudit("customers", `document.querySelector(".page-head a[href*=export]")`)
 	b.click(".page-head a[href*=export]")
-	b.reach("export", `document.getElementById("export")`)
+	b.waitAndAudit("export", `document.getElementById("export")`)
 	customer := find(t, p.post(t, "/console/find", url.Values{"text": {"K-2041"}}).want(t, 200).page, `(/console/customers/sub_\w+)`)
 	b.goTo(customer + "/relationship")
 	b.click("[value=ended]")
-	b.reach("relationship", `document.getElementById("relationship")`)
+	b.waitAndAudit("relationship", `document.getElementById("relationship")`)
 	b.click("[name=confirm]")
 	b.click("#relationship button")
-	b.until(`document.body.innerText.includes("Relationship ended on")`)
+	b.waitFor(`document.body.innerText.includes("Relationship ended on")`)
 	p.get(t, "/console/retention?until=2100-01-01").want(t, 200)
 
-	n.Clock.Advance(12 * codeTime) // long enough to need step-up authentication
+	n.Clock.Advance(12 * totpPeriod) // long enough to need step-up authentication
 	page := p.get(t, "/console/blocklist").want(t, 200).has(t, "Show reasons").page
 	if strings.Contains(page, "Police") || strings.Contains(page, "Opened acc") {
 		t.Error("a reason is shown without recent authentication")
@@ -246,10 +226,11 @@ func TestUploadAndBlock(t *testing.T) {
 
 // The form takes the files that a reader has saved, all or none.
 func TestUploadWithChip(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home, e := n.Tenant(t), appliancetest.Evidence(t)
-	p := employ(t, n, home, "Otto", access.Operator)
+	p := newUser(t, n, home, "Otto", access.Operator)
 	p.get(t, newVerification).want(t, 200).has(t, `name="chip[]"`, " multiple")
 	send := func(files map[string][]byte) *appliancetest.Body {
 		var b bytes.Buffer

@@ -1,10 +1,11 @@
 // Package tabtest drives a tab of Chromium in a test. The test fails if the page throws an exception or violates
 // its Content-Security-Policy.
+//
+// The tests of a package share one browser (see Main), which trusts one certificate (see Serve and CertificateFiles).
 package tabtest
 
 import (
 	"context"
-	"crypto/x509"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -20,44 +21,30 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"gatehouse/store/testwait"
-	"gatehouse/ui/browser"
 )
-
-// Browser starts a browser that trusts the certificate and ends with the test.
-func Browser(t testing.TB, trusted *x509.Certificate, more ...chromedp.ExecAllocatorOption) context.Context {
-	t.Helper()
-	browser, stop, err := browser.StartChromium(trusted, more...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(stop)
-	return browser
-}
 
 // Tab is a tab with cookies and storage of its own. Its methods end the test if they fail.
 type Tab struct {
 	t   testing.TB
 	ctx context.Context // chromedp keeps its connection in a context
 
-	mu       sync.Mutex
-	troubles []string
+	mu     sync.Mutex
+	errors []string
 }
 
 // Open opens a tab of a phone's size.
-func Open(browser context.Context, t testing.TB) *Tab {
+func Open(t testing.TB) *Tab {
 	t.Helper()
-	ctx, cancel := chromedp.NewContext(browser, chromedp.WithNewBrowserContext())
-	b := &Tab{t: t, ctx: ctx}
+	b := &Tab{t: t, ctx: Context(t)}
 	t.Cleanup(func() {
-		cancel()
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		for _, what := range b.troubles {
+		for _, what := range b.errors {
 			t.Error("the browser says: " + what)
 		}
 	})
 	b.Resize(375, 740)
-	b.must(chromedp.Listen(ctx, b.record))
+	b.must(chromedp.Listen(b.ctx, b.record))
 	return b
 }
 
@@ -71,10 +58,10 @@ func (b *Tab) record(event any) {
 		if e.ExceptionDetails.Exception != nil {
 			what += " " + e.ExceptionDetails.Exception.Description
 		}
-		b.troubles = append(b.troubles, what)
+		b.errors = append(b.errors, what)
 	case *log.EventEntryAdded:
 		if e.Entry.Level == log.EntryLevelError && !strings.HasPrefix(e.Entry.Text, "Failed to load resource") {
-			b.troubles = append(b.troubles, e.Entry.Text+" "+e.Entry.URL)
+			b.errors = append(b.errors, e.Entry.Text+" "+e.Entry.URL)
 		}
 	}
 }

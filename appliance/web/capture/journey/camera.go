@@ -1,4 +1,4 @@
-// Package journey holds a fake camera for browsers, and the tests that take it through the capture page of a real node.
+// Package journey holds a fake camera for browsers, which the tests of web/capture take through the capture page of a real node.
 // The camera shows a document, or a simulated customer who does what the page asks. It is for tests only.
 package journey
 

@@ -1,7 +1,6 @@
 package audit_test
 
 import (
-	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -19,6 +18,7 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/testtier"
 	"gatehouse/ui/browser"
+	"gatehouse/ui/browser/tabtest"
 )
 
 const (
@@ -26,6 +26,8 @@ const (
 	golden  = root + "/store/audit/bundle/testdata"
 	release = "9.8.7"
 )
+
+func TestMain(m *testing.M) { tabtest.Main(m) }
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -51,11 +53,19 @@ func goTool(t *testing.T, env []string, args ...string) {
 	}
 }
 
+// builtPage keeps the page for later tests. The tests that build it are not parallel.
+var builtPage []byte
+
 // buildPage builds the browser verifier as a release does, and returns its URL.
 func buildPage(t *testing.T) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "verifier.html")
-	goTool(t, nil, "run", "./cmd/generate/verifier", "-version", release, file)
+	if builtPage == nil {
+		goTool(t, nil, "run", "./cmd/generate/verifier", "-version", release, file)
+		builtPage = read(t, file)
+	} else {
+		must(t, os.WriteFile(file, builtPage, 0o600))
+	}
 	return "file://" + file
 }
 
@@ -228,11 +238,11 @@ func TestPageAgreesWithCommand(t *testing.T) {
 		t.Errorf("the bundles give only the codes %v", seen)
 	}
 	for _, name := range []browser.Name{browser.Chromium, browser.Firefox}[:testtier.Sweep(1, 2)] {
-		for first := range browsersAtOnce {
+		for first := range tabsAtOnce {
 			t.Run(string(name), func(t *testing.T) {
 				t.Parallel()
 				tab := openPage(t, name, page)
-				for i := first; i < len(all); i += browsersAtOnce {
+				for i := first; i < len(all); i += tabsAtOnce {
 					if got := all[i].byPage(t, tab).withoutClock(); !reflect.DeepEqual(got, want[i]) {
 						t.Fatalf("%s: the page gives\n%.3000v\nbut the command\n%.3000v", all[i].Name, got, want[i])
 					}
@@ -242,15 +252,13 @@ func TestPageAgreesWithCommand(t *testing.T) {
 	}
 }
 
-// browsersAtOnce is the number of browsers that share the bundles. One keeps only one core busy.
-const browsersAtOnce = 2
+// tabsAtOnce is the number of tabs that share the bundles. One keeps only one core busy.
+const tabsAtOnce = 2
 
 func openPage(t *testing.T, name browser.Name, page string) browser.Tab {
-	tab, err := browser.Start(t.Context(), name, &x509.Certificate{})
-	must(t, err)
-	t.Cleanup(tab.Close)
+	tab := tabtest.OpenIn(t, name)
 	must(t, tab.Navigate(t.Context(), page))
-	_, err = tab.Evaluate(t.Context(), keepDownloads+`document.body.style.display = "none"`) // laying out every verdict would be slow
+	_, err := tab.Evaluate(t.Context(), keepDownloads+`document.body.style.display = "none"`) // laying out every verdict would be slow
 	must(t, err)
 	return tab
 }

@@ -2,7 +2,6 @@ package audit_test
 
 import (
 	"bytes"
-	"crypto/x509"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -19,7 +18,6 @@ import (
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 	"gatehouse/ui/browser"
-
 	"gatehouse/ui/browser/tabtest"
 )
 
@@ -73,7 +71,7 @@ func (b auditorTab) accessible(name string) {
 	}{{"dark", 320}, {"light", 1280}} {
 		b.Prefer("prefers-color-scheme", look.scheme)
 		b.Resize(look.width, 900)
-		for _, fault := range tabtest.Ask[[]string](b.Tab, `axe.run(document, {preload: false}).then((r) =>
+		for _, fault := range tabtest.Ask[[]string](b.Tab, `axe.run(document, {preload: false, resultTypes: ["violations"]}).then((r) =>
 			r.violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.html + n.failureSummary)))`) {
 			b.t.Errorf("%s, %s: %s", name, look.scheme, fault)
 		}
@@ -86,9 +84,9 @@ func (b auditorTab) accessible(name string) {
 
 func TestPageInUse(t *testing.T) {
 	testtier.Full(t)
-	page, chrome := buildPage(t), tabtest.Browser(t, &x509.Certificate{})
+	page := buildPage(t)
 	open := func(t *testing.T) auditorTab {
-		b := auditorTab{tabtest.Open(chrome, t), t}
+		b := auditorTab{tabtest.Open(t), t}
 		b.Go(page)
 		tabtest.Ask[bool](b.Tab, keepDownloads+string(enginetest.Asset(t, "axe.min.js"))+";true")
 		return b
@@ -153,9 +151,7 @@ func TestPageInUse(t *testing.T) {
 		var requests atomic.Int64
 		server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { requests.Add(1) }))
 		defer server.Close()
-		tab, err := browser.Start(t.Context(), browser.Chromium, &x509.Certificate{}) // tabtest would report the violations
-		must(t, err)
-		defer tab.Close()
+		tab := tabtest.OpenIn(t, browser.Chromium) // tabtest.Open would report the violations
 		must(t, tab.Navigate(t.Context(), page))
 		got, err := tab.Evaluate(t.Context(), `(async () => {
 			const attempt = 'fetch("`+server.URL+`", { mode: "no-cors" }).then(() => "connected", () => "refused")';

@@ -2,7 +2,6 @@ package site_test
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
@@ -13,6 +12,8 @@ import (
 	"gatehouse/store/testtier"
 	"gatehouse/ui/browser/tabtest"
 )
+
+func TestMain(m *testing.M) { tabtest.Main(m) }
 
 // SHOTS=DIR saves screenshots.
 func TestInBrowser(t *testing.T) {
@@ -25,15 +26,14 @@ func TestInBrowser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewTLSServer(pages.Beside(http.NotFoundHandler()))
-	defer server.Close()
+	origin := tabtest.Serve(t, pages.Beside(http.NotFoundHandler()))
 	folder := t.TempDir()
 	if err := os.CopyFS(folder, built); err != nil {
 		t.Fatal(err)
 	}
-	b := tabtest.Open(tabtest.Browser(t, server.Certificate()), t)
+	b := tabtest.Open(t)
 
-	for _, root := range []string{server.URL, "file://" + folder} {
+	for _, root := range []string{origin, "file://" + folder} {
 		b.Go(root + "/manual/operations/backup.html")
 		b.Click(".menu-button")
 		b.See(".nav input")
@@ -57,14 +57,14 @@ func TestInBrowser(t *testing.T) {
 		b.Click(".code button")
 		b.Until(`document.querySelector(".code button").textContent === "Copied" && /^gatehouse tenant quota .*percent 40$/.test(window.copied)`)
 	}
-	b.Go(server.URL + "/manual/search.html?q=%3Cimg+src%3Dx%3E+(%5B")
+	b.Go(origin + "/manual/search.html?q=%3Cimg+src%3Dx%3E+(%5B")
 	b.Until(`document.getElementById("count").textContent.startsWith("No section")`)
-	b.Go(server.URL + "/manual/search.html?q=%22disk+full%22")
+	b.Go(origin + "/manual/search.html?q=%22disk+full%22")
 	b.See("#results li")
 
 	for name, page := range map[string]string{"index": "index", "page": "operations/backup", "search": "search",
 		"settings": "reference/settings", "diagram": "evaluate/architecture"} {
-		b.Go(server.URL + "/manual/" + page + ".html?q=disk+full")
+		b.Go(origin + "/manual/" + page + ".html?q=disk+full")
 		audit(t, b, name)
 	}
 }
@@ -81,8 +81,9 @@ func audit(t *testing.T, b *tabtest.Tab, name string) {
 		b.Resize(look.width, look.height)
 		b.Prefer("prefers-color-scheme", scheme)
 		b.Shot(name + "-" + look.name)
-		for _, fault := range tabtest.Ask[[]string](b, `axe.run(document, {preload: false, runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa",
-			"best-practice"]}).then((r) => r.violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.html + n.failureSummary)))`) {
+		for _, fault := range tabtest.Ask[[]string](b, `axe.run(document, {preload: false, resultTypes: ["violations"],
+			runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]})
+			.then((r) => r.violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.html + n.failureSummary)))`) {
 			t.Errorf("%s, %s: %s", name, look.name, fault)
 		}
 		if tabtest.Ask[bool](b, `document.documentElement.scrollWidth > document.documentElement.clientWidth`) {

@@ -1,8 +1,7 @@
-package journey_test
+package capture_test
 
 import (
 	"context"
-	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -11,25 +10,31 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/appliance"
+	"gatehouse/appliance/appliancetest"
 	"gatehouse/store/testwait"
 	"gatehouse/ui/browser"
+	"gatehouse/ui/browser/tabtest"
 )
 
-// tab is a browser whose errors fail the test.
+func TestMain(m *testing.M) { tabtest.Main(m) }
+
+// startBrowserNode starts a node whose certificate the browser trusts.
+func startBrowserNode(t testing.TB, options ...appliancetest.Option) *appliancetest.Node {
+	t.Helper()
+	trusted := appliancetest.Config(func(c *appliance.Config) { c.Certificate, c.Key = tabtest.CertificateFiles(t) })
+	return appliancetest.Start(t, append(options, trusted)...)
+}
+
+// tab is a browser tab whose errors fail the test.
 type tab struct {
 	browser.Tab
 	t *testing.T
 }
 
-func startBrowser(t *testing.T, name browser.Name, trusted *x509.Certificate) *tab {
+func openTab(t *testing.T, name browser.Name) *tab {
 	t.Helper()
-	b := &tab{t: t}
-	b.must(func(ctx context.Context) (err error) {
-		b.Tab, err = browser.Start(ctx, name, trusted)
-		return err
-	})
-	t.Cleanup(b.Close)
-	return b
+	return &tab{tabtest.OpenIn(t, name), t}
 }
 
 func (b *tab) must(do func(context.Context) error) {
@@ -54,15 +59,15 @@ func (b *tab) evaluate(ctx context.Context, expression string, into any) error {
 	return json.Unmarshal([]byte(text), into)
 }
 
-// ask returns the value of an expression, on a page that is not about to be left.
-func ask[T any](b *tab, expression string) (v T) {
+// evaluate returns the value of an expression, on a page that is not about to be left.
+func evaluate[T any](b *tab, expression string) (v T) {
 	b.t.Helper()
 	b.must(func(ctx context.Context) error { return b.evaluate(ctx, expression, &v) })
 	return v
 }
 
-// until evaluates an expression on a loaded page until it is true, also across navigations.
-func (b *tab) until(expression string) {
+// waitFor evaluates an expression on a loaded page until it is true, also across navigations.
+func (b *tab) waitFor(expression string) {
 	b.t.Helper()
 	b.poll(`document.readyState === "complete" && (` + expression + ")")
 }
@@ -79,13 +84,13 @@ func (b *tab) poll(expression string) {
 		}
 		return holds
 	}, func() string {
-		return fmt.Sprintf("%s (%v), at\n%s", expression, err, ask[string](b, `[document.body.innerText, sessionStorage.log,
+		return fmt.Sprintf("%s (%v), at\n%s", expression, err, evaluate[string](b, `[document.body.innerText, sessionStorage.log,
 			JSON.stringify({ready: document.readyState, isHidden: document.hidden, isLeaving: document.isLeaving})].join("\n")`))
 	})
 }
 
-// shoot saves a screenshot if SHOTS names a directory.
-func (b *tab) shoot(name string) {
+// screenshot saves a screenshot if SHOTS names a directory.
+func (b *tab) screenshot(name string) {
 	b.t.Helper()
 	dir := os.Getenv("SHOTS")
 	if dir == "" {
@@ -100,8 +105,8 @@ func (b *tab) shoot(name string) {
 	})
 }
 
-// stored returns an item of sessionStorage, also while the page is being left.
-func (b *tab) stored(key string) (value string) {
+// readStorage returns an item of sessionStorage, also while the page is being left.
+func (b *tab) readStorage(key string) (value string) {
 	b.t.Helper()
 	testwait.For(b.t, "the page's "+key, func() bool {
 		ctx, cancel := context.WithTimeout(context.Background(), testwait.Timeout)

@@ -1,12 +1,16 @@
-package manual_test
+package console_test
 
 import (
 	"net/http"
 	"testing"
+	"testing/fstest"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
+	"gatehouse/store/testtier"
 )
+
+func sampleManual() fstest.MapFS { return fstest.MapFS{"manual/index.html": {Data: []byte("index")}} }
 
 // wantStatus sends a request without a credential.
 func wantStatus(t *testing.T, n *appliancetest.Node, address, path string, want int) {
@@ -21,10 +25,10 @@ func wantStatus(t *testing.T, n *appliancetest.Node, address, path string, want 
 	}
 }
 
-func TestSealedNodeServesStaffButNotCustomers(t *testing.T) {
+func TestSealedNodeServesTheManualOnlyToStaff(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) {
-		c.Manual, c.Console, c.Capture.Listen = sample(), "127.0.0.1:0", "127.0.0.1:0"
+		c.Manual, c.Console, c.Capture.Listen = sampleManual(), "127.0.0.1:0", "127.0.0.1:0"
 	}))
 	wantStatus(t, n, n.Appliance().CaptureAddress(), "/manual/", http.StatusNotFound)
 	n.Restart(t, func() { n.LoseKeyFile(t) })
@@ -33,9 +37,10 @@ func TestSealedNodeServesStaffButNotCustomers(t *testing.T) {
 	wantStatus(t, n, n.Appliance().ConsoleAddress(), "/manual/", http.StatusOK)
 }
 
-func TestServedWithoutAMajority(t *testing.T) {
+func TestManualIsServedWithoutAMajority(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
-	c := appliancetest.StartCluster(t, appliancetest.Config(func(c *appliance.Config) { c.Manual = sample() }))
+	c := appliancetest.StartCluster(t, appliancetest.Config(func(c *appliance.Config) { c.Manual = sampleManual() }))
 	n := c.Nodes[0]
 	c.Stop(t, c.Nodes[1])
 	c.Stop(t, c.Nodes[2])

@@ -1,10 +1,12 @@
-package journey_test
+package capture_test
 
 import (
 	"context"
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
@@ -43,21 +45,32 @@ func newHead(t *testing.T) *head.Head {
 	return h
 }
 
+// cameraScripts keeps the results of cameraScript, which renders 33 pictures. Tests with a camera are not parallel.
+var cameraScripts = map[bool]string{}
+
+// cameraScript returns the script of the fake camera.
+func cameraScript(t *testing.T, isPhone bool) string {
+	t.Helper()
+	if cameraScripts[isPhone] == "" {
+		script, err := journey.Camera{Head: newHead(t), Document: appliancetest.Evidence(t).Document, IsPhone: isPhone}.Script()
+		require.NoError(t, err, "render the camera's pictures")
+		cameraScripts[isPhone] = script
+	}
+	return cameraScripts[isPhone]
+}
+
 // newCustomer starts a node of its own, in which the customer is nobody's duplicate. The node runs the models for
 // every picture. scene is as for setScene.
 func newCustomer(t *testing.T, d device, scene string) *customer {
 	t.Helper()
-	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Cache = nil }))
+	n := startBrowserNode(t, appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Cache = nil }))
 	t.Cleanup(func() {
 		if lines := strings.Split(n.Log(), "\n"); t.Failed() {
 			t.Log("the end of the node's log:\n" + strings.Join(lines[max(0, len(lines)-20):], "\n"))
 		}
 	})
-	script, err := journey.Camera{Head: newHead(t), Document: appliancetest.Evidence(t).Document, IsPhone: d.isPhone}.Script()
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &customer{tab: startBrowser(t, d.browser, n.Certificate(t)), branch: n.Home.Key(t, access.Operator)}
+	script := cameraScript(t, d.isPhone)
+	c := &customer{tab: openTab(t, d.browser), branch: n.Home.Key(t, access.Operator)}
 	width, height := 1280, 900
 	if d.isPhone {
 		width, height = 390, 780
@@ -71,34 +84,34 @@ func newCustomer(t *testing.T, d device, scene string) *customer {
 	c.click("#start")
 	c.click("#agree")
 	c.click("#continue")
-	c.until(`document.body.dataset.state === "document_front"`)
+	c.waitFor(`document.body.dataset.state === "document_front"`)
 	return c
 }
 
 // setScene changes what the camera shows. scene holds the fields of camera.ts's Scene, in JavaScript.
 func (c *customer) setScene(scene string) {
 	c.t.Helper()
-	ask[any](c.tab, "void (sessionStorage.scene = JSON.stringify({"+scene+"}))")
+	evaluate[any](c.tab, "void (sessionStorage.scene = JSON.stringify({"+scene+"}))")
 }
 
-// clicking returns an expression that clicks an element if it is visible and enabled, and yields whether it did. The
+// clickScript returns an expression that clicks an element if it is visible and enabled, and yields whether it did. The
 // click comes later, because a browser does not answer from a page that it has left.
-func clicking(selector string) string {
+func clickScript(selector string) string {
 	return fmt.Sprintf(`((e) => !!e?.checkVisibility() && !e.disabled && !!setTimeout(() => e.click()))(document.querySelector(%q))`, selector)
 }
 
 func (c *customer) click(selector string) {
 	c.t.Helper()
-	c.until(clicking(selector))
+	c.waitFor(clickScript(selector))
 }
 
-// showing returns an expression that is true while the page has an attribute such as data-advice with this value.
-func showing(attribute, value string) string {
+// showsScript returns an expression that is true while the page has an attribute such as data-advice with this value.
+func showsScript(attribute, value string) string {
 	return fmt.Sprintf(`document.querySelector("[data-%s=%s]")`, attribute, value)
 }
 
-// log is camera.ts's Log.
-type log struct {
+// cameraLog is camera.ts's Log.
+type cameraLog struct {
 	Requests []struct {
 		FacingMode string
 		Width      struct{ Ideal int }
@@ -112,19 +125,19 @@ type log struct {
 }
 
 // takeLog returns the fake camera's log and empties it. Errors in the page fail the test.
-func (c *customer) takeLog() log {
+func (c *customer) takeLog() cameraLog {
 	c.t.Helper()
-	l := ask[log](c.tab, `((text) => (delete sessionStorage.log, JSON.parse(text ?? "{}")))(sessionStorage.log)`)
+	l := evaluate[cameraLog](c.tab, `((text) => (delete sessionStorage.log, JSON.parse(text ?? "{}")))(sessionStorage.log)`)
 	for _, e := range l.Errors {
 		c.t.Error("the browser says: " + e)
 	}
 	return l
 }
 
-// proceed does what the page asks until it shows the given state. It uses the manual shutter only if the page suggests
+// proceedTo does what the page asks until it shows the given state. It uses the manual shutter only if the page suggests
 // that, as it does when the machine is too busy for the detector. It returns the states that it saw, and whether it
 // used that shutter.
-func (c *customer) proceed(goal string) (states []string, usedButton bool) {
+func (c *customer) proceedTo(goal string) (states []string, usedButton bool) {
 	c.t.Helper()
 	const mostPages = 30 // with every retake and every try
 	for range mostPages {
@@ -132,17 +145,17 @@ func (c *customer) proceed(goal string) (states []string, usedButton bool) {
 		// "window" can already mean the next page. Like a customer, this needs the page's script but not its load event.
 		c.poll(`performance.getEntriesByType("navigation")[0].domContentLoadedEventEnd > 0 && (sessionStorage.seen !== String(performance.timeOrigin)
 			? (sessionStorage.seen = performance.timeOrigin, sessionStorage.state = document.body.dataset.state)
-			: !document.isLeaving && (` + showing("advice", "manual") + ` && ` + clicking("#shutter") + ` && (sessionStorage.usedButton = true)
-			|| ` + clicking("#use") + ` || ` + clicking("[data-phase=intro] ~ * #begin") + `
-			|| (document.isLeaving = ` + clicking("#skip:not([data-state=challenge] *)") + ` || ` + clicking("#submit") + `
-			|| ` + clicking("#retry") + `)) && false)`)
-		state := c.stored("state")
+			: !document.isLeaving && (` + showsScript("advice", "manual") + ` && ` + clickScript("#shutter") + ` && (sessionStorage.usedButton = true)
+			|| ` + clickScript("#use") + ` || ` + clickScript("[data-phase=intro] ~ * #begin") + `
+			|| (document.isLeaving = ` + clickScript("#skip:not([data-state=challenge] *)") + ` || ` + clickScript("#submit") + `
+			|| ` + clickScript("#retry") + `)) && false)`)
+		state := c.readStorage("state")
 		if state == "unavailable" && isStrict() {
 			c.t.Fatalf("the page is unavailable after %v", states)
 		}
 		if states = append(states, state); state == goal {
-			ask[any](c.tab, `delete sessionStorage.seen`)
-			return states, c.stored("usedButton") != ""
+			evaluate[any](c.tab, `delete sessionStorage.seen`)
+			return states, c.readStorage("usedButton") != ""
 		}
 	}
 	c.t.Fatalf("the page never shows %s, but %v", goal, states)

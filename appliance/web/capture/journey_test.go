@@ -1,4 +1,4 @@
-package journey_test
+package capture_test
 
 import (
 	"math"
@@ -13,39 +13,43 @@ import (
 // only then must the simulated customer pass it. Otherwise the tests assert what holds at any speed.
 func isStrict() bool { return testtier.IsChaos() }
 
-// A customer goes from the link to the end. On phones, the first answer to every step is lost.
 func TestJourney(t *testing.T) {
-	devices := []device{{browser.Chromium, true}, {browser.Firefox, false}, {browser.Chromium, false}, {browser.Firefox, true}}
-	for i, d := range devices[:testtier.Sweep(2, len(devices))] {
-		t.Run(d.String(), func(t *testing.T) {
-			if i > 0 {
-				testtier.Full(t)
-			}
-			c := newCustomer(t, d, map[bool]string{true: "losesAnswers: true"}[d.isPhone])
-			states, usedButton := c.proceed("done")
-			l, session := c.takeLog(), c.decided()
-			t.Logf("pages %v, steps %v, %d colours, session %+v", states, l.Steps, len(l.Colours), session)
-			checkSteps(t, l)
-			checkColours(t, l)
-			if session.State != "approved" && session.State != "review" {
-				t.Errorf("the session is %s", session.State)
-			}
-			if isStrict() && (session.presence() != "challenge" || usedButton || len(l.Colours) == 0) {
-				t.Errorf("presence is %q after %d colours, and the manual shutter was needed: %v", session.presence(), len(l.Colours), usedButton)
-			}
-		})
+	checkJourney(t, device{browser.Chromium, true})
+}
+
+func TestJourneyOnOtherDevices(t *testing.T) {
+	testtier.Full(t)
+	devices := []device{{browser.Firefox, false}, {browser.Chromium, false}, {browser.Firefox, true}}
+	for _, d := range devices[:testtier.Sweep(1, len(devices))] {
+		t.Run(d.String(), func(t *testing.T) { checkJourney(t, d) })
+	}
+}
+
+// checkJourney takes a customer from the link to the end. On phones, the first answer to every step is lost.
+func checkJourney(t *testing.T, d device) {
+	c := newCustomer(t, d, map[bool]string{true: "losesAnswers: true"}[d.isPhone])
+	states, usedButton := c.proceedTo("done")
+	l, session := c.takeLog(), c.waitForDecision()
+	t.Logf("pages %v, steps %v, %d colours, session %+v", states, l.Steps, len(l.Colours), session)
+	checkSteps(t, l)
+	checkColours(t, l)
+	if session.State != "approved" && session.State != "review" {
+		t.Errorf("the session is %s", session.State)
+	}
+	if isStrict() && (session.presence() != "challenge" || usedButton || len(l.Colours) == 0) {
+		t.Errorf("presence is %q after %d colours, and the manual shutter was needed: %v", session.presence(), len(l.Colours), usedButton)
 	}
 }
 
 func TestJourneyWithoutFlashing(t *testing.T) {
 	testtier.Chaos(t)
 	c := newCustomer(t, device{browser.Chromium, true}, "")
-	c.proceed("challenge")
+	c.proceedTo("challenge")
 	c.click("#no-flash")
-	c.proceed("done")
+	c.proceedTo("done")
 	l := c.takeLog()
 	checkSteps(t, l)
-	if presence := c.decided().presence(); presence != "challenge" || len(l.Colours) > 0 {
+	if presence := c.waitForDecision().presence(); presence != "challenge" || len(l.Colours) > 0 {
 		t.Errorf("presence is %q after %d colours", presence, len(l.Colours))
 	}
 }
@@ -54,9 +58,9 @@ func TestJourneyWithoutFlashing(t *testing.T) {
 func TestJourneyWithoutMoving(t *testing.T) {
 	testtier.Chaos(t)
 	c := newCustomer(t, device{browser.Chromium, false}, "isStill: true")
-	c.proceed("done")
+	c.proceedTo("done")
 	checkSteps(t, c.takeLog())
-	if s := c.decided(); s.State != "review" || s.presence() == "challenge" {
+	if s := c.waitForDecision(); s.State != "review" || s.presence() == "challenge" {
 		t.Errorf("the session is %s with presence %q", s.State, s.presence())
 	}
 }
@@ -71,7 +75,7 @@ type session struct {
 
 func (s session) presence() string { return s.Decision.Assurance.Presence }
 
-func (c *customer) decided() (s session) {
+func (c *customer) waitForDecision() (s session) {
 	c.t.Helper()
 	c.branch.Decided(c.t, c.branch.Do(c.t, "GET", "/v1/sessions/"+c.session, nil)).JSON(c.t, &s)
 	return s
@@ -79,7 +83,7 @@ func (c *customer) decided() (s session) {
 
 // checkSteps checks that the server took every manifest: its nonce, its chain and its frames' hashes. A starved
 // browser may never finish a step.
-func checkSteps(t *testing.T, l log) {
+func checkSteps(t *testing.T, l cameraLog) {
 	t.Helper()
 	isRefused := func(status int) bool { return status != 200 && status != 429 && status != 503 }
 	if isStrict() && !slices.Contains(l.Steps, 200) || slices.ContainsFunc(l.Steps, isRefused) {
@@ -88,7 +92,7 @@ func checkSteps(t *testing.T, l log) {
 }
 
 // checkColours checks WCAG 2.3.1: no saturated red, and at most three flashes, which are six changes, in a second.
-func checkColours(t *testing.T, l log) {
+func checkColours(t *testing.T, l cameraLog) {
 	t.Helper()
 	light := func(v float64) float64 { return math.Pow((v/255+0.055)/1.055, 2.4) }
 	for i, c := range l.Colours {

@@ -1,11 +1,10 @@
-package journey_test
+package capture_test
 
 import (
 	"encoding/base64"
 	"fmt"
 	"math"
 	"net/http"
-	"net/http/httptest"
 	"testing"
 
 	"gatehouse/engine/enginetest"
@@ -15,14 +14,15 @@ import (
 	"gatehouse/engine/specimen/head"
 	"gatehouse/store/testtier"
 	"gatehouse/ui/browser"
+	"gatehouse/ui/browser/tabtest"
 )
 
 // startWorker opens a page with the Worker, on a server that has a model whole and cut short. It returns the server's origin.
 func startWorker(t *testing.T, model []byte) (*tab, string) {
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	origin := tabtest.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/worker.js":
-			http.ServeFile(w, r, "../../../../ui/capture/worker.js")
+			http.ServeFile(w, r, "../../../ui/capture/worker.js")
 		case "/model":
 			w.Write(model)
 		case "/cut":
@@ -31,15 +31,14 @@ func startWorker(t *testing.T, model []byte) (*tab, string) {
 			fmt.Fprint(w, "<!doctype html><title>Not a model</title>")
 		}
 	}))
-	t.Cleanup(server.Close)
-	b := startBrowser(t, browser.Chromium, server.Certificate())
-	b.goTo(server.URL)
-	ask[any](b, `void (window.worker = new Worker("/worker.js"))`)
-	return b, server.URL
+	b := openTab(t, browser.Chromium)
+	b.goTo(origin)
+	evaluate[any](b, `void (window.worker = new Worker("/worker.js"))`)
+	return b, origin
 }
 
-func post[T any](b *tab, message string) T {
-	return ask[T](b, `new Promise((resolve) => { worker.onmessage = (e) => resolve(e.data); worker.postMessage(`+message+`) })`)
+func postToWorker[T any](b *tab, message string) T {
+	return evaluate[T](b, `new Promise((resolve) => { worker.onmessage = (e) => resolve(e.data); worker.postMessage(`+message+`) })`)
 }
 
 // imageData returns an expression for a picture.
@@ -59,7 +58,7 @@ func TestDetectorAgreesWithTheServer(t *testing.T) {
 	b, origin := startWorker(t, models.Bytes(m))
 	type box struct{ X, Y, Width, Height float64 }
 	for path, loads := range map[string]bool{"/cut": false, "/other": false, "/model": true} {
-		if got := post[*[]box](b, fmt.Sprintf("%q", origin+path)) != nil; got != loads {
+		if got := postToWorker[*[]box](b, fmt.Sprintf("%q", origin+path)) != nil; got != loads {
 			t.Fatalf("%s loads: %v", path, got)
 		}
 	}
@@ -72,7 +71,7 @@ func TestDetectorAgreesWithTheServer(t *testing.T) {
 		if err != nil || len(want) != 1 {
 			t.Fatalf("picture %d: the server finds %d faces: %v", i, len(want), err)
 		}
-		got := post[*[]box](b, imageData(p))
+		got := postToWorker[*[]box](b, imageData(p))
 		if got == nil || len(*got) != 1 {
 			t.Fatalf("picture %d: the Worker finds %v", i, got)
 		}
@@ -91,10 +90,10 @@ func TestMeshAgreesWithTheServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	b, origin := startWorker(t, enginetest.Pack(t).Bytes(m))
-	post[[]float64](b, fmt.Sprintf("%q", origin+"/model"))
+	postToWorker[[]float64](b, fmt.Sprintf("%q", origin+"/model"))
 	p := newHead(t).Render(head.Pose{Yaw: 20, Distance: 400}, head.Light{}, head.Camera{Width: 192, Height: 192, Focal: 280})
 	want, _, err := enginetest.Cached(t).Faces.DetectInFrame(t.Context(), p)
-	values := post[[]float64](b, imageData(p))
+	values := postToWorker[[]float64](b, imageData(p))
 	if err != nil || len(values) != 3*face.MeshPoints+1 {
 		t.Fatal(len(values), err)
 	}
