@@ -80,6 +80,7 @@ type Customer struct {
 	Attachments            *Attachments
 	ConsentWithdrawn       time.Time
 	MayWithdraw, MayUnlink bool
+	MayReview, MayCorrect  bool
 
 	Identity            []Pair
 	Source              string // the session that the identity is from
@@ -125,9 +126,10 @@ type TimelineEntry struct {
 
 // OpenCase is a case of the customer that is not decided.
 type OpenCase struct {
-	ID     string
-	Alert  bool // it has a screening alert
-	Opened time.Time
+	ID      string
+	Alert   bool // it has a screening alert
+	Opened  time.Time
+	MayOpen bool
 }
 
 // CustomerHold is a legal hold on a customer, or on one of their sessions.

@@ -6,14 +6,15 @@ import "time"
 type Customers struct {
 	Form
 	Found
-	Tabs     []Option // whose values are paths
-	Due      string   // review, document or empty
-	Filters  []Filter
-	Country  string
-	Applied  []Pair // the filters of this list, which its export repeats
-	Purposes []Option
-	MayStart bool
-	Next     string
+	Tabs      []Option // whose values are paths
+	Due       string   // review, document or empty
+	Filters   []Filter
+	Country   string
+	Applied   []Pair // the filters of this list, which its export repeats
+	Purposes  []Option
+	MayStart  bool
+	MayReview bool
+	Next      string
 }
 
 func (*Customers) template() string { return "customers" }
@@ -41,6 +42,7 @@ type CoveredIdentity struct {
 	Name, Birth string
 	Sessions    []string
 	Withheld    []string // those that the data copy leaves out
+	MayCorrect  bool
 }
 
 // Attachments is the card with a customer's files of due diligence.

@@ -176,7 +176,7 @@ func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Reque
 	case approval.TenantAction:
 		describeTenantRequest(a, r)
 	case approval.BackupChange:
-		a.Title, a.Icon, a.Link = "Backup", "key", "/console/backup"
+		a.Title, a.Icon, a.Link = "Backup", "key", backupsPath
 		a.Text = toSentence(archiver.DescribeProposal(r.Backup)) + " Approve it with: gatehouse backup approve " + r.Backup.Id
 	case approval.ModelStep:
 		s, err := v.Migration.Status(v.ctx())

@@ -100,7 +100,7 @@ func standingMatches(u *customers.Profile, history []screening.Event) []string {
 
 // addProfile adds the identity, screening state and holds of a customer who is not erased.
 func (v *requestContext) addProfile(p *ui.Customer, u *customers.Profile) (err error) {
-	p.Source, p.SourceText, p.Identity, p.OpenCases = u.Label.Source, identitySource(u), identityFacts(u), openCases(u)
+	p.Source, p.SourceText, p.Identity, p.OpenCases = u.Label.Source, identitySource(u), identityFacts(u), v.openCases(u)
 	p.MayErase, p.MayExport, p.MayHold = v.mayOpen("eraseCustomer"), v.mayOpen("exportCustomer"), v.mayOpen("setHold")
 	p.MayUnmonitor = u.Monitoring != nil && u.Monitoring.MonitoringEndedNs == 0 && v.mayOpen("endMonitoring")
 	p.MayBlock, p.MayRelate = v.mayOpen("addBlocked") && u.Document != nil, v.mayOpen("setRelationship")
@@ -223,10 +223,14 @@ func formatDay(iso string) string {
 
 func capitalise(s string) string { return wording.Capitalise(s) }
 
-func openCases(u *customers.Profile) (all []ui.OpenCase) {
+func (v *requestContext) openCases(u *customers.Profile) (all []ui.OpenCase) {
 	for _, c := range u.OpenCases {
-		all = append(all, ui.OpenCase{ID: id.WithKind(id.Case, c.Session), Alert: slices.ContainsFunc(c.Reasons, state.IsHitReason),
-			Opened: timeFromNs(c.OpenedNs)})
+		all = append(all, ui.OpenCase{
+			ID:      id.WithKind(id.Case, c.Session),
+			Alert:   slices.ContainsFunc(c.Reasons, state.IsHitReason),
+			Opened:  timeFromNs(c.OpenedNs),
+			MayOpen: v.mayOpen("openCase"),
+		})
 	}
 	return all
 }

@@ -76,6 +76,7 @@ func (v *requestContext) customersPage(in url.Values) *ui.Customers {
 	branches, _ := state.Read(v.State, func(s *state.View) ([]string, error) { return s.CountedBranches(v.who.Tenant), nil }) // the list reports a failure
 	p := &ui.Customers{Form: newForm(), Due: in.Get("due"), Country: in.Get("country"), MayStart: v.mayOpen("openNewVerification"),
 		Tabs: v.customerTabs(strings.TrimSuffix(customersPath+"?due="+in.Get("due"), "?due=")), Purposes: purposeOptions("compliance")}
+	p.MayReview = v.mayOpen("openReview")
 	p.Filters = []ui.Filter{
 		{Name: "status", Label: "Status", Options: options("status", "Any status", customers.Statuses(),
 			func(s string) string { return customerStatus(s).Text })},

@@ -21,6 +21,7 @@ const reviewTitle = "Risk and review"
 // addRecord adds the rating, the notes, the attachments and the identities to a profile.
 func (v *requestContext) addRecord(p *ui.Customer, u *customers.Profile) error {
 	p.MayWithdraw, p.MayUnlink = v.mayOpen("withdrawConsent"), v.mayOpen("unlinkSubject")
+	p.MayReview, p.MayCorrect = v.mayOpen("openReview"), p.MayUnlink && v.mayOpen("openCorrection")
 	for _, other := range u.Linked {
 		link := ui.LinkedSubject{ID: other, Later: other}
 		if other == u.Person.Id {
@@ -35,7 +36,7 @@ func (v *requestContext) addRecord(p *ui.Customer, u *customers.Profile) error {
 	for i, link := range p.Linked {
 		p.Linked[i].Name = labels[link.ID].Name
 	}
-	if u.Damaged || !v.mayOpen("openReview") {
+	if u.Damaged || !v.mayOpen("openCustomers") {
 		return nil
 	}
 	r, err := v.Subjects.RecordOf(v.who, p.ID)
@@ -159,7 +160,7 @@ func (v *requestContext) withdrawConsent() error {
 // case, or else to the profile.
 func (v *requestContext) attachments(r *customers.Record, to, ofCase string) (*ui.Attachments, error) {
 	card := &ui.Attachments{Session: to, Case: ofCase, Purpose: cmp.Or(v.who.Purpose, "review"), MayRemove: v.mayOpen("removeAttachment"), Key: rand.Text()}
-	if v.who.Test != "" {
+	if v.who.Test != "" || !v.mayOpen("addAttachment") {
 		card.Session = ""
 	}
 	all, err := v.Subjects.AttachmentsOf(r)

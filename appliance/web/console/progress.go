@@ -55,7 +55,7 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) (*ui.Progre
 	p := &ui.Progress{Form: u.form(), ID: s.Id, Status: statusOf(s.Session), Waiting: s.State == state.Submitted, Collecting: isCollecting(s),
 		MayCancel: state.IsCancellable(s.Session) && v.mayOpen("cancelSession"),
 		MayUpload: v.mayOpen("retakePictures"), Expires: timeFromNs(s.ExpiresNs), Seen: evidenceRevision(s), Formats: format.Names()}
-	p.Name, p.Reference, p.CheckReference = labels[s.Id].Name, labels[s.Id].Reference, s.CheckReference
+	p.Name, p.Reference, p.CheckReference = labels[s.Id].Name, labels[s.Id].Reference, s.CheckReference && v.mayOpen("openCorrection")
 	p.Text = map[string]string{
 		state.Submitted: "This usually takes a few seconds. The page reloads by itself, and you may leave it.",
 		state.Approved:  "The customer’s identity is verified.",
@@ -81,7 +81,7 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) (*ui.Progre
 		p.Consent = &consent
 	}
 	p.MayWaive = state.AwaitsStaff(s.Session) && len(session.Retakes(s.Session)) > 0 && len(unsentSlots(s)) == 0
-	if session.IsStaff(v.who) {
+	if v.mayOpen("openCase") {
 		p.Case = s.Case
 	}
 	if d := decisionView(s.Decision); d != nil && !p.Collecting && !p.Waiting {

@@ -32,11 +32,16 @@ func (v *requestContext) showSession() error {
 	if s.State == state.InReview { // the time is that of its referral
 		p.Finished = time.Time{}
 	}
-	if session.IsStaff(v.who) { // branch staff can open neither
-		p.Case, p.Customer = s.Case, s.Subject
+	if session.IsStaff(v.who) {
+		p.Customer = s.Subject
 	}
-	p.MayCorrect, p.CheckReference, p.Detached = s.State != state.Erased && !state.IsMonitoring(s.Session), s.CheckReference, s.DetachedNs != 0
-	p.AlertsOf = s.AlertsOf
+	if v.mayOpen("openCase") {
+		p.Case = s.Case
+	}
+	if v.mayOpen("openCorrection") {
+		p.MayCorrect, p.CheckReference = s.State != state.Erased && !state.IsMonitoring(s.Session), s.CheckReference
+	}
+	p.AlertsOf, p.Detached = s.AlertsOf, s.DetachedNs != 0
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
 	if s.Branch != state.BranchStaff {
 		p.Branch = s.Branch
