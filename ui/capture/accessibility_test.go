@@ -34,7 +34,7 @@ func audit(t *testing.T, b *tabtest.Tab, name string) {
 		t.Helper()
 		b.Shot(name + "-" + look)
 		for _, fault := range tabtest.Ask[[]string](b, expression) {
-			t.Errorf("%s, %s: %s", name, look, fault)
+			t.Errorf("%s, %s: accessibility fault: %s", name, look, fault)
 		}
 	}
 	axe := func(rules string) string {

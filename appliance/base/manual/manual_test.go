@@ -1,6 +1,10 @@
 package manual
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
 
 func TestURL(t *testing.T) {
 	for ref, want := range map[string]string{
@@ -21,13 +25,11 @@ func TestURL(t *testing.T) {
 func TestCitation(t *testing.T) {
 	const ref = "docs/runbook.md#no-majority"
 	text := Cite("start the node", ref)
-	if text != "start the node. See 'gatehouse manual docs/runbook.md#no-majority'." {
-		t.Error(text)
-	}
-	if advice, got := CutCitation(text); advice != "start the node." || got != ref {
-		t.Errorf("%q, %q", advice, got)
-	}
-	if advice, got := CutCitation("run 'gatehouse unseal'."); advice != "run 'gatehouse unseal'." || got != "" {
-		t.Errorf("%q, %q", advice, got)
-	}
+	assert.Equal(t, "start the node. See 'gatehouse manual docs/runbook.md#no-majority'.", text, "text")
+	advice, got := CutCitation(text)
+	assert.Equal(t, "start the node.", advice, "advice")
+	assert.Equal(t, ref, got, "CutCitation")
+	advice, got = CutCitation("run 'gatehouse unseal'.")
+	assert.Equal(t, "run 'gatehouse unseal'.", advice, "advice")
+	assert.Empty(t, got, "CutCitation")
 }

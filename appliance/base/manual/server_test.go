@@ -11,6 +11,9 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/manual"
 )
 
@@ -72,13 +75,13 @@ func TestOtherNamesOfAPage(t *testing.T) {
 	do := serve(t, sample())
 	for path, want := range map[string]string{"audit/verifier": "audit/verifier.html", "docs/audit/verifier.md": "audit/verifier.html",
 		"docs/example.txt": "example.txt", "docs/README.md": "index.html", "audit/": "index.html", "audit": "index.html"} {
-		if resp, _ := do("GET", "/manual/"+path); resp.StatusCode != 302 || resp.Header.Get("Location") != "/manual/"+want {
-			t.Errorf("%s: %d, %v", path, resp.StatusCode, resp.Header)
-		}
+		resp, _ := do("GET", "/manual/"+path)
+		assert.Equal(t, 302, resp.StatusCode, "%s: resp.StatusCode: %v", path, resp.Header)
+		assert.Equal(t, "/manual/"+want, resp.Header.Get("Location"), "%s: Location", path)
 	}
-	if resp, body := do("GET", "/manual/gone"); resp.StatusCode != 404 || !strings.Contains(body, `<a href="/manual/">`) {
-		t.Errorf("%d %s", resp.StatusCode, body)
-	}
+	resp, body := do("GET", "/manual/gone")
+	assert.Equal(t, 404, resp.StatusCode, "resp.StatusCode")
+	assert.Contains(t, body, `<a href="/manual/">`)
 }
 
 func TestOnlyTheVerifierMayRunInlineScript(t *testing.T) {
@@ -86,30 +89,29 @@ func TestOnlyTheVerifierMayRunInlineScript(t *testing.T) {
 	for path, inline := range map[string]bool{"/manual/": false, "/manual/example.txt": false, "/manual/gone": false, "/manual/audit/verifier.html": true} {
 		resp, _ := do("GET", path)
 		policy := resp.Header.Get("Content-Security-Policy")
-		if !strings.HasPrefix(policy, "default-src 'none';") || strings.Contains(policy, "connect-src") || strings.Contains(policy, "unsafe") != inline ||
-			resp.Header.Get("X-Content-Type-Options") != "nosniff" {
-			t.Errorf("%s: %v", path, resp.Header)
-		}
+		assert.Regexp(t, `^default-src 'none';`, policy, path)
+		assert.NotContains(t, policy, "connect-src", path)
+		assert.Equal(t, inline, strings.Contains(policy, "unsafe"), "%s: whether policy contains unsafe", path)
+		assert.Equal(t, "nosniff", resp.Header.Get("X-Content-Type-Options"), "%s: X-Content-Type-Options", path)
 	}
-	if resp, _ := do("GET", "/manual/example.txt"); resp.Header.Get("Content-Type") != "text/plain; charset=utf-8" {
-		t.Error(resp.Header)
-	}
+	resp, _ := do("GET", "/manual/example.txt")
+	assert.Equal(t, "text/plain; charset=utf-8", resp.Header.Get("Content-Type"), "Content-Type")
 }
 
 func TestCompressionAndTags(t *testing.T) {
 	do := serve(t, sample())
 	plain, body := do("GET", "/manual/", "Accept-Encoding", "br, gzip;q=0")
-	if body != "index" || plain.Header.Get("Content-Encoding") != "" {
-		t.Errorf("%q, %v", body, plain.Header)
-	}
+	assert.Equal(t, "index", body, "body")
+	assert.Empty(t, plain.Header.Get("Content-Encoding"), "Content-Encoding")
 	packed, body := do("GET", "/manual/", "Accept-Encoding", "br, gzip")
 	zr, err := gzip.NewReader(strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text, err := io.ReadAll(zr); err != nil || string(text) != "index" || packed.Header.Get("Content-Encoding") != "gzip" {
-		t.Errorf("%q, %v, %v", text, err, packed.Header)
-	}
+	text, err := io.ReadAll(zr)
+	require.NoError(t, err)
+	assert.Equal(t, "index", string(text), "text")
+	assert.Equal(t, "gzip", packed.Header.Get("Content-Encoding"), "Content-Encoding")
 	if resp, _ := do("GET", "/manual/", "If-None-Match", plain.Header.Get("ETag")); resp.StatusCode != 304 {
 		t.Errorf("with its tag: %d", resp.StatusCode)
 	}

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/capture/liveness"
@@ -70,9 +72,8 @@ func TestExampleOfTheManual(t *testing.T) {
 		lines := strings.Split(fillIn(values, head), "\n")
 		a := app.Do(t, m[1], lines[0], &appliancetest.Body{Bytes: []byte(fillIn(values, body))}, lines[1:]...)
 		var shown, got any
-		if err := json.Unmarshal([]byte(m[3]), &shown); err != nil || a.Status > 201 {
-			t.Fatalf("%s: %d %s, %v", head, a.Status, a.Body, err)
-		}
+		require.NoError(t, json.Unmarshal([]byte(m[3]), &shown), head)
+		require.LessOrEqual(t, a.Status, 201, "%s: Status: %s", head, a.Body)
 		a.JSON(t, &got)
 		matchExample(t, values, shown, got)
 		for a.Text(t, "state") == liveness.Running {

@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
@@ -175,9 +176,7 @@ func TestResponsesFitTheDescription(t *testing.T) {
 		var got any
 		a.JSON(t, &got)
 		schema := description.Paths.Find(route).GetOperation(method).Responses.Status(200).Value.Content["application/json"].Schema.Value
-		if err := schema.VisitJSON(got); err != nil {
-			t.Errorf("%s %s: %v", method, route, err)
-		}
+		assert.NoError(t, schema.VisitJSON(got), "%s %s", method, route)
 		return a
 	}
 	const at = "/capture/session/{session}"

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
 	"gatehouse/engine/pack"
@@ -94,9 +96,8 @@ func TestMeshAgreesWithTheServer(t *testing.T) {
 	p := newHead(t).Render(head.Pose{Yaw: 20, Distance: 400}, head.Light{}, head.Camera{Width: 192, Height: 192, Focal: 280})
 	want, _, err := enginetest.Cached(t).Faces.DetectInFrame(t.Context(), p)
 	values := postToWorker[[]float64](b, imageData(p))
-	if err != nil || len(values) != 3*face.MeshPoints+1 {
-		t.Fatal(len(values), err)
-	}
+	require.NoError(t, err)
+	require.Len(t, values, 3*face.MeshPoints+1, "values")
 	var got face.Mesh
 	for i := range got.Points {
 		got.Points[i] = [3]float64(values[3*i:])

@@ -16,6 +16,9 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/appliance/ops/health"
@@ -31,8 +34,10 @@ func TestParseBase(t *testing.T) {
 		"id.bank.example":         "", "http://a": "", "https://": "", "https://a/?": "", "https://a/#b": "", "https://u:p@a": "", "https://a//b": "",
 		"https://a/b/..": "", "https://a/b;c": "", "https://a/b%2Fc": "", "https://a:0": "", "https://a:70000": "", "https://0.0.0.0:8446": "",
 	} {
-		if got, err := ParseBase(text); (err != nil) != (want == "") || err == nil && got.String() != want {
-			t.Errorf("%s: %v, %v", text, got, err)
+		got, err := ParseBase(text)
+		assert.Equal(t, want == "", err != nil, "%s: whether ParseBase fails: %v", text, err)
+		if err == nil {
+			assert.Equal(t, want, got.String(), "%s: ParseBase", text)
 		}
 	}
 }
@@ -40,8 +45,10 @@ func TestParseBase(t *testing.T) {
 func TestParseProxy(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{"10.1.0.5": "10.1.0.5/32", "10.1.0.5/24": "10.1.0.0/24", "::1": "::1/128", "0.0.0.0/0": "", "proxy": ""} {
-		if got, err := ParseProxy(text); (err != nil) != (want == "") || err == nil && got.String() != want {
-			t.Errorf("%s: %v, %v", text, got, err)
+		got, err := ParseProxy(text)
+		assert.Equal(t, want == "", err != nil, "%s: whether ParseProxy fails: %v", text, err)
+		if err == nil {
+			assert.Equal(t, want, got.String(), "%s: ParseProxy", text)
 		}
 	}
 }
@@ -63,9 +70,7 @@ func TestClientAddress(t *testing.T) {
 		{"[::ffff:10.1.0.5]:1", []string{"[2001:db8::7]:1"}, "2001:db8::/64"},
 	} {
 		r := &http.Request{RemoteAddr: c.peer, Header: http.Header{"X-Forwarded-For": c.forwarded}}
-		if got := addressKey(clientAddress(r, proxies())); got != c.want {
-			t.Errorf("%+v: %s", c, got)
-		}
+		assert.Equal(t, c.want, addressKey(clientAddress(r, proxies())), "%+v: addressKey", c)
 	}
 }
 
@@ -113,9 +118,10 @@ func TestStartingNode(t *testing.T) {
 		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/capture/start/abc", nil)
 		r.RemoteAddr = "10.1.0.5:1"
 		r.Header.Set("X-Forwarded-For", c.client)
-		if h.ServeHTTP(w, r); w.Code != c.status || w.Header().Get("Retry-After") == "" || !strings.Contains(w.Body.String(), `href="/capture/start/abc"`) {
-			t.Errorf("%+v: %d %v", c, w.Code, w.Header())
-		}
+		h.ServeHTTP(w, r)
+		assert.Equal(t, c.status, w.Code, "%+v: Code", c)
+		assert.NotEmpty(t, w.Header().Get("Retry-After"), "%+v: Retry-After", c)
+		assert.Contains(t, w.Body.String(), `href="/capture/start/abc"`, "%+v", c)
 	}
 }
 
@@ -156,9 +162,9 @@ func TestFieldsNeedNoBudget(t *testing.T) {
 	r.Header.Set("Content-Type", "application/json")
 	v := &visit{r: r, claim: claim{budget: &budget{}}, body: &body{ReadCloser: r.Body, control: http.NewResponseController(&deadlineRecorder{})}}
 	v.claim.budget.used.Store(maxBuffered)
-	if f, err := v.readFields(); err != nil || !f.Agree {
-		t.Errorf("%+v, %v", f, err)
-	}
+	f, err := v.readFields()
+	require.NoError(t, err)
+	assert.True(t, f.Agree, "Agree")
 }
 
 func TestOneEncryptedPictureAtATime(t *testing.T) {
@@ -168,9 +174,7 @@ func TestOneEncryptedPictureAtATime(t *testing.T) {
 	r.SetPathValue("slot", "selfie")
 	v := &visit{Handler: &Handler{envelopes: newLimiter(envelopeQuota())}, r: r}
 	v.envelopes.acquire(v.caller.Session, time.Now())
-	if err := v.putPicture(); !errors.Is(err, errTooMany) {
-		t.Error(err)
-	}
+	assert.ErrorIs(t, v.putPicture(), errTooMany)
 }
 
 // watchedBody is an empty body that calls a function when it is read.
@@ -257,8 +261,10 @@ func FuzzFields(f *testing.F) {
 	f.Add("agree=yes&version=1&lang=de")
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, kind := range []string{"application/json", "application/x-www-form-urlencoded"} {
-			if got, err := parseFields(kind, []byte(text)); err != nil && (got != fields{} || rest.ToProblem(err).Kind != problem.Malformed) {
-				t.Errorf("%+v, %v", got, err)
+			got, err := parseFields(kind, []byte(text))
+			if err != nil {
+				assert.Equal(t, fields{}, got, "parseFields")
+				assert.Equal(t, problem.Malformed, rest.ToProblem(err).Kind, "ToProblem.Kind")
 			}
 		}
 	})
@@ -273,8 +279,6 @@ func FuzzClientAddress(f *testing.F) {
 			t.Error("no address")
 		}
 		r.Header.Set("X-Forwarded-For", text+", 192.0.2.1")
-		if got := clientAddress(r, proxies()); got.String() != "192.0.2.1" {
-			t.Error(got)
-		}
+		assert.Equal(t, "192.0.2.1", clientAddress(r, proxies()).String(), "clientAddress")
 	})
 }

@@ -16,6 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
@@ -119,8 +122,7 @@ func TestSettingsAreChecked(t *testing.T) {
 		{appliance.CaptureConfig{Listen: "127.0.0.1:99999"}, "capture"},
 	} {
 		refusals, _ := appliance.Config{Data: filepath.Join(dir, "data"), Listen: "127.0.0.1:0", Capture: c.config}.Preflight()
-		if len(refusals) != 1 || refusals[0].Setting != c.setting {
-			t.Errorf("%+v: %v", c.config, refusals)
-		}
+		require.Len(t, refusals, 1, "%+v: refusals", c.config)
+		assert.Equal(t, c.setting, refusals[0].Setting, "%+v: refusals[0].Setting", c.config)
 	}
 }

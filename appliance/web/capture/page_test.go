@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testwait"
@@ -123,9 +125,7 @@ func TestHeadersAndAssets(t *testing.T) {
 	page := browser.Do(t, "GET", l.url, nil)
 	for name, want := range map[string]string{"Content-Security-Policy": "require-trusted-types-for 'script'", "Referrer-Policy": "no-referrer",
 		"Permissions-Policy": "camera=(self)", "Cache-Control": "no-store", "Set-Cookie": "HttpOnly; Secure; SameSite=Lax"} {
-		if got := page.Header.Get(name); !strings.Contains(got, want) {
-			t.Errorf("%s: %q", name, got)
-		}
+		assert.Contains(t, page.Header.Get(name), want, name)
 	}
 	app := l.uploadPictures(t)
 	browser.HTTP.Jar.SetCookies(browser.Request(t, "GET", "/", nil).URL, []*http.Cookie{{Name: "__Secure-capture-token", Value: app.Token}})
@@ -135,10 +135,9 @@ func TestHeadersAndAssets(t *testing.T) {
 		url := find(t, page, pattern)
 		plain := app.Do(t, "GET", url, nil, "Accept-Encoding: gzip;q=0").Want(t, 200)
 		packed := app.Do(t, "GET", url, nil, "Accept-Encoding: br, gzip").Want(t, 200)
-		if packed.Header.Get("Content-Encoding") != "gzip" || len(packed.Body) >= len(plain.Body) ||
-			!strings.Contains(plain.Header.Get("Cache-Control"), "immutable") {
-			t.Errorf("%s: %v, %v", url, plain.Header, packed.Header)
-		}
+		assert.Equal(t, "gzip", packed.Header.Get("Content-Encoding"), "%s: Content-Encoding", url)
+		assert.Less(t, len(packed.Body), len(plain.Body), "%s: length of packed.Body", url)
+		assert.Contains(t, plain.Header.Get("Cache-Control"), "immutable", url)
 		total += len(packed.Body)
 	}
 	if total > 1_500_000 {

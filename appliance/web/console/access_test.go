@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/web/console"
@@ -60,8 +63,10 @@ func TestNobodySignedIn(t *testing.T) {
 		anonymous := strings.HasPrefix(a.header.Get("Location"), "/console/sign-in?next=")
 		switch {
 		case isPublic(r):
-			if open++; anonymous || a.code == 401 && !strings.HasPrefix(r.Operation, "sign") {
-				t.Errorf("%s is open, and answers %d", r.Operation, a.code)
+			open++
+			require.False(t, anonymous, "anonymous")
+			if a.code == 401 {
+				assert.Regexp(t, `^sign`, r.Operation)
 			}
 		case r.Method == "GET" && (a.code != 303 || !anonymous), r.Method == "POST" && a.code != 401:
 			t.Errorf("%s without a login: %d %s", r.Operation, a.code, a.page)
@@ -125,9 +130,9 @@ func TestOtherTenant(t *testing.T) {
 		}
 		tried++
 		a, b := stranger.requestRoute(t, r, theirs), stranger.requestRoute(t, r, unknownIDs())
-		if a.code != 404 || b.code != 404 || random.ReplaceAllString(a.page, "") != random.ReplaceAllString(b.page, "") {
-			t.Errorf("%s: %d %s\nof nothing: %d %s", r.Operation, a.code, a.page, b.code, b.page)
-		}
+		assert.Equal(t, 404, a.code, "%s: code: %s", r.Operation, a.page)
+		assert.Equal(t, 404, b.code, "%s: code: %s", r.Operation, b.page)
+		assert.Equal(t, random.ReplaceAllString(b.page, ""), random.ReplaceAllString(a.page, ""), "%s: ReplaceAllString", r.Operation)
 	}
 	if tried < 11 {
 		t.Errorf("only %d routes name an object", tried)
@@ -158,13 +163,14 @@ func TestOtherSite(t *testing.T) {
 	}
 	p.get(t, picture, "Sec-Fetch-Dest: image").want(t, 400) // without a purpose
 	a := p.get(t, picture+"?purpose=review", "Sec-Fetch-Dest: image").want(t, 200)
-	if h := a.header; h.Get("Content-Type") != "image/jpeg" || h.Get("Cache-Control") != "no-store" ||
-		!strings.Contains(h.Get("Content-Security-Policy"), "sandbox") || h.Get("Cross-Origin-Resource-Policy") != "same-origin" {
-		t.Errorf("the picture's headers: %v", h)
-	}
-	if sent := string(appliancetest.Outcome(t, "review")); a.page == sent || strings.Contains(a.page, sent[:200]) {
-		t.Error("the picture is the bytes that were uploaded")
-	}
+	h := a.header
+	assert.Equal(t, "image/jpeg", h.Get("Content-Type"), "the picture's headers: Content-Type")
+	assert.Equal(t, "no-store", h.Get("Cache-Control"), "the picture's headers: Cache-Control")
+	assert.Contains(t, h.Get("Content-Security-Policy"), "sandbox", "the picture's headers")
+	assert.Equal(t, "same-origin", h.Get("Cross-Origin-Resource-Policy"), "the picture's headers: Cross-Origin-Resource-Policy")
+	sent := string(appliancetest.Outcome(t, "review"))
+	assert.NotEqual(t, sent, a.page, "the picture is the bytes that were uploaded: page")
+	assert.NotContains(t, a.page, sent[:200], "the picture is the bytes that were uploaded")
 	p.post(t, "/console/sign-out", nil).want(t, 303)
 	p.get(t, picture+"?purpose=review", "Sec-Fetch-Dest: image").want(t, 303)
 }

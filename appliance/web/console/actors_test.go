@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/auditlog/auditor"
@@ -35,9 +38,8 @@ func TestAuditLogByActorName(t *testing.T) {
 		{"Dora", "No event matches", "Elsewhere"},
 	} {
 		page := p.get(t, "/console/audit?actor="+url.QueryEscape(c.actor)).want(t, 200).page
-		if !strings.Contains(page, c.shows) || strings.Contains(page, c.omits) {
-			t.Errorf("%q: want %q without %q in\n%s", c.actor, c.shows, c.omits, page)
-		}
+		assert.Contains(t, page, c.shows, "%q", c.actor)
+		assert.NotContains(t, page, c.omits, "%q", c.actor)
 	}
 }
 
@@ -48,16 +50,13 @@ func TestBundleWithNames(t *testing.T) {
 	p := newUser(t, n, n.Tenant(t), "Carl <Meyer>", access.Auditor)
 	p.get(t, "/console/audit").want(t, 200).has(t, `name="names"`, `value="review.decide">Review: a reviewer decided a case`)
 	policy, err := trust.ParsePolicy([]byte(p.get(t, "/console/audit/trust").want(t, 200).page))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, form := range []url.Values{{"names": {"on"}}, {}} {
 		file := p.post(t, "/console/audit/export", form).want(t, 200).page
 		out, err := auditor.Verify(t.Context(), strings.NewReader(file), auditor.Options{Options: bundle.Options{Policy: policy, Now: time.Now()},
 			Report: true})
-		if err != nil || !out.Good {
-			t.Fatal(err, out)
-		}
+		require.NoError(t, err)
+		require.True(t, out.Good, "Verify.Good: %v", out)
 		for text, name := range map[string]string{file: "names.jsonl", fmt.Sprint(out.Facts()): ": Carl <Meyer>",
 			string(out.Report): "Carl &lt;Meyer&gt;</bdi></b> <bdi>user usr_"} {
 			if strings.Contains(text, name) != form.Has("names") {

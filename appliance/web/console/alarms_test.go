@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testwait"
@@ -29,9 +31,7 @@ func TestAnomalyAlarm(t *testing.T) {
 		}
 		return os.Truncate(path, 100)
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, s := range sessions {
 		branch.Do(t, "POST", "/v1/sessions/"+s+"/submit", nil)
 	}

@@ -18,9 +18,7 @@ func TestBackups(t *testing.T) {
 	t.Parallel()
 	const at = "/console/backups"
 	data, keys := t.TempDir()+"/data", t.TempDir()
-	if err := os.Mkdir(data, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Mkdir(data, 0o700))
 	n := appliancetest.Start(t)
 	p := newUser(t, n, n.Home, "Olga Meyer", access.PlatformAdmin)
 	n.Clock.Stop(t) // the sign-in must stay recent
@@ -41,9 +39,7 @@ func TestBackups(t *testing.T) {
 		t.Error("another tenant sees the destination")
 	}
 
-	if err := os.Rename(data, data+"-unmounted"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Rename(data, data+"-unmounted"))
 	p.post(t, at+"/run", nil).want(t, 303)
 	p.waitForText(t, at, "Failing")
 	p.post(t, at+"/disable", nil).want(t, 400)

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -38,9 +40,8 @@ func TestMonitoredCustomer(t *testing.T) {
 	}
 	p.upload(t, "POST", "/console/screening/file", formOf(t, "file", "ID,Name,Branch\nc-1,Anna Berg,Ulm")).has(t, `"id=reference" selected`)
 	step := p.upload(t, "POST", "/console/screening/file", formOf(t, "monitor", "true", "file", "CUST_ID,CUST_NAME\nc-1,"+name)).want(t, 200).page
-	if strings.Contains(step, "Kolobanov") || !strings.Contains(step, `<option value="cust_name=name">`) {
-		t.Errorf("the step shows the customer, or does not offer the column: %s", step)
-	}
+	assert.NotContains(t, step, "Kolobanov", "the step shows the customer, or does not offer the column")
+	assert.Contains(t, step, `<option value="cust_name=name">`, "the step shows the customer, or does not offer the column")
 	mapped := formOf(t, "monitor", formValue(t, step, "/console/screening/file", "monitor"), "columns", "cust_id=reference", "columns", "cust_name=name",
 		"carried", formValue(t, step, "/console/screening/file", "carried"))
 	newUser(t, n, home, "Otto Meyer", access.Compliance).upload(t, "POST", "/console/screening/file", mapped).want(t, 400) // it is not his file
@@ -48,9 +49,8 @@ func TestMonitoredCustomer(t *testing.T) {
 	const download = "/console/screening/file/result"
 	result := p.post(t, download, url.Values{"carried": {formValue(t, summary.page, download, "carried")}}).want(t, 200).page
 	rows, err := csv.NewReader(strings.NewReader(result)).ReadAll()
-	if err != nil || len(rows) != 2 {
-		t.Fatalf("%v: %s", err, result)
-	}
+	require.NoError(t, err, "%s", result)
+	require.Len(t, rows, 2, "rows")
 	subject, of := rows[1][slices.Index(rows[0], "subject")], rows[1][slices.Index(rows[0], "case")]
 	if subject != begun.Text(t, "subject") {
 		t.Errorf("the reference names two customers: %s", result)
@@ -75,9 +75,9 @@ func TestMonitoredCustomer(t *testing.T) {
 	}
 	of = "/console/cases/" + of
 	p.post(t, of+"/claim", nil).want(t, 303)
-	if page := p.get(t, of).want(t, 200).page; !strings.Contains(page, "Monitored customer") || !strings.Contains(page, "w-1") {
-		t.Errorf("the case does not show the customer and the entry: %s", page)
-	}
+	page := p.get(t, of).want(t, 200).page
+	assert.Contains(t, page, "Monitored customer", "the case does not show the customer and the entry")
+	assert.Contains(t, page, "w-1", "the case does not show the customer and the entry")
 	approval := url.Values{"decision": {"approve"}, "approve": {"not_listed"}}
 	p.post(t, of+"/decide", approval).want(t, 409)
 	p.post(t, of+"/hits", url.Values{"judge": {"other g watch w-1"}, "rationale.g": {"Another age."}}).want(t, 303)
@@ -108,16 +108,12 @@ func TestMonitoredCustomer(t *testing.T) {
 	}
 	archive := officer.Do(t, "GET", "/v1/subjects/"+subject+"/export", nil, "Purpose: subject_request").Want(t, 200).Body
 	z, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	person, err := z.Open("person.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if b, err := io.ReadAll(person); err != nil || !bytes.Contains(b, []byte(name)) {
-		t.Errorf("the export lacks the name: %s, %v", b, err)
-	}
+	require.NoError(t, err)
+	b, err := io.ReadAll(person)
+	require.NoError(t, err, "the export lacks the name: %s", b)
+	assert.Contains(t, string(b), name, "the export lacks the name")
 	if log := home.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/events", nil).Want(t, 200).Body; bytes.Contains(log, []byte("Kolobanov")) {
 		t.Errorf("the audit log has the name: %s", log)
 	}
@@ -130,9 +126,8 @@ func TestMonitoredCustomer(t *testing.T) {
 	for _, l := range home.Leaves(t) {
 		logged[l.Action] = true
 	}
-	if !logged["screening.file"] || !logged["monitoring.end"] {
-		t.Errorf("the audit log has only %v", logged)
-	}
+	assert.True(t, logged["screening.file"], "the audit log has only %v: logged[screening.file]", logged)
+	assert.True(t, logged["monitoring.end"], "the audit log has only %v: logged[monitoring.end]", logged)
 }
 
 // The pages between a file and its result work in a browser, and are accessible.
@@ -150,9 +145,7 @@ func TestFilePagesAccessible(t *testing.T) {
 	choose := func(path, content string) {
 		t.Helper()
 		file := filepath.Join(t.TempDir(), "watch.csv")
-		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(file, []byte(content), 0o600))
 		b.goTo(path)
 		b.do(chromedp.SetUploadFiles(chromedp.CSS("[name=file]"), []string{file}))
 		b.click("main .primary")

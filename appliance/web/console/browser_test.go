@@ -172,13 +172,13 @@ func TestSecondLook(t *testing.T) {
 	rita.get(t, "/console/approvals").want(t, 200).has(t, "No pending approvals.")
 	second.post(t, at+"/claim", nil).want(t, 303)
 	page := second.get(t, at).want(t, 200).page
-	if !strings.Contains(page, "Second look") || strings.Contains(page, "the same scar") || strings.Contains(page, "<bdi>Carla") {
-		t.Errorf("the second person sees what the first has decided:\n%s", page)
-	}
+	assert.Contains(t, page, "Second look", "the second person sees what the first has decided")
+	assert.NotContains(t, page, "the same scar", "the second person sees what the first has decided")
+	assert.NotContains(t, page, "<bdi>Carla", "the second person sees what the first has decided")
 	second.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"blocklisted"}}).want(t, 303)
-	if page := second.get(t, at).want(t, 200).page; !strings.Contains(page, "the same scar") || !strings.Contains(page, "<bdi>Carla") {
-		t.Errorf("when both have decided, neither sees it:\n%s", page)
-	}
+	page = second.get(t, at).want(t, 200).page
+	assert.Contains(t, page, "the same scar", "when both have decided, neither sees it")
+	assert.Contains(t, page, "<bdi>Carla", "when both have decided, neither sees it")
 }
 
 // Without scripts, everything works with a mouse.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -18,9 +20,7 @@ func redeemLink(t *testing.T, n *appliancetest.Node, link string) func(step stri
 	post := func(c *appliancetest.Client, url string) *appliancetest.Response { // Do knows only the API's routes
 		t.Helper()
 		a, err := c.Send(c.Request(t, "POST", url[strings.Index(url, "/capture/"):], appliancetest.JSON(`{}`), "Accept: application/json"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return a.Want(t, 200)
 	}
 	started := post(n.Anonymous(), link)

@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/capture/liveness"
@@ -21,9 +24,7 @@ import (
 func failChallenge(t *testing.T, n *appliancetest.Node, link, session string, tries int, putPictures func()) {
 	t.Helper()
 	at, err := url.Parse(link)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var app struct{ Token string }
 	client := n.Dial(t, nil)
 	post := func(path string, body *appliancetest.Body, response any) {
@@ -34,13 +35,10 @@ func failChallenge(t *testing.T, n *appliancetest.Node, link, session string, tr
 			r.Header.Set("Authorization", "Bearer "+app.Token)
 		}
 		a, err := client.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		defer a.Body.Close()
-		if err := json.NewDecoder(a.Body).Decode(response); err != nil || a.StatusCode != http.StatusOK {
-			t.Fatalf("%s: %s, %v", path, a.Status, err)
-		}
+		require.NoError(t, json.NewDecoder(a.Body).Decode(response), path)
+		require.Equal(t, http.StatusOK, a.StatusCode, "%s: StatusCode: %s", path, a.Status)
 	}
 	post(at.Path, appliancetest.JSON(`{}`), &app)
 	putPictures()
@@ -66,9 +64,8 @@ func TestConsoleShowsPresence(t *testing.T) {
 
 	p.get(t, newVerification).want(t, 200).has(t, "The customer is with me")
 	at := p.upload(t, "POST", newVerification, verificationForm(t, good, good, "attended", "yes")).want(t, 303).header.Get("Location")
-	if a := branch.Do(t, "GET", "/v1/sessions/"+find(t, at, `(ses_\w+)`)+"?wait=30s", nil); a.Text(t, "decision.assurance.presence") != "attended" {
-		t.Errorf("%s", a.Body)
-	}
+	a := branch.Do(t, "GET", "/v1/sessions/"+find(t, at, `(ses_\w+)`)+"?wait=30s", nil)
+	assert.Equal(t, "attended", a.Text(t, "decision.assurance.presence"), "decision.assurance.presence: %s", a.Body)
 
 	// The customer fails a try, and staff finish the session.
 	made := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(strings.Replace(appliancetest.Request("2"), "{", `{"capture":{},`, 1))).Want(t, 201)

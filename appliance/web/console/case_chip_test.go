@@ -1,11 +1,13 @@
 package console_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -23,9 +25,9 @@ func TestCaseShowsTheChip(t *testing.T) {
 	path := "/v1/sessions/" + id
 	a := branch.Decided(t, branch.Do(t, "POST", path+"/submit?wait=30s", nil))
 	result := branch.Do(t, "GET", path+"/result", nil, "Purpose: verification").Want(t, 200).Body
-	if a.Text(t, "state") != "review" || bytes.Contains(a.Body, []byte("document.chip")) || bytes.Contains(result, []byte(`"chip"`)) {
-		t.Errorf("the branch sees %s\n%s", a.Body, result)
-	}
+	assert.Equal(t, "review", a.Text(t, "state"), "state")
+	assert.NotContains(t, string(a.Body), "document.chip")
+	assert.NotContains(t, string(result), `"chip"`)
 	if r := staff.Do(t, "GET", path+"/result", nil, "Purpose: review").Want(t, 200); r.Text(t, "chip.clone") != "suspected" {
 		t.Errorf("staff see %s", r.Body)
 	}
@@ -52,13 +54,12 @@ func TestCaseShowsTheChip(t *testing.T) {
 			}
 		}
 	}
-	if err := json.Unmarshal(staff.Do(t, "GET", path+"/report", nil, "Purpose: review").Want(t, 200).Body, &report); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, json.Unmarshal(staff.Do(t, "GET", path+"/report", nil, "Purpose: review").Want(t, 200).Body, &report))
 	x := report.Sessions[0]
-	if last := x.Pictures[len(x.Pictures)-1]; x.Chip.Status != "authentic" || last.Slot != "chip" || len(last.JPEG) == 0 {
-		t.Errorf("the report has the status %q, and %d bytes of %s", x.Chip.Status, len(last.JPEG), last.Slot)
-	}
+	last := x.Pictures[len(x.Pictures)-1]
+	assert.Equal(t, "authentic", x.Chip.Status, "Chip.Status")
+	assert.Equal(t, "chip", last.Slot, "last.Slot")
+	assert.NotEmpty(t, last.JPEG, "last.JPEG")
 }
 
 // A selfie that matches the print must not be the first thing that a reviewer sees of another person's chip.

@@ -3,8 +3,9 @@ package console
 import (
 	"fmt"
 	"path"
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/records"
@@ -35,8 +36,6 @@ func TestWithRectified(t *testing.T) {
 		for _, p := range (&resultDetail{Outlines: c.outlines}).withRectified(pictureViews(row, "review", 1), s, "review") {
 			got = append(got, fmt.Sprint(p.Number, " ", path.Base(p.Path[:len(p.Path)-len("?purpose=review")])))
 		}
-		if !slices.Equal(got, c.want) {
-			t.Errorf("%s: %q, want %q", name, got, c.want)
-		}
+		assert.Equal(t, c.want, got, name)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
@@ -101,15 +102,14 @@ func TestBlockedFace(t *testing.T) {
 	n.Clock.Advance(12 * totpPeriod) // the case alone lets her see the others
 	p.post(t, at+"/claim", nil).want(t, 303)
 	page := p.get(t, at).want(t, 200).page
-	if !strings.Contains(page, "On the blocklist") || !strings.Contains(page, "tried stolen cards") {
-		t.Errorf("the entry is not beside the face: %s", page)
-	}
+	assert.Contains(t, page, "On the blocklist", "the entry is not beside the face")
+	assert.Contains(t, page, "tried stolen cards", "the entry is not beside the face")
 	_, customer, _ := strings.Cut(page, "On file as a customer")
 	p.get(t, find(t, customer, `src="(/console/sessions/[^"]+)"`), "Sec-Fetch-Dest: image").want(t, 200)
 	p.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"blocklisted"}}).want(t, 303)
-	if page := p.get(t, at).want(t, 200).page; !strings.Contains(page, "You have decided this case") || strings.Contains(page, at+"/claim") {
-		t.Errorf("who has voted is asked again: %s", page)
-	}
+	page = p.get(t, at).want(t, 200).page
+	assert.Contains(t, page, "You have decided this case", "who has voted is asked again")
+	assert.NotContains(t, page, at+"/claim", "who has voted is asked again")
 }
 
 // A case that shows two customers side by side is accessible.

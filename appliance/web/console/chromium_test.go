@@ -17,6 +17,8 @@ import (
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
@@ -57,14 +59,11 @@ func openTab(t testing.TB, n *appliancetest.Node, p *person) *tab {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		for _, what := range b.errors {
-			if !slices.ContainsFunc(b.ignored, func(part string) bool { return strings.Contains(what, part) }) {
-				t.Error("the browser says: " + what)
-			}
+			assert.True(t, slices.ContainsFunc(b.ignored, func(part string) bool { return strings.Contains(what, part) }),
+				"want a match in ignored: %v", "the browser says: "+what)
 		}
 	})
-	if err := chromedp.Listen(ctx, b.recordErrors); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, chromedp.Listen(ctx, b.recordErrors))
 	b.setDisplay(displays()[0]) // in a narrower window the navigation is behind a button
 	if p != nil {
 		for _, c := range p.cookie {
@@ -113,9 +112,7 @@ func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 func call[P, R any](b *tab, cmd cdp.Command[P, R], params P) R {
 	b.t.Helper()
 	r, err := chromedp.Call(b.ctx, cmd, params)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	return r
 }
 
@@ -123,9 +120,7 @@ func call[P, R any](b *tab, cmd cdp.Command[P, R], params P) R {
 func evaluate[T any](b *tab, script string) T {
 	b.t.Helper()
 	v, err := run(b, chromedp.Evaluate[T](script, chromedp.EvalAwaitPromise))
-	if err != nil {
-		b.t.Fatalf("%s: %v", script, err)
-	}
+	require.NoError(b.t, err, script)
 	return v
 }
 
@@ -233,11 +228,9 @@ func (b *tab) audit(name string, all ...display) {
 		found, err := run(b, chromedp.Evaluate[[]string](`axe.run(document, `+only+
 			`).then((r) => r.violations.map((v) => v.id + ": " + v.help + " " + v.nodes.map((n) => n.html + " " + n.failureSummary).join("\n")))`,
 			there, chromedp.EvalAwaitPromise))
-		if err != nil {
-			b.t.Fatalf("%s, %s: %v", name, l.name, err)
-		}
+		require.NoError(b.t, err, "%s, %s", name, l.name)
 		for _, f := range found {
-			b.t.Errorf("%s, %s: %s", name, l.name, f)
+			b.t.Errorf("%s, %s: accessibility fault: %s", name, l.name, f)
 		}
 		if wide := evaluate[int](b, `document.documentElement.scrollWidth - document.documentElement.clientWidth`); wide > 0 {
 			b.t.Errorf("%s, %s: the page is %d px too wide: %s", name, l.name, wide,
@@ -263,9 +256,7 @@ func (b *tab) screenshot(name string) {
 		if err == nil {
 			err = os.WriteFile(dir+"/"+strings.ReplaceAll(name+l.name, " ", "-")+".png", png, 0o644)
 		}
-		if err != nil {
-			b.t.Fatal(err)
-		}
+		require.NoError(b.t, err)
 	}
 }
 
@@ -273,9 +264,7 @@ func (b *tab) screenshot(name string) {
 func (b *tab) chooseFile(field string, data []byte) {
 	b.t.Helper()
 	path := filepath.Join(b.t.TempDir(), "picture.jpg")
-	if err := os.WriteFile(path, data, 0o600); err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, os.WriteFile(path, data, 0o600))
 	b.do(chromedp.SetUploadFiles(chromedp.CSS("[name="+field+"]"), []string{path}))
 }
 

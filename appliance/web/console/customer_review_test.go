@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/enginetest"
@@ -87,9 +89,8 @@ func TestPeriodicReview(t *testing.T) {
 	officer.get(t, due).want(t, 200).has(t, "Nothing is due")
 	profile := officer.get(t, customer+"?purpose=compliance").want(t, 200).has(t, "Periodic review recorded", "Funds &lt;b&gt;", "<dt>Withdrawn", "Cancelled")
 	file := officer.get(t, find(t, profile.page, `href="([^"]+/attachments/[^"]+)"`)).want(t, 200).has(t, "%PDF-1.7 funds")
-	if file.header.Get("Content-Type") != "application/octet-stream" || !strings.HasPrefix(file.header.Get("Content-Disposition"), "attachment") {
-		t.Errorf("a browser may show the file: %v", file.header)
-	}
+	assert.Equal(t, "application/octet-stream", file.header.Get("Content-Type"), "a browser may show the file: Content-Type")
+	assert.Regexp(t, `^attachment`, file.header.Get("Content-Disposition"), "a browser may show the file")
 }
 
 // A leaver's case returns to the queue, and their name is deleted once no stored decision needs it.
@@ -122,8 +123,8 @@ func TestLeaver(t *testing.T) {
 	admin.post(t, deletion, step("approve")).want(t, 409)
 	second.get(t, "/console/approvals").want(t, 200).has(t, "Delete a former user", "Rita")
 	second.post(t, deletion, step("approve")).want(t, 303)
-	if users := home.Admin.Do(t, "GET", "/v1/users", nil).Want(t, 200).Body; strings.Contains(string(users), "Rita") || !strings.Contains(string(users), user) {
-		t.Errorf("%s", users)
-	}
+	users := home.Admin.Do(t, "GET", "/v1/users", nil).Want(t, 200).Body
+	assert.NotContains(t, string(users), "Rita")
+	assert.Contains(t, string(users), user)
 	home.Admin.Do(t, "POST", "/v1/users/"+user+"/reset", nil).Want(t, 404)
 }

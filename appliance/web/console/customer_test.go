@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
@@ -56,9 +59,8 @@ func TestFindCustomers(t *testing.T) {
 			t.Errorf("the audit log has the search text: %v", l)
 		}
 	}
-	if shown != 9 || strings.Contains(strings.ToLower(n.Log()), "quellm") {
-		t.Errorf("6 searches and a list left %d events, or the node's log has the search text", shown)
-	}
+	assert.Equal(t, 9, shown, "6 searches and a list left %d events, or the node's log has the search text: shown", shown)
+	assert.NotContains(t, strings.ToLower(n.Log()), "quellm", "6 searches and a list left %d events, or the node's log has the search text", shown)
 }
 
 // Compliance finds a monitored customer with an open alert, and places a hold, exports and erases in a browser.
@@ -99,19 +101,18 @@ func TestCustomerFile(t *testing.T) {
 	}
 	b.click("[action$=lift] button")
 	b.waitFor(`document.querySelector("a[href*='/erase']")`)
-	if timeline := evaluate[string](b, `document.querySelector(".timeline").innerText`); !strings.Contains(timeline, "Legal hold lifted by Clara Meyer") ||
-		!strings.Contains(timeline, "Court order 17/26") {
-		t.Errorf("the timeline lacks the lifted hold: %s", timeline)
-	}
+	timeline := evaluate[string](b, `document.querySelector(".timeline").innerText`)
+	assert.Contains(t, timeline, "Legal hold lifted by Clara Meyer", "the timeline lacks the lifted hold")
+	assert.Contains(t, timeline, "Court order 17/26", "the timeline lacks the lifted hold")
 	sent := evaluate[[]string](b, `(button => [button.form.getAttribute("action"), String(new URLSearchParams(new FormData(button.form, button)))])(
 		document.querySelector(".report-download [value=html]"))`)
 	fields, _ := url.ParseQuery(sent[1])
 	p.post(t, sent[0], fields).want(t, 200).has(t, name, "Court order 17/26", "Alert, not judged", "Clara Meyer")
 
 	file := p.post(t, at+"/export", url.Values{"purpose": {"subject_request"}}).want(t, 200).page
-	if z, err := zip.NewReader(strings.NewReader(file), int64(len(file))); err != nil || z.File[0].Name != "person.json" {
-		t.Errorf("the data copy is no archive with person.json: %v", err)
-	}
+	z, err := zip.NewReader(strings.NewReader(file), int64(len(file)))
+	require.NoError(t, err, "the data copy is no archive with person.json")
+	assert.Equal(t, "person.json", z.File[0].Name, "the data copy is no archive with person.json: File[0].Name")
 	p.post(t, at+"/export", nil).want(t, 400)
 	p.post(t, at+"/erase", url.Values{"reason": {"error"}}).want(t, 400).has(t, name, "A screening alert is still open")
 	unwarned := url.Values{"reason": {"error"}, "confirm": {strings.TrimPrefix(at, "/console/customers/")}}

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance"
 	staffing "gatehouse/appliance/account/staff"
 	"gatehouse/appliance/appliancetest"
@@ -21,9 +23,9 @@ func TestDemo(t *testing.T) {
 	p := newVisitor(t, n)
 	secret := formValue(t, p.get(t, link).want(t, 200).page, staffing.DemoPath, "secret")
 	for _, path := range []string{"/console/sign-in", staffing.DemoPath, "/console/nothing"} {
-		if page := p.get(t, path).page; strings.Contains(page, secret) || !strings.Contains(page, demoMark) {
-			t.Errorf("%s gives the secret away, or is not marked:\n%s", path, page)
-		}
+		page := p.get(t, path).page
+		assert.NotContains(t, page, secret, "%s gives the secret away, or is not marked", path)
+		assert.Contains(t, page, demoMark, "%s gives the secret away, or is not marked", path)
 	}
 	p.post(t, staffing.DemoPath, nil).want(t, 404)
 	p.post(t, staffing.DemoPath, url.Values{"secret": {secret + "x"}}).want(t, 404)
@@ -42,9 +44,12 @@ func TestDemo(t *testing.T) {
 		}
 		// A page may need a query or a state that this node lacks, but never another role or a confirmation.
 		a := p.get(t, r.Path)
-		if a.code == 401 || a.code == 403 || a.code >= 500 || strings.Contains(a.header.Get("Location"), "sign-in") ||
-			strings.HasPrefix(a.header.Get("Content-Type"), "text/html") && !strings.Contains(a.page, demoMark) {
-			t.Errorf("%s: %d\n%s", r.Operation, a.code, a.page)
+		assert.NotEqual(t, 401, a.code, "%s: code: %s", r.Operation, a.page)
+		assert.NotEqual(t, 403, a.code, "%s: code: %s", r.Operation, a.page)
+		assert.Less(t, a.code, 500, "%s: code: %s", r.Operation, a.page)
+		assert.NotContains(t, a.header.Get("Location"), "sign-in", r.Operation)
+		if strings.HasPrefix(a.header.Get("Content-Type"), "text/html") {
+			assert.Contains(t, a.page, demoMark, r.Operation)
 		}
 	}
 	if page := p.post(t, "/console/staff", url.Values{"role": {"reviewer"}}).want(t, 200).page; !strings.Contains(page, staffing.LinkPath) {

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/web/console"
@@ -40,9 +42,7 @@ func newGoldenNode(t *testing.T) *goldenNode {
 		t.Helper()
 		n.Clock.Advance(time.Second)
 		a := c.Do(t, method, path, body, "Purpose: review")
-		if a.Status >= 300 {
-			t.Fatalf("%s %s: %d %s", method, path, a.Status, a.Body)
-		}
+		require.Less(t, a.Status, 300, "%s %s: Status: %s", method, path, a.Body)
 		return a
 	}
 	json := appliancetest.JSON
@@ -139,14 +139,10 @@ func TestGoldenPages(t *testing.T) {
 		}
 	}
 	look, err := ui.New()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for operation, p := range fixedPages() {
 		var b strings.Builder
-		if err := look.Render(&b, &ui.Shell{Title: operation}, p); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, look.Render(&b, &ui.Shell{Title: operation}, p))
 		pages[operation] = n.record(operation, &response{code: 200, page: b.String()})
 	}
 	compareGolden(t, pages)
@@ -199,9 +195,7 @@ func compareGolden(t *testing.T, pages map[string]string) {
 	for _, operation := range slices.Sorted(maps.Keys(pages)) {
 		file := filepath.Join("testdata", "golden", operation+".txt")
 		if *update {
-			if err := os.WriteFile(file, []byte(pages[operation]), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, os.WriteFile(file, []byte(pages[operation]), 0o644))
 		}
 		want, err := os.ReadFile(file)
 		if err != nil {

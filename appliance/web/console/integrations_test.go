@@ -13,6 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
@@ -93,14 +96,10 @@ func checkAPIClients(t *testing.T, p *person) {
 
 	download := p.post(t, at+"/profile", url.Values{"secret": {key}}).want(t, 200)
 	var profile api.Profile
-	if err := json.Unmarshal([]byte(download.page), &profile); err != nil ||
-		!strings.Contains(download.header.Get("Content-Disposition"), "zweigstelle-17.json") {
-		t.Fatalf("%v, %v", err, download.header)
-	}
+	require.NoError(t, json.Unmarshal([]byte(download.page), &profile))
+	require.Contains(t, download.header.Get("Content-Disposition"), "zweigstelle-17.json")
 	branch, err := client.New(client.Config{Server: profile.Server, CA: []byte(profile.CA), Key: profile.Key})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if _, err := branch.Cluster(t.Context()); err != nil {
 		t.Errorf("with the profile: %v", err)
 	}
@@ -129,19 +128,15 @@ func checkAPIClients(t *testing.T, p *person) {
 func TestClientFormsDuringUpgrade(t *testing.T) {
 	t.Parallel()
 	look, err := ui.New()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	upgrading := ui.Integration{Upgrading: true}
 	for _, p := range []ui.Page{&ui.Clients{Integration: upgrading}, &ui.ClientDetail{Integration: upgrading, Manageable: true}} {
 		var b strings.Builder
-		if err := look.Render(&b, &ui.Shell{}, p); err != nil {
-			t.Fatal(err)
-		}
-		if page := b.String(); !strings.Contains(page, "upgrade is finalised") || strings.Contains(page, "Rotate key") ||
-			strings.Contains(page, "Save branch") {
-			t.Errorf("%T:\n%s", p, page)
-		}
+		require.NoError(t, look.Render(&b, &ui.Shell{}, p))
+		page := b.String()
+		assert.Contains(t, page, "upgrade is finalised", "%T", p)
+		assert.NotContains(t, page, "Rotate key", "%T", p)
+		assert.NotContains(t, page, "Save branch", "%T", p)
 	}
 }
 
@@ -189,9 +184,8 @@ func checkConnectors(t *testing.T, p *person) {
 	p.post(t, path+"/secret", maps.Clone(named)).want(t, 200).hasText(t, "whsec_", "Not active")
 	p.post(t, path+"/test", maps.Clone(named)).want(t, 400)
 	settings := "format: 1\nconnectors: [{name: registry, url: '" + address + "', send: [surname]}]\n"
-	if a := p.node.Home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(object{"document": settings})); a.Status >= 300 {
-		t.Fatalf("%s", a.Body)
-	}
+	a := p.node.Home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(object{"document": settings}))
+	require.Less(t, a.Status, 300, "Status: %s", a.Body)
 	p.post(t, path+"/test", confirmedForm("connector", "registry", "proposed", "yes")).want(t, 200).hasText(t, "The test succeeded")
 	down.Store(true)
 	p.post(t, path+"/test", confirmedForm("connector", "registry", "proposed", "yes")).want(t, 200).hasText(t, "The test failed", "503")
@@ -212,9 +206,8 @@ func checkWebhooks(t *testing.T, p *person) {
 	p.post(t, path, url.Values{"url": {"ftp://localhost"}}).want(t, 400).hasText(t, `value="ftp://localhost"`, `aria-invalid="true"`)
 	page := p.post(t, path, url.Values{"url": {address + "/hook?token=hidden"}}).want(t, 200).hasText(t, "whsec_").page
 	at := find(t, page, `action="([^"]+)/test"`)
-	if strings.Contains(p.get(t, path).hasText(t, "/hook").page, "token=hidden") || strings.Contains(p.get(t, at).page, "whsec_") {
-		t.Error("a secret is shown")
-	}
+	assert.NotContains(t, p.get(t, path).hasText(t, "/hook").page, "token=hidden", "a secret is shown")
+	assert.NotContains(t, p.get(t, at).page, "whsec_", "a secret is shown")
 	p.post(t, at, url.Values{"url": {address}, "event": {"session.erased"}}).want(t, 303)
 	p.post(t, at+"/test", nil).want(t, 200).hasText(t, "The test succeeded")
 	p.post(t, at+"/secret", nil).want(t, 200).hasText(t, "whsec_", "Retire the old secret")

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/web/console"
@@ -39,9 +42,8 @@ func TestWithoutScript(t *testing.T) {
 			{"decision": {"again"}}, {}, {"decision": {"x"}}} {
 			f.Set("note", "typed <b>with care</b>")
 			a := p.post(t, taken+"/decide", f).want(t, 400)
-			if !strings.Contains(a.page, `role="alert"`) || !strings.Contains(a.page, "typed &lt;b&gt;with care&lt;/b&gt;</textarea>") {
-				t.Errorf("%v: %s", f, a.page)
-			}
+			assert.Contains(t, a.page, `role="alert"`, "%v", f)
+			assert.Contains(t, a.page, "typed &lt;b&gt;with care&lt;/b&gt;</textarea>", "%v", f)
 		}
 	})
 	t.Run("sent twice, done once", func(t *testing.T) {
@@ -54,9 +56,9 @@ func TestWithoutScript(t *testing.T) {
 	})
 	p.post(t, taken+"/reopen", url.Values{"note": {"a mistake"}}).want(t, 303)
 	p.post(t, taken+"/claim", nil).want(t, 303)
-	if page = p.get(t, taken).want(t, 200).page; !strings.Contains(page, "a mistake") || !strings.Contains(page, "seen at the counter") {
-		t.Errorf("the case does not tell what was done:\n%s", page)
-	}
+	page = p.get(t, taken).want(t, 200).page
+	assert.Contains(t, page, "a mistake", "the case does not tell what was done")
+	assert.Contains(t, page, "seen at the counter", "the case does not tell what was done")
 	p.post(t, taken+"/identity", url.Values{"name": {"Anna Eriksson"}, "birth_date": {"1974-08-12"}, "document_number": {"L898902C3"}}).want(t, 303)
 	p.post(t, taken+"/notes", url.Values{"note": {"she will call"}}).want(t, 303)
 	p.post(t, taken+"/assign", nil).want(t, 303)
@@ -71,15 +73,13 @@ func TestWithoutScript(t *testing.T) {
 	t.Run("another picture beside the earlier one", func(t *testing.T) {
 		branch, of := home.Key(t, access.Operator), id.WithKind(id.Session, cases[1])
 		branch.Put(t, of, "selfie", appliancetest.Outcome(t, "review")).Want(t, 200)
-		if a := branch.Do(t, "POST", "/v1/sessions/"+of+"/submit?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "review" {
-			t.Fatalf("%s", a.Body)
-		}
+		a := branch.Do(t, "POST", "/v1/sessions/"+of+"/submit?wait=30s", nil).Want(t, 200)
+		require.Equal(t, "review", a.Text(t, "state"), "state: %s", a.Body)
 		p.post(t, taken+"/claim", nil).want(t, 303)
 		page := p.get(t, taken).want(t, 200).page
 		_, before, found := strings.Cut(page, "Before the retake")
-		if !found || !strings.Contains(before, `class="why"`) {
-			t.Errorf("the case does not show what there was before: %s", page)
-		}
+		require.True(t, found, "the case does not show what there was before: found: %s", page)
+		assert.Contains(t, before, `class="why"`, "the case does not show what there was before")
 		p.get(t, find(t, before, `src="(/console/sessions/[^"]+/pictures/evd_[^"]+)"`), "Sec-Fetch-Dest: image").want(t, 200)
 	})
 
@@ -107,9 +107,9 @@ func TestWithoutScript(t *testing.T) {
 		if page := p.get(t, "/console/customers/"+who+"?purpose=support").want(t, 200).page; !strings.Contains(page, "was erased") {
 			t.Errorf("the customer is still there: %s", page)
 		}
-		if page := p.get(t, "/console/queue").want(t, 200).page; strings.Contains(page, cases[2]) || !strings.Contains(page, cases[3]) {
-			t.Errorf("the queue is not the rest: %s", page)
-		}
+		page := p.get(t, "/console/queue").want(t, 200).page
+		assert.NotContains(t, page, cases[2], "the queue is not the rest")
+		assert.Contains(t, page, cases[3], "the queue is not the rest")
 	})
 	t.Run("upload, blocklist and export", func(t *testing.T) { checkDailyTasks(t, p, home) })
 	t.Run("capture link", func(t *testing.T) { checkCaptureLink(t, p) })
@@ -153,10 +153,9 @@ func TestWithoutScript(t *testing.T) {
 	if a := p.get(t, find(t, page, `(/console/audit/proof/\d+)`)).want(t, 200); !strings.HasPrefix(a.page, "c2sp.org/tlog-proof") {
 		t.Errorf("no proof: %.200s", a.page)
 	}
-	if a := p.post(t, "/console/audit/export", url.Values{"nonce": {"auditors-choice"}}).want(t, 200); a.header.Get("Content-Type") != "application/x-tar" ||
-		!strings.Contains(a.header.Get("Content-Disposition"), ".ekab") {
-		t.Errorf("the export: %v", a.header)
-	}
+	a := p.post(t, "/console/audit/export", url.Values{"nonce": {"auditors-choice"}}).want(t, 200)
+	assert.Equal(t, "application/x-tar", a.header.Get("Content-Type"), "the export: Content-Type")
+	assert.Contains(t, a.header.Get("Content-Disposition"), ".ekab", "the export")
 	p.post(t, "/console/sign-out", nil).want(t, 303)
 
 	// These actions need another role or a script, or are covered by TestScreening and TestMonitoredCustomer.
@@ -194,28 +193,26 @@ func TestWithoutScript(t *testing.T) {
 func checkRetention(t *testing.T, p *person, home *appliancetest.Tenant, session string) {
 	const path = "/console/retention"
 	two := url.Values{"pictures": {"24"}, "templates": {"24"}, "results": {"60"}}
-	if page := p.post(t, path, url.Values{"pictures": {"0"}, "templates": {"24"}, "results": {"many"}}).want(t,
-		400).page; !strings.Contains(page, "Results must be kept for 60 to 120 months") || !strings.Contains(page, `name="templates" value="24"`) {
-		t.Errorf("%s", page)
-	}
+	page := p.post(t, path, url.Values{"pictures": {"0"}, "templates": {"24"}, "results": {"many"}}).want(t,
+		400).page
+	assert.Contains(t, page, "Results must be kept for 60 to 120 months")
+	assert.Contains(t, page, `name="templates" value="24"`)
 	p.post(t, path, two).want(t, 303)
-	if page := p.get(t, path).want(t, 200).page; !strings.Contains(page, "Another person must approve it") || !strings.Contains(page, "pictures 2 years") {
-		t.Errorf("%s", page)
-	}
+	page = p.get(t, path).want(t, 200).page
+	assert.Contains(t, page, "Another person must approve it")
+	assert.Contains(t, page, "pictures 2 years")
 	p.post(t, path+"/withdraw", nil).want(t, 303)
 	home.Key(t, access.Compliance).Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":24,"templates":24,"results":60}`)).Want(t, 200)
-	page := p.get(t, path).want(t, 200).page
+	page = p.get(t, path).want(t, 200).page
 	p.post(t, path+"/approve", url.Values{"pictures": {formValue(t, page, path+"/approve", "pictures")}, "templates": {"24"}, "results": {"60"}}).want(t, 303)
 
 	who := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "subject")
 	p.post(t, path+"/hold", url.Values{"held": {who}}).want(t, 400)
 	p.post(t, path+"/hold", url.Values{"held": {who}, "reason": {"4 Js 17/26"}, "until": {"2200-01-01"}}).want(t, 303)
-	if page := p.get(t, path+"?until=2100-01-01").want(t, 200).page; strings.Count(page, who) < 3 || !strings.Contains(page, ">On hold<") {
-		t.Errorf("%s", page)
-	}
-	if page := p.get(t, "/console/customers/"+who+"?purpose=legal").want(t, 200).page; !strings.Contains(page, "cannot be erased") {
-		t.Errorf("%s", page)
-	}
+	page = p.get(t, path+"?until=2100-01-01").want(t, 200).page
+	assert.GreaterOrEqual(t, strings.Count(page, who), 3, "count of who")
+	assert.Contains(t, page, ">On hold<")
+	assert.Contains(t, p.get(t, "/console/customers/"+who+"?purpose=legal").want(t, 200).page, "cannot be erased")
 	p.post(t, "/console/customers/"+who+"/erase", url.Values{"reason": {"legal"}, "confirm": {who}}).want(t, 409)
 	p.post(t, path+"/lift", url.Values{"held": {who}}).want(t, 303)
 }

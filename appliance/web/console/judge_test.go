@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
@@ -89,9 +91,9 @@ func TestAcceptedPEP(t *testing.T) {
 	}
 	has(history(), `"known_pep":true`, `"rationale":"Or is she?"`, `"category":"pep"`)
 	has(string(result().Body), `"accepted":true`)
-	if again := verify(); again.Text(t, "state") != "approved" || strings.Contains(string(again.Body), "screening.pep") {
-		t.Errorf("a later verification, as the branch sees it: %s", again.Body)
-	}
+	again := verify()
+	assert.Equal(t, "approved", again.Text(t, "state"), "a later verification, as the branch sees it: state")
+	assert.NotContains(t, string(again.Body), "screening.pep", "a later verification, as the branch sees it")
 	if decided := branch.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200); strings.Contains(string(decided.Body), "match_accepted") {
 		t.Errorf("the branch sees why it was approved: %s", decided.Body)
 	}

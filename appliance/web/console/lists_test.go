@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 )
@@ -31,30 +33,26 @@ func TestScreening(t *testing.T) {
 		end := strings.LastIndex(string(key.Bytes), "--the-boundary") // both are one form
 		return p.upload(t, "POST", "/console/lists", &appliancetest.Body{Kind: form.Kind, Bytes: append(key.Bytes[:end:end], form.Bytes...)})
 	}
-	if page := send("w-1,pet,Rex").want(t, 422).page; !strings.Contains(page, "line 2") || !strings.Contains(page, `value="watch"`) {
-		t.Errorf("the refusal does not say why: %s", page)
-	}
+	page := send("w-1,pet,Rex").want(t, 422).page
+	assert.Contains(t, page, "line 2", "the refusal does not say why")
+	assert.Contains(t, page, `value="watch"`, "the refusal does not say why")
 	at := "/console/lists/watch"
 	if to := send(row, "w-2,organisation,<b>Utopia</b>").want(t, 303).header.Get("Location"); to != at+"?done=imported" {
 		t.Errorf("it leads to %s", to)
 	}
-	page := p.get(t, at).want(t, 200).page
-	if !strings.Contains(page, "2 added, 0 changed, 0 removed") || !strings.Contains(page, "&lt;b&gt;Utopia&lt;/b&gt;") {
-		t.Errorf("it does not say what would change: %s", page)
-	}
-	if !strings.Contains(page, "<dd>UTF-8</dd>") || !strings.Contains(page, "<td><bdi>organisation</bdi></td>") {
-		t.Errorf("it does not say how the file was read: %s", page)
-	}
-	if !strings.Contains(page, "Estimated alerts: 1<") || !strings.Contains(page, "Among 1 customer. Activation would open 1 case") {
-		t.Errorf("it does not say how many cases would be opened: %s", page)
-	}
+	page = p.get(t, at).want(t, 200).page
+	assert.Contains(t, page, "2 added, 0 changed, 0 removed", "it does not say what would change")
+	assert.Contains(t, page, "&lt;b&gt;Utopia&lt;/b&gt;", "it does not say what would change")
+	assert.Contains(t, page, "<dd>UTF-8</dd>", "it does not say how the file was read")
+	assert.Contains(t, page, "<td><bdi>organisation</bdi></td>", "it does not say how the file was read")
+	assert.Contains(t, page, "Estimated alerts: 1<", "it does not say how many cases would be opened")
+	assert.Contains(t, page, "Among 1 customer. Activation would open 1 case", "it does not say how many cases would be opened")
 	waiting := formValue(t, page, at+"/activate", "version")
 	version := func() url.Values { return url.Values{"version": {waiting}} }
 	p.post(t, at+"/activate", version()).want(t, 303)
-	if page := p.post(t, "/console/screening", url.Values{"name": {"<b>utopia</b>"}}).want(t, 200).page; !strings.Contains(page, "w-2") ||
-		!strings.Contains(page, ": the same") {
-		t.Errorf("the name was not found: %s", page)
-	}
+	got := p.post(t, "/console/screening", url.Values{"name": {"<b>utopia</b>"}}).want(t, 200).page
+	assert.Contains(t, got, "w-2", "the name was not found")
+	assert.Contains(t, got, ": the same", "the name was not found")
 	if page := p.post(t, "/console/screening", url.Values{"name": {"Utopia Insurance"}, "threshold": {"0,9"}}).want(t, 200).page; !strings.Contains(page,
 		"Weaker candidates") {
 		t.Errorf("no candidate: %s", page)
@@ -64,9 +62,9 @@ func TestScreening(t *testing.T) {
 	officer.AwaitRescreening(t, "watch")
 	of := "/console/cases/" + officer.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200).Text(t, "case")
 	p.post(t, of+"/claim", nil).want(t, 303)
-	if page = p.get(t, of).want(t, 200).page; !strings.Contains(page, "date of birth: the same") || !strings.Contains(page, "False positive</button>") {
-		t.Errorf("the case does not show the entry: %s", page)
-	}
+	page = p.get(t, of).want(t, 200).page
+	assert.Contains(t, page, "date of birth: the same", "the case does not show the entry")
+	assert.Contains(t, page, "False positive</button>", "the case does not show the entry")
 	if page := p.post(t, of+"/decide", url.Values{"decision": {"approve"}, "approve": {"not_listed"}}).want(t,
 		409).page; !strings.Contains(page, "could name this person") {
 		t.Errorf("it does not say what to do first: %s", page)
@@ -75,12 +73,12 @@ func TestScreening(t *testing.T) {
 	p.post(t, of+"/decide", url.Values{"decision": {"approve"}, "approve": {"not_listed"}}).want(t, 303)
 
 	p.post(t, at+"/undo", version()).want(t, 303)
-	if page := p.get(t, at).want(t, 200).page; !strings.Contains(page, "Clara Meyer</bdi> proposed to undo") || strings.Contains(page, "Confirm the undo") {
-		t.Errorf("the proposer's page: %s", page)
-	}
-	if page := second.get(t, at).want(t, 200).page; !strings.Contains(page, "Confirm the undo") || !strings.Contains(page, "no version is active") {
-		t.Errorf("the second person's page: %s", page)
-	}
+	page = p.get(t, at).want(t, 200).page
+	assert.Contains(t, page, "Clara Meyer</bdi> proposed to undo", "the proposer's page")
+	assert.NotContains(t, page, "Confirm the undo", "the proposer's page")
+	page = second.get(t, at).want(t, 200).page
+	assert.Contains(t, page, "Confirm the undo", "the second person's page")
+	assert.Contains(t, page, "no version is active", "the second person's page")
 	second.get(t, "/console/approvals").want(t, 200).has(t, "Undo on the watchlist watch").has(t, "Requested by <bdi>Clara Meyer")
 	second.post(t, at+"/undo", version()).want(t, 303)
 	p.post(t, at+"/remove", nil).want(t, 303)

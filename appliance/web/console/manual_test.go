@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/store/testtier"
@@ -16,9 +18,7 @@ func sampleManual() fstest.MapFS { return fstest.MapFS{"manual/index.html": {Dat
 func wantStatus(t *testing.T, n *appliancetest.Node, address, path string, want int) {
 	t.Helper()
 	resp, err := n.Dial(t, nil).Get("https://" + address + path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	resp.Body.Close()
 	if resp.StatusCode != want {
 		t.Errorf("%s%s: %d, want %d", address, path, resp.StatusCode, want)

@@ -1,8 +1,9 @@
 package console_test
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -17,18 +18,17 @@ func TestOtherOriginsGetNothing(t *testing.T) {
 		p.post(t, "/console/sign-out", nil, origin, "Sec-Fetch-Site: cross-site").want(t, 403)
 		p.post(t, "/console/sign-out", nil, origin, "Sec-Fetch-Site: ").want(t, 403) // an older browser
 		page := p.get(t, "/console/queue", origin).want(t, 200)
-		if policy := page.header.Get("Content-Security-Policy"); !strings.Contains(policy, "frame-ancestors 'none'") ||
-			!strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe-") {
-			t.Errorf("the policy is %q", policy)
-		}
+		policy := page.header.Get("Content-Security-Policy")
+		assert.Contains(t, policy, "frame-ancestors 'none'", "the policy is %q", policy)
+		assert.Contains(t, policy, "default-src 'none'", "the policy is %q", policy)
+		assert.NotContains(t, policy, "unsafe-", "the policy is %q", policy)
 		for _, a := range []*response{page, p.get(t, "/v1/sessions", origin),
 			p.send(t, "OPTIONS", "/v1/sessions", nil, origin, "Access-Control-Request-Method: POST"),
 			p.get(t, "/console/queue", origin, "Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13",
 				"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA=="),
 		} {
-			if a.code == 101 || a.header.Get("Access-Control-Allow-Origin") != "" {
-				t.Errorf("%s: %d %v", origin, a.code, a.header)
-			}
+			assert.NotEqual(t, 101, a.code, "%s: code: %v", origin, a.header)
+			assert.Empty(t, a.header.Get("Access-Control-Allow-Origin"), "%s: Access-Control-Allow-Origin", origin)
 		}
 	}
 }

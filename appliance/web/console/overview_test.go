@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -52,9 +54,9 @@ func TestOverviewAndCost(t *testing.T) {
 	b.audit("tariff", displays()[0], displays()[3])
 	b.click("#prices button")
 	b.waitFor(`document.getElementById("status")?.textContent === "The tariff was saved." && document.querySelector(".method")`)
-	if text := b.text(); !strings.Contains(text, "1.25 CHF") || !strings.Contains(text, "Shares of the cost") {
-		t.Errorf("the cost report:\n%s", text)
-	}
+	text := b.text()
+	assert.Contains(t, text, "1.25 CHF", "the cost report")
+	assert.Contains(t, text, "Shares of the cost", "the cost report")
 	b.screenshot("cost")
 	b.audit("cost", displays()[0], displays()[3])
 	b.goTo("/console/reports?view=fraud")
@@ -82,9 +84,8 @@ func TestReportRangesAndMistakes(t *testing.T) {
 	p.get(t, "/console/reports?view=nothing").want(t, 404)
 	branch := newUser(t, n, home, "Bea Meyer", access.Operator)
 	page := tokens.ReplaceAllString(branch.get(t, "/console/overview").want(t, 200).has(t, "New verification").page, "")
-	if strings.Contains(page, "Fraud") || strings.Contains(page, "Cost") {
-		t.Errorf("a branch sees suspicions or costs:\n%s", page)
-	}
+	assert.NotContains(t, page, "Fraud", "a branch sees suspicions or costs")
+	assert.NotContains(t, page, "Cost", "a branch sees suspicions or costs")
 	branch.get(t, "/console/reports?view=cost").want(t, 404)
 
 	form := url.Values{"currency": {"EUR"}, "compute_hour": {"0"}, "storage_gb_month": {"0,023"}, "storage_months": {"60"}, "review_hour": {"1,200"}}

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 )
@@ -23,9 +26,7 @@ func TestAddressOfItsOwn(t *testing.T) {
 		n.Address() + "/console": 404, n.Address() + "/console/sign-in": 404, n.Address() + "/livez": 200,
 	} {
 		res, err := client.Get("https://" + address)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		res.Body.Close()
 		if res.StatusCode != code {
 			t.Errorf("%s: %d, want %d", address, res.StatusCode, code)
@@ -44,22 +45,16 @@ func TestReports(t *testing.T) {
 		r, err := http.NewRequestWithContext(t.Context(), "POST", "https://"+n.Address()+"/console/reports", strings.NewReader(
 			`{"csp-report":{"effective-directive":"script-src-elem","blocked-uri":"https://elsewhere.example/x?secret",`+
 				`"document-uri":"https://localhost/console/queue?secret","line-number":7}}`))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		r.Header.Set("Content-Type", "application/csp-report")
 		res, err := p.http.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		res.Body.Close()
-		if res.StatusCode != 204 {
-			t.Fatalf("%d", res.StatusCode)
-		}
+		require.Equal(t, 204, res.StatusCode, "res.StatusCode")
 	}
 	// Other tests share the node and its log.
 	reports := slices.DeleteFunc(strings.Split(n.Log(), "\n"), func(line string) bool { return !strings.Contains(line, "script-src-elem") })
-	if len(reports) != 1 || !strings.Contains(reports[0], "https://elsewhere.example") || strings.Contains(reports[0], "secret") {
-		t.Errorf("the log has these reports: %q", reports)
-	}
+	require.Len(t, reports, 1, "the log has these reports: reports")
+	assert.Contains(t, reports[0], "https://elsewhere.example", "the log has these reports")
+	assert.NotContains(t, reports[0], "secret", "the log has these reports")
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/pquerna/otp/totp"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -95,9 +97,7 @@ func TestRefusedPasswordKeepsTheAuthenticator(t *testing.T) {
 func (p *person) totpCode(t testing.TB) string {
 	t.Helper()
 	code, err := totp.GenerateCode(p.key, p.node.Clock.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return code
 }
 
@@ -150,9 +150,7 @@ func (p *person) send(t testing.TB, method, path string, form url.Values, header
 func (p *person) upload(t testing.TB, method, path string, body *appliancetest.Body, headers ...string) *response {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, "https://"+p.node.Address()+path, bytes.NewReader(body.Bytes))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	if body.Kind != "" {
 		r.Header.Set("Content-Type", body.Kind)
 	}
@@ -165,18 +163,15 @@ func (p *person) upload(t testing.TB, method, path string, body *appliancetest.B
 		r.AddCookie(c)
 	}
 	res, err := p.http.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer res.Body.Close()
 	b, err := io.ReadAll(res.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, c := range res.Cookies() {
-		if !c.Secure || !c.HttpOnly || c.Path != "/" || c.Domain != "" {
-			t.Errorf("%s sets the cookie %s", path, c)
-		}
+		assert.True(t, c.Secure, "Secure: %s", path)
+		assert.True(t, c.HttpOnly, "HttpOnly")
+		assert.Equal(t, "/", c.Path, "Path")
+		assert.Empty(t, c.Domain, "Domain")
 		p.cookie = slices.DeleteFunc(p.cookie, func(old *http.Cookie) bool { return old.Name == c.Name })
 		if c.MaxAge >= 0 {
 			p.cookie = append(p.cookie, &http.Cookie{Name: c.Name, Value: c.Value})

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -26,20 +27,20 @@ func checkPolicies(t *testing.T, p *person, home *appliancetest.Tenant) {
 			seen := formValue(t, p.get(t, c.path).want(t, 200).page, c.path+"/trial", "seen")
 			return p.post(t, c.path+path, url.Values{"document": {text}, "seen": {seen}, "previewed": {previewed}, "beside": {beside}}).want(t, code)
 		}
-		if a := send("/trial", strings.Replace(c.text, "format: 1", "format: 1\n"+c.wrong, 1), 422); !strings.Contains(a.page, c.says) ||
-			!strings.Contains(a.page, `href="#line-2"`) || !strings.Contains(a.page, `id="line-2"`) || !strings.Contains(a.page, c.wrong) {
-			t.Errorf("%s does not say what is wrong: %s", c.path, a.page)
-		}
+		a := send("/trial", strings.Replace(c.text, "format: 1", "format: 1\n"+c.wrong, 1), 422)
+		assert.Contains(t, a.page, c.says, "%s does not say what is wrong", c.path)
+		assert.Contains(t, a.page, `href="#line-2"`, "%s does not say what is wrong", c.path)
+		assert.Contains(t, a.page, `id="line-2"`, "%s does not say what is wrong", c.path)
+		assert.Contains(t, a.page, c.wrong, "%s does not say what is wrong", c.path)
 		send("", c.text, 400) // without a preview
-		a := send("/trial", c.text, 200)
-		if !strings.Contains(a.page, "would have been decided differently") || !strings.Contains(a.page, ">Publish version 1<") ||
-			!strings.Contains(a.page, c.shows) {
-			t.Errorf("%s does not say what would change: %s", c.path, a.page)
-		}
+		a = send("/trial", c.text, 200)
+		assert.Contains(t, a.page, "would have been decided differently", "%s does not say what would change", c.path)
+		assert.Contains(t, a.page, ">Publish version 1<", "%s does not say what would change", c.path)
+		assert.Contains(t, a.page, c.shows, "%s does not say what would change", c.path)
 		previewed, beside = formValue(t, a.page, c.path+"/trial", "previewed"), formValue(t, a.page, c.path+"/trial", "beside")
-		if page := send("", c.text+"# edited\n", 400).page; !strings.Contains(page, "changed since its preview") || !strings.Contains(page, "# edited") {
-			t.Errorf("%s does not return the edited draft: %s", c.path, page)
-		}
+		page := send("", c.text+"# edited\n", 400).page
+		assert.Contains(t, page, "changed since its preview", "%s does not return the edited draft", c.path)
+		assert.Contains(t, page, "# edited", "%s does not return the edited draft", c.path)
 		send("", strings.ReplaceAll(c.text, "\n", "\r\n"), 303)
 		send("/undo", "", 303)
 	}
@@ -155,9 +156,9 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	b.audit("approvals", displays()...)
 	b.submitAndWait(`[action="/console/settings/approval"] .primary`, `document.querySelectorAll(".approvals > li").length === 1`)
 	b.submitAndWait(`[action="/console/retention/withdraw"] button`, `document.body.innerText.includes("No pending approvals.")`)
-	if text := stored(); !strings.Contains(text, "selfie:") || strings.Contains(text, "priority: 0") {
-		t.Errorf("after the approval:\n%s", text)
-	}
+	text := stored()
+	assert.Contains(t, text, "selfie:", "after the approval")
+	assert.NotContains(t, text, "priority: 0", "after the approval")
 
 	// An error in the rules leads to its line.
 	b.goTo("/console/rules")

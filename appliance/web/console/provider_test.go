@@ -17,6 +17,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	staffing "gatehouse/appliance/account/staff"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/store/testtier"
@@ -29,9 +32,7 @@ type object = map[string]any
 // the subject in UserInfo. It keeps no state: the code is the ID token.
 func mockProvider(t *testing.T, issue func(request url.Values) object) (issuer string) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	mux := http.NewServeMux()
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
@@ -90,14 +91,10 @@ func (p *person) signInAtProvider(t *testing.T, query string) string {
 	t.Helper()
 	browser := &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	a, err := browser.Get(p.get(t, "/console/sign-in/provider"+query).want(t, 303).header.Get("Location"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer a.Body.Close()
 	back, err := a.Location()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return back.RequestURI()
 }
 
@@ -150,15 +147,11 @@ func TestProviders(t *testing.T) {
 	t.Run("a form with another browser's response", func(t *testing.T) {
 		set(t, object{"client": "keycloak", "scopes": profile}).Want(t, 200)
 		theirs, err := url.Parse(newVisitor(t, n).signInAtProvider(t, ""))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		p := newVisitor(t, n)
 		p.signInAtProvider(t, "")
 		relayed := p.post(t, staffing.ProviderPath, theirs.Query(), "Sec-Fetch-Site: cross-site").want(t, 303)
-		if page := p.get(t, relayed.header.Get("Location")).page; !strings.Contains(page, "not started in this browser") {
-			t.Error(page)
-		}
+		assert.Contains(t, p.get(t, relayed.header.Get("Location")).page, "not started in this browser")
 		p.get(t, "/console/queue").want(t, 303)
 		p.post(t, staffing.ProviderPath, url.Values{"code": {strings.Repeat("x", 7000)}}).want(t, 400)
 	})
@@ -171,9 +164,8 @@ func TestProviderPostsAForm(t *testing.T) {
 	n := startBrowserNode(t, allowLoopback())
 	set := providerSetter(t, n)
 	a := set(t, object{"client": "adfs", "scopes": []string{"allatclaims", "openid"}, "form_post": true}).Want(t, 200)
-	if a.Text(t, "form_post") != "true" || !strings.Contains(string(a.Body), "allatclaims") {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "true", a.Text(t, "form_post"), "form_post")
+	assert.Contains(t, string(a.Body), "allatclaims")
 	b := openTab(t, n, nil)
 	b.goTo("/console/sign-in/provider")
 	b.click("#return")

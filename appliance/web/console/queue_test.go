@@ -4,9 +4,10 @@ import (
 	"html"
 	"net/url"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -30,14 +31,12 @@ func TestQueueAndAssignment(t *testing.T) {
 		for _, m := range regexp.MustCompile(`href="/console/cases/(cas_\w+)" data-row`).FindAllStringSubmatch(page, -1) {
 			got = append(got, m[1])
 		}
-		if !slices.Equal(got, want) {
-			t.Errorf("%s lists %v, want %v", query, got, want)
-		}
+		assert.Equal(t, want, got, "%s lists %v, want %v", query, got, want)
 		return page
 	}
-	if page := listed(anna, "", first, second); strings.Contains(page, "Name not read") || !strings.Contains(page, "2 unassigned") {
-		t.Errorf("the queue: %s", page)
-	}
+	page := listed(anna, "", first, second)
+	assert.NotContains(t, page, "Name not read", "the queue")
+	assert.Contains(t, page, "2 unassigned", "the queue")
 	shown := 0
 	for _, l := range home.Leaves(t) {
 		if l.Action == "access.names" {
@@ -50,10 +49,9 @@ func TestQueueAndAssignment(t *testing.T) {
 
 	at := "/console/cases/" + first
 	anna.post(t, at+"/claim", nil).want(t, 303)
-	page := anna.get(t, at).want(t, 200).page
-	if strings.Contains(page, "Auditor") || strings.Contains(page, `name="blocklist"`) {
-		t.Errorf("the case offers too much: %s", page)
-	}
+	page = anna.get(t, at).want(t, 200).page
+	assert.NotContains(t, page, "Auditor", "the case offers too much")
+	assert.NotContains(t, page, `name="blocklist"`, "the case offers too much")
 	to := find(t, page, `value="(usr_\w+)">Ben &lt;b&gt;`)
 	anna.post(t, at+"/notes", url.Values{"note": {" "}}).want(t, 400)
 	if a := anna.post(t, at+"/assign", url.Values{"assignee": {"usr_gone"}, "note": {"kept"}}).want(t, 400); !strings.Contains(a.page, "kept</textarea>") {
@@ -78,10 +76,10 @@ func TestQueueAndAssignment(t *testing.T) {
 		t.Errorf("the note is not there once: %s", page)
 	}
 	officer := home.Key(t, access.Compliance)
-	if a := officer.Do(t, "GET", "/v1/cases/"+first, nil, "Purpose: review").Want(t, 200); a.Text(t, "assigned_to") != to ||
-		!strings.Contains(string(a.Body), `"steps":[]`) || !strings.Contains(string(a.Body), "you know") {
-		t.Errorf("the API: %s", a.Body)
-	}
+	a := officer.Do(t, "GET", "/v1/cases/"+first, nil, "Purpose: review").Want(t, 200)
+	assert.Equal(t, to, a.Text(t, "assigned_to"), "the API: assigned_to")
+	assert.Contains(t, string(a.Body), `"steps":[]`, "the API")
+	assert.Contains(t, string(a.Body), "you know", "the API")
 
 	ben.post(t, at+"/claim", nil).want(t, 303)
 	ben.post(t, at+"/decide", url.Values{"decision": {"again"}, "again.selfie": {"liveness.doubtful"}}).want(t, 303)
@@ -109,9 +107,7 @@ func TestQueueSearchAndDecided(t *testing.T) {
 		for _, m := range rows.FindAllStringSubmatch(a.want(t, 200).page, -1) {
 			got = append(got, m[1])
 		}
-		if !slices.Equal(got, cases) {
-			t.Errorf("got %v, want %v", got, cases)
-		}
+		assert.Equal(t, cases, got, "result")
 		return a.page
 	}
 	audited := func(events int) {
@@ -199,9 +195,9 @@ func TestRejectAndBlock(t *testing.T) {
 	if a := home.Key(t, access.Compliance).Do(t, "GET", "/v1/blocklist", nil).Want(t, 200); strings.Count(string(a.Body), id.WithKind(id.Session, of)) != 1 {
 		t.Errorf("the blocklist: %s", a.Body)
 	}
-	if page := p.get(t, at).want(t, 200).page; !strings.Contains(page, "<h2>Carla rejected: The person has tried") || strings.Contains(page, "<img") {
-		t.Errorf("the decided case: %s", page)
-	}
+	page := p.get(t, at).want(t, 200).page
+	assert.Contains(t, page, "<h2>Carla rejected: The person has tried", "the decided case")
+	assert.NotContains(t, page, "<img", "the decided case")
 	p.get(t, find(t, p.get(t, at+"?purpose=review").want(t, 200).page, `src="(/console/sessions/[^"]+)"`), "Sec-Fetch-Dest: image").want(t, 200)
 	p.post(t, at+"/blocklist", url.Values{"note": {"a second reason"}}).want(t, 303)
 	n.Clock.Advance(12 * totpPeriod)

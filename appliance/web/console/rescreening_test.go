@@ -7,10 +7,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
@@ -34,18 +36,13 @@ type screenedBackup struct {
 func restoreScreenedBackup(t *testing.T) (*appliancetest.Node, *screenedBackup) {
 	t.Helper()
 	b, dir := &screenedBackup{}, t.TempDir()
-	if out, err := exec.Command("tar", "xzf", "testdata/screened-0.3.0.tar.gz", "--no-same-owner", "-C", dir).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	output, err := exec.Command("tar", "xzf", "testdata/screened-0.3.0.tar.gz", "--no-same-owner", "-C", dir).CombinedOutput()
+	require.NoError(t, err, "%s", output)
 	manifest, err := os.ReadFile(filepath.Join(dir, "manifest.json"))
-	if err := errors.Join(err, json.Unmarshal(manifest, b)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(err, json.Unmarshal(manifest, b)))
 	from := restore.Source{Target: filepath.Join(dir, "data"), Keys: filepath.Join(dir, "keys"), Secret: b.Secret}
 	out, err := restore.Restore(t.Context(), restore.RestoreOptions{Source: from, Data: filepath.Join(dir, "node"), ClusterIsGone: true}, b.Until)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	n := appliancetest.Open(t, func(n *appliancetest.Node) { n.Clock.Advance(time.Until(b.Until) + time.Minute) },
 		appliancetest.Config(func(c *appliance.Config) { c.Data, c.SealFile = out.Data, out.Data+".seal" }))
 	testwait.Until(t, func() bool { return n.As(b.Admin).Do(t, "GET", "/v1/keys", nil).Status == 200 }, n.Log)
@@ -78,9 +75,11 @@ func TestRescreeningAfterUpgrade(t *testing.T) {
 	testwait.Until(t, func() bool { return admin.Do(t, "POST", "/v1/cluster/finalise", nil).Status == 200 }, n.Log)
 	waitFor("due", 0, "approved approved approved")
 	want := []api.RescreeningCount{{List: "watch", Category: "own", Alerts: 1, Customers: 1}, {List: "watch", Category: "pep", Alerts: 1, Customers: 1}}
-	if p := f.Preview; p.Compared != 3 || p.Cases != 2 || !slices.Equal(p.Lists, want) || f.StartsAt == nil {
-		t.Errorf("%+v with %+v", f, p)
-	}
+	rescreeningPreview := f.Preview
+	assert.Equal(t, 3, rescreeningPreview.Compared, "Compared")
+	assert.Equal(t, 2, rescreeningPreview.Cases, "Cases")
+	assert.Equal(t, want, rescreeningPreview.Lists, "Lists")
+	assert.NotNil(t, f.StartsAt, "StartsAt")
 	const due = "starts by itself"
 	for _, path := range []string{"/v1/status", "/v1/lists"} {
 		if body := string(admin.Do(t, "GET", path, nil).Want(t, 200).Body); !strings.Contains(body, due) {
@@ -114,7 +113,6 @@ func TestRescreeningAfterUpgrade(t *testing.T) {
 			steps = append(steps, l.Reason)
 		}
 	}
-	if f.Alerts != 2 || !slices.Equal(steps, []string{"started", "pace_changed", "finished"}) {
-		t.Errorf("%d alerts; audited steps: %v", f.Alerts, steps)
-	}
+	assert.Equal(t, 2, f.Alerts, "%d alerts; audited steps: Alerts", f.Alerts)
+	assert.Equal(t, []string{"started", "pace_changed", "finished"}, steps, "%d alerts; audited steps: steps", f.Alerts)
 }

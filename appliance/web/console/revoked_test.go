@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -27,9 +28,7 @@ func TestDeletedTenantKeepsNoCredential(t *testing.T) {
 	signer, err2 := jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: key}, nil)
 	token, err3 := jwt.Signed(signer).Claims(map[string]any{"iss": "https://login.bank.example", "aud": "api", "sub": "core",
 		"exp": n.Clock.Now().Add(time.Hour).Unix(), "roles": "verify"}).Serialize()
-	if err := errors.Join(err1, err2, err3); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(err1, err2, err3))
 	bank.Admin.Do(t, "PUT", "/v1/token-issuer", appliancetest.JSON(fmt.Sprintf(
 		`{"issuer":"https://login.bank.example","audience":"api","roles":[{"name":"verify","role":"operator"}],"keys":%q}`, keys))).Want(t, 200)
 	clients, reviewer := []*appliancetest.Client{bank.Key(t, access.Operator), n.As(token)}, newUser(t, n, bank, "Anna", access.Reviewer)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -53,9 +55,9 @@ func TestTellerSeesWhomTheyVerified(t *testing.T) {
 	again, againDetails := verify("?kind=reauthentication", uploadForm(t, map[string]string{"key": "again", "reference": "=K-1 <b>", "consent": "given",
 		"consent.text_version": "1", "consent.channel": "branch", "consent.when": "now", "selfie": string(e.Selfie)}))
 	for _, path := range []string{again, againDetails} {
-		if page := p.get(t, path).want(t, 200).has(t, reference).page; strings.Contains(page, name) || strings.Contains(page, details) {
-			t.Errorf("%s tells whose the reference is:\n%s", path, page)
-		}
+		page := p.get(t, path).want(t, 200).has(t, reference).page
+		assert.NotContains(t, page, name, "%s tells whose the reference is", path)
+		assert.NotContains(t, page, details, "%s tells whose the reference is", path)
 	}
 }
 
@@ -70,9 +72,8 @@ func TestConsentVersions(t *testing.T) {
 	configure(t, home, `capture: {consent: {en: {version: v2, text: "Yes <b>"}}, other_consent_versions: [paper-7], refuse_unknown_consent: true}`)
 	page := p.upload(t, "POST", newVerification, verificationForm(t, good, good)).want(t, 400).
 		has(t, `id="error-consent.text_version"`, `value="v2"`, "Yes &lt;b&gt;", `value="paper-7"`).page
-	if strings.Contains(page, "built-in-1") || strings.Contains(page, "Another version") {
-		t.Errorf("the form offers a version that is refused:\n%s", page)
-	}
+	assert.NotContains(t, page, "built-in-1", "the form offers a version that is refused")
+	assert.NotContains(t, page, "Another version", "the form offers a version that is refused")
 	for version, want := range map[string][2]int{"v2": {201, 200}, "paper-7": {201, 200}, "v999": {400, 400}} {
 		consent := `{"text_version":"` + version + `","channel":"web","given_at":"2025-01-01T00:00:00Z"}`
 		key.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","consent":`+consent+`}`)).Want(t, want[0])

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
@@ -23,15 +25,14 @@ func TestLockedTenantIsShown(t *testing.T) {
 	n.Home.Admin.Do(t, "PUT", "/v1/tenants/"+bank.ID+"/key", appliancetest.JSON(`{"hsm_key":"<bank>","create":true}`)).Want(t, 200)
 	rita.get(t, "/console/queue").want(t, 200)
 	page := olga.get(t, "/console/cluster").want(t, 200).page
-	if !strings.Contains(page, "&lt;bank&gt;") || !strings.Contains(page, "Unlocked") {
-		t.Errorf("the key is not in\n%s", page)
-	}
+	assert.Contains(t, page, "&lt;bank&gt;", "the key is not in\n%s", page)
+	assert.Contains(t, page, "Unlocked", "the key is not in\n%s", page)
 	token.Inject(hsmtest.Forbidden)
 	testwait.Until(t, func() bool {
 		page = olga.get(t, "/console/cluster").want(t, 200).page
 		return strings.Contains(page, ": locked (")
 	}, func() string { return page })
-	if page := rita.get(t, "/console/queue").want(t, 503).page; !strings.Contains(page, "data is locked") || strings.Contains(page, "Rita") {
-		t.Errorf("a reviewer reads\n%s", page)
-	}
+	got := rita.get(t, "/console/queue").want(t, 503).page
+	assert.Contains(t, got, "data is locked", "a reviewer reads\n%s", got)
+	assert.NotContains(t, got, "Rita", "a reviewer reads\n%s", got)
 }

@@ -4,6 +4,9 @@ import (
 	"net/url"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/engine/chip/testissuer"
@@ -16,13 +19,9 @@ func TestTrustStore(t *testing.T) {
 	home := n.Tenant(t)
 	anna, ben := newUser(t, n, home, "Anna Meyer", access.TenantAdmin), newUser(t, n, home, "Ben Meyer", access.Compliance)
 	issuer, err := testissuer.New(testissuer.Options{Country: "DE", Seed: "console"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	list, err := issuer.MasterList(n.Clock.Now(), issuer.CSCA.Raw, issuer.Signer.Raw)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	file, pin := appliancetest.Part{Name: "file", Bytes: list}, appliancetest.Part{Name: "root_sha256", Bytes: []byte(issuer.CSCA.Fingerprint())}
 	anna.get(t, "/console/settings").want(t, 200).has(t, path)
 	anna.get(t, path).want(t, 200).has(t, "Nothing is trusted yet")
@@ -45,7 +44,6 @@ func TestTrustStore(t *testing.T) {
 	for _, l := range home.Leaves(t) {
 		logged[l.Action]++
 	}
-	if logged["trust.propose"] != 2 || logged["trust.approve"] != 1 {
-		t.Errorf("logged: %v", logged)
-	}
+	assert.Equal(t, 2, logged["trust.propose"], "logged: logged[trust.propose]")
+	assert.Equal(t, 1, logged["trust.approve"], "logged: logged[trust.approve]")
 }

@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/testtier"
@@ -41,9 +44,9 @@ func TestUploadMistakes(t *testing.T) {
 	n := appliancetest.NodeOf(t)
 	home, e := n.Tenant(t), appliancetest.Evidence(t)
 	p := newUser(t, n, home, "Otto", access.Operator)
-	if page := p.get(t, newVerification).want(t, 200).page; strings.Contains(page, " checked") || strings.Contains(page, " selected") {
-		t.Error("a part of the consent is preselected")
-	}
+	page := p.get(t, newVerification).want(t, 200).page
+	assert.NotContains(t, page, " checked", "a part of the consent is preselected")
+	assert.NotContains(t, page, " selected", "a part of the consent is preselected")
 	for _, c := range []struct{ change, marked []string }{
 		{[]string{"document_front", "a letter", "document_back", string(e.Document[:300]), "selfie", ""},
 			[]string{"document_front", "document_back", "selfie"}},
@@ -127,9 +130,12 @@ func checkDailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	r := csv.NewReader(strings.NewReader(file))
 	r.Comma = ';'
 	rows, err := r.ReadAll()
-	if err != nil || len(rows) != 2 || rows[1][0] != session || rows[1][2] != "'=K-1 <b>" || rows[1][10] != "2025-03-02T00:00:00Z" || rows[1][11] != "paper" {
-		t.Errorf("the approved sessions are %q: %v", rows, err)
-	}
+	require.NoError(t, err, "the approved sessions are %q", rows)
+	require.Len(t, rows, 2, "the approved sessions are %q: rows", rows)
+	assert.Equal(t, session, rows[1][0], "the approved sessions are %q: rows[1][0]", rows)
+	assert.Equal(t, "'=K-1 <b>", rows[1][2], "the approved sessions are %q: rows[1][2]", rows)
+	assert.Equal(t, "2025-03-02T00:00:00Z", rows[1][10], "the approved sessions are %q: rows[1][10]", rows)
+	assert.Equal(t, "paper", rows[1][11], "the approved sessions are %q: rows[1][11]", rows)
 	p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"erased"}}).want(t, 200).has(t, ",erased,identity\r\n")
 	p.get(t, "/console/audit/trust").want(t, 200).has(t, string(home.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body))
 	p.get(t, "/console/audit/checkpoint").want(t, 200).has(t, "\n— ")
@@ -218,9 +224,8 @@ func TestUploadAndBlock(t *testing.T) {
 
 	n.Clock.Advance(12 * totpPeriod) // long enough to need step-up authentication
 	page := p.get(t, "/console/blocklist").want(t, 200).has(t, "Show reasons").page
-	if strings.Contains(page, "Police") || strings.Contains(page, "Opened acc") {
-		t.Error("a reason is shown without recent authentication")
-	}
+	assert.NotContains(t, page, "Police", "a reason is shown without recent authentication")
+	assert.NotContains(t, page, "Opened acc", "a reason is shown without recent authentication")
 	p.get(t, "/console/blocklist?reasons=yes").want(t, 403)
 }
 
@@ -240,9 +245,7 @@ func TestUploadWithChip(t *testing.T) {
 			if err == nil {
 				_, err = part.Write(data)
 			}
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 		}
 		for field, text := range map[string]string{"key": "k", "consent": "given", "consent.text_version": "1", "consent.channel": "paper",
 			"consent.when": "now", "document_front": string(e.Document), "selfie": string(e.Selfie)} {
@@ -251,9 +254,7 @@ func TestUploadWithChip(t *testing.T) {
 		for name, data := range files {
 			add("chip[]", name+".bin", data)
 		}
-		if err := w.Close(); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, w.Close())
 		return &appliancetest.Body{Kind: w.FormDataContentType(), Bytes: b.Bytes()}
 	}
 	files := appliancetest.Chip(t).Data
@@ -262,7 +263,5 @@ func TestUploadWithChip(t *testing.T) {
 	files["AA"] = []byte("the response to another nonce")
 	session := find(t, p.upload(t, "POST", newVerification, send(files)).want(t, 303).header.Get("Location"), `(ses_\w+)`)
 	a := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+session+"?wait=30s", nil).Want(t, 200)
-	if a.Text(t, "decision.assurance.document") != "chip" {
-		t.Errorf("%s", a.Body)
-	}
+	assert.Equal(t, "chip", a.Text(t, "decision.assurance.document"), "decision.assurance.document: %s", a.Body)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/testwait"
 )
@@ -68,9 +69,7 @@ func (b *Tab) record(event any) {
 
 func (b *Tab) must(err error) {
 	b.t.Helper()
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 }
 
 // Do runs actions.
@@ -91,9 +90,7 @@ func Call[P, R any](b *Tab, command cdp.Command[P, R], params P) R {
 func Ask[T any](b *Tab, expression string) T {
 	b.t.Helper()
 	value, err := chromedp.Run(b.ctx, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
-	if err != nil {
-		b.t.Fatalf("%s: %v", expression, err)
-	}
+	require.NoError(b.t, err, expression)
 	return value
 }
 

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
@@ -38,9 +40,9 @@ func TestVerifierIsWritten(t *testing.T) {
 	}
 	build := cli.Build{Manual: fstest.MapFS{"manual/audit/verifier.html": {Data: page}}}
 	code, stdout, _ := gatehouse(t, build, "audit", "verifier", "--out", file)
-	if code != 0 || stdout != fmt.Sprintf("%x  %s\n", sha256.Sum256(page), file) || string(read(t, file)) != string(page) {
-		t.Errorf("%d, %s", code, stdout)
-	}
+	assert.Zero(t, code, "code")
+	assert.Equal(t, fmt.Sprintf("%x  %s\n", sha256.Sum256(page), file), stdout, "stdout")
+	assert.Equal(t, string(page), string(read(t, file)), "read")
 	must(t, os.WriteFile(file, []byte("notes"), 0o600))
 	if code, _, _ := gatehouse(t, build, "audit", "verifier", "--out", file); code != 3 || string(read(t, file)) != "notes" {
 		t.Errorf("another file is in the way: %d", code)

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/cmd/gatehouse/internal/app"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/testtier"
@@ -194,9 +196,7 @@ func (v verification) byPage(t *testing.T, tab browser.Tab) verdict {
 	form, err := json.Marshal(map[string]any{"files": files, "texts": v.texts(), "firstUse": v.FirstUse})
 	must(t, err)
 	answer, err := tab.Evaluate(t.Context(), fillAndSubmit+"("+string(form)+")")
-	if err != nil {
-		t.Fatalf("%s: %v", v.Name, err)
-	}
+	require.NoError(t, err, v.Name)
 	var got verdict
 	must(t, json.Unmarshal([]byte(answer), &got.Files))
 	must(t, json.Unmarshal([]byte(got.Files["verdict"]), &got.Shown))

@@ -73,7 +73,7 @@ func (b auditorTab) accessible(name string) {
 		b.Resize(look.width, 900)
 		for _, fault := range tabtest.Ask[[]string](b.Tab, `axe.run(document, {preload: false, resultTypes: ["violations"]}).then((r) =>
 			r.violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.html + n.failureSummary)))`) {
-			b.t.Errorf("%s, %s: %s", name, look.scheme, fault)
+			b.t.Errorf("%s, %s: accessibility fault: %s", name, look.scheme, fault)
 		}
 		if tabtest.Ask[bool](b.Tab, `document.documentElement.scrollWidth > document.documentElement.clientWidth`) {
 			b.t.Errorf("%s: the page is wider than %d px", name, look.width)

@@ -84,7 +84,7 @@ func audit(t *testing.T, b *tabtest.Tab, name string) {
 		for _, fault := range tabtest.Ask[[]string](b, `axe.run(document, {preload: false, resultTypes: ["violations"],
 			runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]})
 			.then((r) => r.violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.html + n.failureSummary)))`) {
-			t.Errorf("%s, %s: %s", name, look.name, fault)
+			t.Errorf("%s, %s: accessibility fault: %s", name, look.name, fault)
 		}
 		if tabtest.Ask[bool](b, `document.documentElement.scrollWidth > document.documentElement.clientWidth`) {
 			t.Errorf("%s, %s: the page scrolls sideways", name, look.name)

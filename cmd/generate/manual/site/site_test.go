@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cmd/generate/manual/site"
 )
 
@@ -42,9 +44,7 @@ func build(t *testing.T, changes map[string]string) *site.Manual {
 
 func TestBuild(t *testing.T) {
 	m := build(t, map[string]string{"docs/audit/guide.md": "# Guide\n\n<!-- generated -->\n\n[A standard](https://example.org/a) says `<b>`.\n"})
-	if len(m.Faults) > 0 {
-		t.Error(m.Faults)
-	}
+	assert.Empty(t, m.Faults, "Faults")
 	for name, parts := range map[string][]string{
 		"manual/run/book.html": {"Version 1.2.3", `href="../manual.css"`, `<a id="old"></a>`, `<h2 id="no-majority">`, `<img src="plot.svg"`,
 			`<a href="../audit/guide.html#guide">`, `<a href="#old">`,
