@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -26,6 +27,7 @@ func (c *threeNodes) kill(t testing.TB, s *seat) {
 }
 
 func TestKilledInAnyPlace(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c, said := assemble(t, &threeNodes{hurried: hurried{patience: patience}}), &told{}
 	leader := c.leader(t)

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/store/testtier"
+
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -65,6 +67,7 @@ func child(dir string) error {
 
 // Acknowledged commands survive a SIGKILL at any moment.
 func TestKilled(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	kills := 20
 	if testing.Short() {

@@ -16,6 +16,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -57,6 +58,7 @@ func (l *load) end() {
 // Under constant leader changes, acknowledged commands are applied exactly once and others at most once, and
 // a read on any node sees all earlier acknowledged writes.
 func TestLeaderChangesUnderLoad(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := three(t)
 	l := &load{told: &told{}}
@@ -176,6 +178,7 @@ func TestAMemberThatWasRemoved(t *testing.T) {
 // Concurrent forwarded commands of the maximum size use a bounded multiple of their size in memory, summed
 // over three nodes.
 func TestMemory(t *testing.T) {
+	testtier.Full(t)
 	c := three(t)
 	from := c.others(c.leader(t))[0]
 	var peak atomic.Uint64

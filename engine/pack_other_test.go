@@ -26,6 +26,7 @@ import (
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/onnxwriter"
 	"gatehouse/engine/pack"
+	"gatehouse/store/testtier"
 )
 
 // variant describes how another pack's recogniser differs.
@@ -194,6 +195,7 @@ func openPack(t *testing.T, path string) *engine.Engine {
 
 // Another recogniser, of another dimension, works by its pack alone.
 func TestAnotherPack(t *testing.T) {
+	testtier.Full(t)
 	ctx := context.Background()
 	obama, biden := scaled(sample(t, "obama"), 300), scaled(sample(t, "biden"), 300)
 	old, err := look(ctx, enginetest.Open(t).Faces, obama)

@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
+	"gatehouse/store/testtier"
 )
 
 // TestMain runs more parallel tests than there are cores, since they mostly wait.
@@ -108,6 +109,7 @@ func TestAServerThatHangsAtOnce(t *testing.T) {
 
 // If a server hangs mid-request, only retryable requests fail over, with the same key.
 func TestAServerThatHangsLater(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for name, of := range map[string]struct {
 		do    func(context.Context, *client.Client) error

@@ -14,6 +14,7 @@ import (
 
 // A program in another module builds from this checkout alone, without a C compiler, and gets a response.
 func TestOutsideProgram(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	dir := t.TempDir()
 	program, ca := filepath.Join(dir, "outside"), filepath.Join(dir, "ca.pem")

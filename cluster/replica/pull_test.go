@@ -23,6 +23,7 @@ import (
 
 	"gatehouse/cluster/replica"
 	"gatehouse/store/blob"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -207,6 +208,7 @@ func impatientIfSilent(what string) func(replica.Limits) {
 }
 
 func TestFetchTriesTheNext(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for what, f := range serving {
 		t.Run(what, func(t *testing.T) {
@@ -234,6 +236,7 @@ func TestFetchTriesTheNext(t *testing.T) {
 }
 
 func TestFetchFromNobody(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for what, f := range serving {
 		t.Run(what, func(t *testing.T) {

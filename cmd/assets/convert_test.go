@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"gatehouse/engine/onnx"
+	"gatehouse/store/testtier"
 )
 
 // TestConvert compares the converted models with the TFLite files, for TFLite's fixed batch size and for one
@@ -127,6 +128,7 @@ func withoutOptions() []byte {
 // TestTFLiteDamaged truncates and corrupts the file at every byte. The result may be an error or another
 // model, but never a panic.
 func TestTFLiteDamaged(t *testing.T) {
+	testtier.Full(t)
 	b := tinyNet()
 	for n := range b {
 		if _, err := convertTFLite(b[:n], "x", "x"); err == nil && n < len(b)-4 {

@@ -11,43 +11,59 @@ gotest() { go test -vet=off -timeout $hangs -p $atonce -parallel $atonce ${TESTF
 seed=${SEED:-$(date +%s)}
 
 # The slowest packages start first, so that no core is idle at the end.
-longest="./appliance ./cmd/gatehouse ./appliance/web/console ./appliance/web/rest ./store/state ./engine/document ./cluster"
+longest="./appliance ./cmd/gatehouse ./appliance/web/console ./appliance/web/capture ./appliance/web/rest ./store/state ./engine/document ./cluster"
 # The tests of these programs belong to 'make test-full' as a whole.
 tools="./cmd/eval/... ./cmd/chaos/..."
 # These take minutes with the race detector, so they are left to 'make chaos'.
 slow="./appliance/web/rest ./appliance/web/console ./appliance/ops/keyrotation ./appliance/kyc/verification/measurement
-	./appliance/kyc/faces ./appliance/kyc/models/packs ./appliance/ops/auditlog ./store/state
+	./appliance/kyc/models/packs ./appliance/ops/auditlog
 	./engine ./engine/document ./engine/picture ./store/audit ./store/audit/index ./store/audit/segment"
 
 lines() { printf '%s\n' "$@"; }
 packages() { go list -e "$@" | sed 's/^gatehouse/./'; }
 product() { lines $longest; packages ./... | grep -vxFf <(lines $longest; packages $tools); }
 
-# race runs the race detector on every library whose code or tests may be concurrent. The journeys cannot keep real
-# time with it. It would make loops over pixels take ten times as long, so their packages are compiled without it.
+# race runs the race detector on every library whose code or tests may be concurrent. It leaves out the tests marked
+# testtier.Sequential. It would make loops over pixels take ten times as long, so their packages are compiled without it.
 race() {
 	concurrent=$(grep -rlE --include='*.go' '^\s*go |\.Go\W|AfterFunc|"sync|synctest|httptest|appliancetest' ./appliance ./cluster ./engine ./store | xargs dirname)
 	pixels=$(printf -- '-gcflags=%s=-race=false\n' gatehouse/engine/{picture,document,face,recapture,specimen/...} image/... golang.org/x/image/...)
-	gotest -json -short -race -parallel 2 $pixels $(product | grep -xFf <(lines $concurrent) | grep -vxFf <(lines $slow ./appliance/web/capture/journey))
+	gotest -json -short -race -parallel 2 $pixels $(product | grep -xFf <(lines $concurrent) | grep -vxFf <(lines $slow))
 }
 
+# marked filters a list of packages for those that have a full tier (store/testtier). That of cmd/lint is 'make lint-quick'.
+marked() { grep -xFf <(grep -rlE --include='*_test.go' --exclude-dir=build 'testtier\.Full|testing\.Short' . | xargs dirname) | grep -vx ./cmd/lint; }
+
+go build -o build/tests ./cmd/tests
+tests="'$PWD/build/tests'"
+
 case $1 in
+lint-quick)
+	unformatted=$(gofmt -l $(git ls-files '*.go'))
+	[ -z "$unformatted" ] || { echo "gofmt: $unformatted"; exit 1; }
+	gotest -exec "$tests full" ./cmd/lint
+	;;
 test)
 	sh cmd/deps.sh test
 	# Cached inferences are of no use after a day, because specimens follow the calendar.
 	[ ! -d build/inferences ] || find build/inferences -type f -mtime +0 -delete
-	gotest -json -short $(product) | go run ./cmd/tests report build/test.json
+	gotest -json -short $(product) | build/tests report build/test.json
 	;;
-test-full) # the marked tests (store/testtier), the tools' tests and the race detector
+test-full) # the marked tests, the tools' tests and the race detector
 	sh cmd/deps.sh test full
-	marked=$(go run ./cmd/tests full $(product))
 	{
 		failed=0
-		gotest -json $marked || failed=1
+		gotest -json -exec "$tests full" $(product | marked) || failed=1
 		gotest -json $tools || failed=1
 		race || failed=1
 		exit $failed
-	} | go run ./cmd/tests report build/test-full.json
+	} | build/tests report build/test-full.json
+	;;
+test-times) # the CPU time of the tests of 'make test', which run one at a time in each package; TESTFLAGS=-short=false adds the full tier
+	sh cmd/deps.sh test
+	rm -f build/test-times.json
+	TESTFLAGS="-short ${TESTFLAGS:-}" gotest -json -parallel 1 -exec "$tests meter '$PWD/build/test-times.json'" $(product) | build/tests report build/test.json
+	build/tests times build/test-times.json
 	;;
 fuzz) # Before 1.27, Go sometimes reports the end of the time as a failure (golang/go#75804). Such a target is run again.
 	for pkg in $(go list ${FUZZED:-./...}); do
@@ -71,16 +87,16 @@ chaos-sweeps) # all cases of the tests that CI only samples (testtier.Sweep)
 	go test -timeout $hangs -run TestPageAgreesWithCommand ./cmd/gatehouse/internal/audit
 	;;
 chaos-journeys) # a simulated customer in Chromium and Firefox; the challenge runs in real time, so the machine should be idle
-	sh cmd/deps.sh test
-	GATEHOUSE_TEST_TIER=chaos go test -timeout $hangs -count 1 -v ./appliance/web/capture/journey
+	sh cmd/deps.sh test full
+	GATEHOUSE_TEST_TIER=chaos go test -timeout $hangs -count 1 -v -parallel 1 ./appliance/web/capture
 	;;
 chaos-races)
-	sh cmd/deps.sh test
+	sh cmd/deps.sh test full
 	gotest -race -short $slow
-	GATEHOUSE_TEST_TIER=chaos gotest -race -short -parallel 1 ./appliance ./appliance/base/manual
 	;;
 chaos-releases) # upgrades and rollbacks; they build other releases, which takes minutes
-	GATEHOUSE_TEST_TIER=chaos gotest -short ./cmd/gatehouse
+	sh cmd/deps.sh test full
+	GATEHOUSE_TEST_TIER=chaos gotest ./cmd/gatehouse
 	;;
 *)
 	echo "there are no tests named $1" >&2

@@ -22,6 +22,7 @@ import (
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen/head"
+	"gatehouse/store/testtier"
 )
 
 // studio performs and judges challenges for a test.
@@ -217,6 +218,7 @@ func TestTremorWithoutAReflectionOnlyLengthensTheTry(t *testing.T) {
 }
 
 func TestLongPathPassesWithoutColours(t *testing.T) {
+	testtier.Full(t)
 	s := studio{t, enginetest.Shared(t)}
 	customer := seat(s.head("obama.jpg"))
 	var done []challenge.Observation

@@ -50,6 +50,7 @@ func newspaper(t *testing.T) *picture.Picture {
 
 // A passport is read wherever it lies, and its outline begins at its upper left corner.
 func TestOutline(t *testing.T) {
+	testtier.Full(t)
 	s := draw(t, mrz.TD3, 7, false)
 	for name, c := range map[string]struct {
 		background    *picture.Picture
@@ -112,6 +113,7 @@ func TestFlatFillers(t *testing.T) {
 
 // Faint fillers break a band. The characters after them still belong to the MRZ, which is not taken for a shorter format.
 func TestFaintFillers(t *testing.T) {
+	testtier.Full(t)
 	s := draw(t, mrz.TD3, 1, false)
 	p := s.Image.Resize(s.Image.Width, s.Image.Height)
 	for i, strip := range s.LineBoxes {

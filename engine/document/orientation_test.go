@@ -16,6 +16,7 @@ import (
 
 // Upside down, a line of digits can be recognised as other digits with high confidence, as with the first seed on this day.
 func TestUpsideDown(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Shared(t)
 	portrait, err := engine.Decode(t.Context(), enginetest.Asset(t, "samples/obama.jpg"))
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
 	"gatehouse/engine/specimen/forgery"
+	"gatehouse/store/testtier"
 )
 
 // holder draws a document for a birth date (YYMMDD). alter changes the printed data.
@@ -37,6 +38,7 @@ func holder(t *testing.T, f mrz.Format, birth string, alter func(*mrz.Fields)) *
 
 // The printed year is read if the MRZ's two digits are ambiguous.
 func TestReadsTheYearOfBirth(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Shared(t)
 	for _, c := range []struct {
 		inMRZ, printed string
@@ -60,6 +62,7 @@ func TestReadsTheYearOfBirth(t *testing.T) {
 
 // An identity card's MRZ is read on one side and its printed data on the other, in any orientation.
 func TestCrossCheckOfTheOtherSide(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Shared(t)
 	back := holder(t, mrz.TD1, "250812", func(f *mrz.Fields) { *f = mrz.Fields{} })
 	for name, c := range map[string]struct {
@@ -92,6 +95,7 @@ func TestCrossCheckOfTheOtherSide(t *testing.T) {
 // Every crude forgery of the printed data or the MRZ is a conflict, and a page without printed data confirms
 // nothing. A few lines suffice to confirm the genuine document.
 func TestForgeries(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Shared(t)
 	portrait, err := engine.Decode(t.Context(), enginetest.Asset(t, "samples/obama.jpg"))
 	if err != nil {
@@ -126,6 +130,7 @@ func TestForgeries(t *testing.T) {
 
 // The MRZ's names on a second picture do not outweigh other names on the page.
 func TestNamesElsewhere(t *testing.T) {
+	testtier.Full(t)
 	forged := holder(t, mrz.TD3, "640812", func(f *mrz.Fields) { f.Surname, f.GivenNames = "Lindqvist", "Marta" })
 	note := holder(t, mrz.TD3, "640812", nil)
 	clear(note.Pix[len(note.Pix)*6/10:])

@@ -66,6 +66,7 @@ func TestNationalVariants(t *testing.T) {
 
 // Some specimens and early documents are printed with a filler too many.
 func TestLineThatIsTooLong(t *testing.T) {
+	testtier.Full(t)
 	want := []string{"I<UTOD231458907<<<<<<<<<<<<<<<", "7408122F1204159UTO<<<<<<<<<<<6", "ERIKSSON<<ANNA<MARIA<<<<<<<<<<"}
 	for _, spare := range [][2]string{{"<", "<"}, {"", "<<"}} {
 		if d := read(t, typeset(t, want[0]+spare[0], want[1], want[2]+spare[1])); d.MRZ == nil || !d.Trusted || !slices.Equal(d.MRZ.Lines, want) {

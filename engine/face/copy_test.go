@@ -10,11 +10,13 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
+	"gatehouse/store/testtier"
 )
 
 // The same photograph is recognised even if mirrored or stretched, but another photograph of the same person
 // is not.
 func TestSuperimpose(t *testing.T) {
+	testtier.Full(t)
 	a := enginetest.Shared(t).Faces
 	aligned := map[string]*picture.Picture{}
 	for _, name := range []string{"obama", "obama2", "obama3", "biden"} {

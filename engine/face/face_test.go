@@ -14,6 +14,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
+	"gatehouse/store/testtier"
 )
 
 var ctx = context.Background()
@@ -227,6 +228,7 @@ func TestNothingToFind(t *testing.T) {
 
 // Small faces in a large picture, twenty of them.
 func TestTwentyFaces(t *testing.T) {
+	testtier.Full(t)
 	a := enginetest.Shared(t).Faces
 	names := []string{"obama", "obama2", "obama3", "biden"}
 	const cols, rows, cell, head = 5, 4, 300, 240

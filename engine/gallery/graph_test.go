@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -82,6 +83,7 @@ func graphRecall(t *testing.T, g *stored, people *specimen.TemplateGenerator, n 
 }
 
 func TestGraphRecall(t *testing.T) {
+	testtier.Full(t)
 	g, people := graphGallery(t, 5000, 704, 2)
 	if _, _, ok := g.GraphRecall(); ok {
 		t.Fatal("a recall without a graph")

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"
+	"gatehouse/store/testtier"
 )
 
 // sandboxedSamples returns valid files in the formats that the sandboxed decoders read.
@@ -94,6 +95,7 @@ func TestTilesSideBySide(t *testing.T) {
 
 // A corrupt byte is reported as a bad picture, and the next picture still decodes.
 func TestForeignDamaged(t *testing.T) {
+	testtier.Full(t)
 	for _, s := range sandboxedSamples(t) {
 		for i := range 20 {
 			data := bytes.Clone(s.data)

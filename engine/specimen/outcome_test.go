@@ -14,6 +14,7 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 // saved re-encodes a picture as a JPEG of the given quality.
@@ -50,6 +51,7 @@ func named(p *picture.Picture) string {
 
 // Outcomes survive a client's rotating, scaling, cropping, re-encoding or photographing the picture.
 func TestOutcomesSurviveTheirClients(t *testing.T) {
+	testtier.Full(t)
 	ocrb := font(t)
 	clients := map[string]func(p *picture.Picture, seed uint64) *picture.Picture{
 		"as it is":             func(p *picture.Picture, _ uint64) *picture.Picture { return p },

@@ -62,6 +62,7 @@ func TestDrawIsDeterministic(t *testing.T) {
 }
 
 func TestMRZHoldsTheFields(t *testing.T) {
+	testtier.Full(t)
 	for _, f := range specimen.Formats() {
 		t.Run(string(f), func(t *testing.T) {
 			t.Parallel()
@@ -186,6 +187,7 @@ func TestDrawRefuses(t *testing.T) {
 }
 
 func TestPhotograph(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	// A red card, so that it can be told from any table.
 	card := picture.New(1260, 888)

@@ -25,6 +25,7 @@ import (
 
 	"gatehouse/store/backup"
 	"gatehouse/store/backup/s3test"
+	"gatehouse/store/testtier"
 )
 
 // freeAddress returns an unused local address.
@@ -37,6 +38,7 @@ func freeAddress(t *testing.T) string {
 }
 
 func TestStore(t *testing.T) {
+	testtier.Full(t)
 	server := s3test.Start(t)
 	server.CreateBucket(t, "bank", s3test.BucketOptions{})
 	at := server.Location("bank/gatehouse/data", s3test.AppendOnly)
@@ -125,6 +127,7 @@ func inFrontOf(t *testing.T, store *s3test.Server, refuse func(http.ResponseWrit
 }
 
 func TestStoreWithoutConditionalWrites(t *testing.T) {
+	testtier.Full(t)
 	store := s3test.Start(t)
 	store.CreateBucket(t, "bank", s3test.BucketOptions{})
 	var refusals atomic.Int32
@@ -163,6 +166,7 @@ func TestStoreWithoutConditionalWrites(t *testing.T) {
 }
 
 func TestStoreBehindAProxy(t *testing.T) {
+	testtier.Full(t)
 	store := s3test.Start(t)
 	store.CreateBucket(t, "bank", s3test.BucketOptions{})
 	gone := freeAddress(t) // only the proxy gets from there to the store

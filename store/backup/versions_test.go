@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/store/backup"
 	"gatehouse/store/backup/s3test"
+	"gatehouse/store/testtier"
 )
 
 // testBucket is a bucket on a test server. The backup lies in its folder "b".
@@ -79,6 +80,7 @@ func keyCopyAged(days int) string {
 }
 
 func TestRemoveDeletesVersions(t *testing.T) {
+	testtier.Full(t)
 	create := bucketMaker(t)
 	for _, u := range []s3test.User{s3test.Root, s3test.Pruner, s3test.NoListing} {
 		t.Run(string(u), func(t *testing.T) {
@@ -138,6 +140,7 @@ func TestRemoveDeletesVersions(t *testing.T) {
 }
 
 func TestCheckKeyTarget(t *testing.T) {
+	testtier.Full(t)
 	create := bucketMaker(t)
 	check := func(t *testing.T, target backup.Target, says string) {
 		t.Helper()
@@ -218,6 +221,7 @@ func TestCheckKeyTarget(t *testing.T) {
 }
 
 func TestPurgeVersions(t *testing.T) {
+	testtier.Full(t)
 	create := bucketMaker(t)
 	past, future := time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
 	purge := func(t *testing.T, target backup.Target, cut time.Time, remove bool, versions int, bytes int64, locked int) {

@@ -8,6 +8,7 @@ import (
 	"gatehouse/store/keys"
 	"gatehouse/store/keys/hsm"
 	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testtier"
 )
 
 // useHSM replaces the key file with an HSM slot.
@@ -38,6 +39,7 @@ func (h *home) refresh(t *testing.T, token keys.Token) {
 }
 
 func TestHSMKeyFollowsTheRootKey(t *testing.T) {
+	testtier.Full(t)
 	token, h := hsmtest.New(t), create(t)
 	m := keys.HSMKey{Token: token.Client()}
 	a, _ := h.tenant(t, "ten_a")
@@ -72,6 +74,7 @@ func TestHSMKeyFollowsTheRootKey(t *testing.T) {
 }
 
 func TestHSMSlotInOtherVendorsTokens(t *testing.T) {
+	testtier.Full(t)
 	token := hsmtest.New(t)
 	m := keys.HSMKey{Token: token.Client()}
 	for _, vendor := range []hsmtest.Fault{hsmtest.ZeroIV, hsmtest.AppendedIV, hsmtest.NoGCM} {
@@ -90,6 +93,7 @@ func TestHSMSlotInOtherVendorsTokens(t *testing.T) {
 
 // Release 0.4.0 wrote testdata/hsm, with this key in its token.
 func TestGoldenHSMSlot(t *testing.T) {
+	testtier.Full(t)
 	token := hsmtest.New(t)
 	token.ImportKnownKey("golden", "the golden key of exactly 32 B..")
 	old := &home{dir: "testdata/hsm"}
@@ -97,6 +101,7 @@ func TestGoldenHSMSlot(t *testing.T) {
 }
 
 func TestKeyOfTheBankIsKept(t *testing.T) {
+	testtier.Full(t)
 	token, h := hsmtest.New(t), create(t)
 	m := keys.HSMKey{Token: token.Client(), Label: "bank-key"}
 	_, _, err := h.Add(t.Context(), m)
@@ -142,6 +147,7 @@ func (i *interruptedToken) DestroyKey(ctx context.Context, label string) error {
 }
 
 func TestInterruptedHSMRotationResumes(t *testing.T) {
+	testtier.Full(t)
 	token, h := hsmtest.New(t), create(t)
 	client := token.Client()
 	m := keys.HSMKey{Token: client}

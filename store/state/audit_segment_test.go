@@ -34,6 +34,7 @@ func (w *world) seal(log string, until int) *command.Command {
 
 // Growing a log by a segment is slow, so it is done once.
 func TestSealing(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	w, all := grown(t)
 	must(t, w.s.Close())

@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // These helpers build an actor's commands for a session's case.
@@ -189,6 +190,7 @@ func TestQueueOfCases(t *testing.T) {
 
 // There are no cases before their version is active. Afterwards, every session in review gets one.
 func TestOldReviewsGetCases(t *testing.T) {
+	testtier.Sequential(t)
 	w := founded(t)
 	const many = 600
 	for i := range many {

@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // lived returns a closed state with a session in every session state.
@@ -330,6 +331,7 @@ var damages = []struct {
 }
 
 func TestCheckFindsEachDamage(t *testing.T) {
+	testtier.Sequential(t)
 	for _, d := range damages {
 		t.Run(d.name, func(t *testing.T) {
 			t.Parallel()

@@ -95,6 +95,7 @@ func (r *oldRelease) compare(t *testing.T, name string, log []state.Entry) {
 // Each release and this build must apply a log identically. Any difference would make states diverge in a
 // rolling upgrade, unless it is gated on a version that the release does not know.
 func TestTheReleaseAppliesTheSame(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	logs := map[string][]state.Entry{}
 	w := empty(t)
@@ -144,6 +145,7 @@ func TestTheReleaseAppliesTheSame(t *testing.T) {
 
 // Until the upgrade is finalised, this build and 0.4.0 reach the same state from the same log.
 func TestStateOfVersion5(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	release := buildRelease(t, earlier.Version5, 5)
 	for seed := range uint64(40) {

@@ -206,6 +206,7 @@ func TestFacesOfEarlierReleasesAreSorted(t *testing.T) {
 
 // This replays a history of a cluster that has had applicants and cases from the start.
 func TestApplicantsInAStory(t *testing.T) {
+	testtier.Sequential(t)
 	st, w := tellAt(t, 21, 4, 4000)
 	t.Logf("done %v, refused %v", st.types, st.refusals)
 	for typ := range command.Type_name {

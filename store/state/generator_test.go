@@ -362,6 +362,7 @@ func (g *generator) run() {
 
 // A failure names its seed: go test -run TestGenerator$ -seed N -steps 1 repeats it.
 func TestGenerator(t *testing.T) {
+	testtier.Sequential(t)
 	var mu sync.Mutex
 	var seeds, steps, failures atomic.Uint64
 	accepted := map[command.Type]int{}
@@ -415,6 +416,7 @@ func TestGenerator(t *testing.T) {
 // Version 4 is the state machine without its fixes. The generator must find each defect that stopped 0.3.0
 // there, or a pass under the newest version would mean little.
 func TestGeneratorFindsTheDefectsOfVersion4(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	missing := map[string]*regexp.Regexp{
 		"A, two applicants get one number":           regexp.MustCompile(`the template's enrolment \d{19} is missing or belongs to another template`),

@@ -14,6 +14,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // mark is what must be equal wherever the same entries were applied.
@@ -272,6 +273,7 @@ func length() int {
 
 // The story ends at version 3. TestOutboxIsAFunctionOfTheLog covers webhooks.
 func TestApplyIsAFunctionOfTheLog(t *testing.T) {
+	testtier.Sequential(t)
 	st, w := tell(t, 7, length())
 	for typ := range command.Type_name {
 		if typ := command.Type(typ); command.MinVersion(typ) <= 3 && typ != command.Type_FOUND && typ != command.Type_SETUP &&

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // replayed returns the state after the first entries of a log.
@@ -28,6 +29,7 @@ func replayed(t *testing.T, log []state.Entry) *state.State {
 // A restore to any point yields a valid state without erased subjects, whose audit logs cover the whole
 // history.
 func TestInherit(t *testing.T) {
+	testtier.Sequential(t)
 	for seed, version := range []uint32{4, 2, 5} {
 		story, w := tellAt(t, uint64(seed%2), version, 900)
 		erased := 0

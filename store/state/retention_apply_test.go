@@ -320,6 +320,7 @@ func TestAWrongClockDeletesNothing(t *testing.T) {
 // Over seven years, storage stops growing once retention takes effect. Replaying the log gives the same
 // state.
 func TestStoredBytesStayFlat(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	r := rand.New(rand.NewPCG(5, 5))
 	w := foundedAt(t, 4)

@@ -379,6 +379,7 @@ func TestImportedSegmentsHaveTheirOwnFiles(t *testing.T) {
 }
 
 func TestImportedLogIsSealed(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	from, w := source(t), target(t)
 	for from.size("ten_a") < segment.Leaves {

@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // tested is a world whose ten_a is a test tenant.
@@ -174,6 +175,8 @@ func TestNothingIsLeftOfALoadTest(t *testing.T) {
 
 // The same log gives the same state of a load test, day after day.
 func TestALoadTestIsAFunctionOfTheLog(t *testing.T) {
+	testtier.Sequential(t)
+	testtier.Full(t)
 	r := rand.New(rand.NewPCG(9, 9))
 	w := tested(t, state.LoadTestTenant)
 	w.ok(w.addWebhook("whk_1"))

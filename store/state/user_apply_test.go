@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 func (w *world) user(id string) (u *command.User) {
@@ -225,6 +226,8 @@ func TestCheckKnowsUsers(t *testing.T) {
 
 // The same log gives the same users and logins in any batching, and an ended login never comes back.
 func TestLoginsAreAFunctionOfTheLog(t *testing.T) {
+	testtier.Sequential(t)
+	testtier.Full(t)
 	r := rand.New(rand.NewPCG(6, 6))
 	w := foundedAt(t, 4)
 	ended, done := map[string]bool{}, map[command.Type]int{}

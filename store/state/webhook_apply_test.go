@@ -315,6 +315,7 @@ func TestRefusedWebhooks(t *testing.T) {
 
 // The same log gives the same outbox in any batching, and every event is pending, abandoned or delivered.
 func TestOutboxIsAFunctionOfTheLog(t *testing.T) {
+	testtier.Sequential(t)
 	r := rand.New(rand.NewPCG(5, 5))
 	w := foundedAt(t, 4)
 	sessions, done := 0, map[command.Type]int{}

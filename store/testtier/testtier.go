@@ -9,19 +9,30 @@ import (
 )
 
 // Full leaves a test to 'make test-full'. It is for a test that computes for seconds, and adds breadth to what
-// another test shows.
+// another test shows. The race detector runs it although it runs with -short, so that moving a test here loses nothing.
 func Full(t testing.TB) {
 	t.Helper()
-	if testing.Short() {
+	if isShortTier() {
 		t.Skip("left to make test-full")
 	}
 }
 
-// Sequential skips a test under the race detector, which would slow it tenfold and find nothing.
+// RequireFull fails a test that is not marked Full, for a fixture that needs what 'make test' does not install or build.
+// Otherwise the test would pass on a developer's machine, and fail on a fresh one.
+func RequireFull(t testing.TB, needs string) {
+	t.Helper()
+	if isShortTier() {
+		t.Fatalf("the test needs %s: begin it with testtier.Full(t)", needs)
+	}
+}
+
+func isShortTier() bool { return testing.Short() && !RaceDetector }
+
+// Sequential skips a test under the race detector, which would slow it tenfold and find nothing that other tests do not.
 func Sequential(t testing.TB) {
 	t.Helper()
 	if RaceDetector {
-		t.Skip("nothing here is concurrent")
+		t.Skip("not worth racing")
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"unicode"
 
+	"gatehouse/store/testtier"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -69,8 +71,9 @@ func TestSample(t *testing.T) {
 }
 
 func TestPopplerReadsTheSample(t *testing.T) {
+	testtier.Full(t)
 	if _, err := exec.LookPath("pdftotext"); err != nil {
-		t.Fatal("pdftotext is missing: run 'sh cmd/deps.sh test'")
+		t.Fatal("pdftotext is missing: run 'sh cmd/deps.sh test full'")
 	}
 	data, _ := renderPDF(t, sample(t), builtInFonts)
 	var complaints bytes.Buffer

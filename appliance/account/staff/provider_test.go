@@ -26,6 +26,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 )
 
 // idp is a local identity provider.
@@ -104,6 +105,7 @@ func (p *idp) set(t testing.TB, w *world, change func(*staff.ProviderSettings)) 
 
 // Through a real provider and back.
 func TestSignInByProvider(t *testing.T) {
+	testtier.Full(t)
 	w := found(t)
 	v := w.visitor()
 	p := provide(t, v.Origin)

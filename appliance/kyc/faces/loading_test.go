@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/store/keys"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -119,6 +120,7 @@ func TestSealed(t *testing.T) {
 
 // Sealing during a load drops everything and does not report readiness. The next load is complete.
 func TestDropDuringALoad(t *testing.T) {
+	testtier.Full(t)
 	w := founded(t)
 	w.many(home, 0, 1500)
 	w.many(other, 0, 300)
@@ -143,6 +145,7 @@ func TestDropDuringALoad(t *testing.T) {
 
 // However a load and a drop race, nothing is ready afterwards. Otherwise nothing would trigger a reload.
 func TestDropAtTheEndOfALoad(t *testing.T) {
+	testtier.Full(t)
 	w := founded(t)
 	w.many(home, 0, 3)
 	k := w.newManager()

@@ -307,6 +307,7 @@ func (m *migration) randomMove() {
 // At every moment of any sequence of migrations, every enrolled face is found. The galleries do not see every
 // state, like those of a node that catches up.
 func TestNoGapDuringMigrations(t *testing.T) {
+	testtier.Full(t)
 	for seed := range uint64(testtier.Sweep(6, 200)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := newMigration(t, seed)

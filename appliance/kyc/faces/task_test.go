@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/gallery"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -152,6 +153,7 @@ func TestGraph(t *testing.T) {
 // Under concurrent searches, enrolments, removals and rebuilds, enrolled faces are always found, erased ones
 // never, and there is no other result.
 func TestAllAtOnce(t *testing.T) {
+	testtier.Full(t)
 	w := founded(t)
 	w.many(home, 0, 600) // 0..99 stay
 	w.manyBlocked(home, 5000, 5050)
@@ -222,6 +224,7 @@ func TestAllAtOnce(t *testing.T) {
 
 // Stopping or sealing under load leaves no gallery in memory, and intact files on disk.
 func TestStopAmidstAll(t *testing.T) {
+	testtier.Full(t)
 	w := founded(t)
 	w.many(home, 0, 800)
 	for round := range uint64(12) {

@@ -15,11 +15,14 @@ import (
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // A snapshot that does not match the state is never served: the galleries are rebuilt, and the reason is
 // logged.
 func TestUnusableSnapshot(t *testing.T) {
+	testtier.Sequential(t)
+	testtier.Full(t)
 	w := founded(t)
 	w.many(home, 2000, 5700) // two packages and more
 	w.manyBlocked(home, 1000, 1010)

@@ -18,6 +18,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 const day = 24 * time.Hour
@@ -183,6 +184,7 @@ func TestForecast(t *testing.T) {
 
 // With many sessions, the forecast begins with a sample and covers all of them later.
 func TestForecastOfMany(t *testing.T) {
+	testtier.Full(t)
 	w := founded(t)
 	c, q := officer(bank, "a"), anna()
 	add := func() { w.customer(strings.TrimPrefix(w.Store.NewID(id.Session), "ses_"), &q) }

@@ -265,6 +265,7 @@ func TestDrills(t *testing.T) {
 
 // The copy of the state lacks the events that are in sealed segments.
 func TestSealedEvents(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	c := newThreeNodes(t)
 	c.nodes = c.nodes[:1]

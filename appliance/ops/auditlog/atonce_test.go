@@ -16,10 +16,12 @@ import (
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/audit/trust"
+	"gatehouse/store/testtier"
 )
 
 // Searches, exports, checkpoints and proofs stay correct while the log grows and its first segment is sealed.
 func TestAllAtOnce(t *testing.T) {
+	testtier.Full(t)
 	w := shared.world(t)
 	s := w.tell(t)
 	l := w.service(t)

@@ -109,6 +109,7 @@ func expandLink(t *testing.T, link string, nodes ...string) (url, query string) 
 
 // TestLinks in the root checks that the sections exist.
 func TestAlerts(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	b, err := os.ReadFile("monitoring/alerts.yml")
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys/hsm"
 	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -103,6 +104,7 @@ func (s *site) writePIN(pin string) {
 }
 
 func TestNodesThatRestartTogetherTryAWrongPINTwice(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	s.writePIN("a wrong PIN")
 	s.restart(2, hsm.ErrWrongPIN, hsm.ErrPINBlocked)
@@ -118,6 +120,7 @@ func TestNodesThatRestartTogetherTryAWrongPINTwice(t *testing.T) {
 }
 
 func TestMembersThatAreDownMayHaveTriedThePIN(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	s.writePIN("a wrong PIN")
 	s.down = []string{"nod_b", "nod_c"}

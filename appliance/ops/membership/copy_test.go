@@ -14,6 +14,7 @@ import (
 	"gatehouse/cluster/watch"
 	"gatehouse/store/command"
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -114,6 +115,7 @@ func TestACopyBesideItsNode(t *testing.T) {
 // A node whose directory is older than what it has acknowledged votes only after catching up, so it cannot
 // elect a leader that lacks those entries.
 func TestAnOlderCopyHasNoVote(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	h := three(t)
 	n, other := h.others(t)[0], h.others(t)[1]

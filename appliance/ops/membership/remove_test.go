@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -21,6 +22,7 @@ func stopOnceRemoved(t *testing.T, old, successor *node) {
 
 // A removed node exits at once. The other of two voters goes on, whichever of them leads or is asked.
 func TestRemoveOneOfTwoVoters(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for name, c := range map[string]struct{ removed, asked int }{
 		"the leader, by itself": {0, 0}, "the leader, by the follower": {0, 1}, "the follower, by the leader": {1, 0}, "the follower, by itself": {1, 1},

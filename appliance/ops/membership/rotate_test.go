@@ -26,6 +26,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -310,6 +311,7 @@ func TestRotationWaitsForASealedLeader(t *testing.T) {
 // A step is complete only once it is on disk. Otherwise a restarted node and its peers would reject each
 // other.
 func TestRotationWaitsForTheDisk(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	h := founded(t)
 	a := h.nodes[0]

@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testtier"
 )
 
 // absentPeers are members that do not answer.
@@ -27,6 +28,7 @@ func newManager(c *kyctest.Cluster) *Manager {
 func admin() access.Caller { return kyctest.Caller(kyctest.OtherBank, "admin", access.PlatformAdmin) }
 
 func TestSetRefusals(t *testing.T) {
+	testtier.Full(t)
 	kyctest.WantProblem(t, newManager(kyctest.NewAt(t, 4)).Set(t.Context(), admin(), kyctest.Bank, "bank", true), problem.ClusterState)
 	m := newManager(kyctest.New(t))
 	kyctest.WantProblem(t, m.Set(t.Context(), admin(), kyctest.Bank, "bank", true), problem.ClusterState) // no HSM
@@ -49,6 +51,7 @@ func TestSetRefusals(t *testing.T) {
 }
 
 func TestOnlyAWithdrawalLocks(t *testing.T) {
+	testtier.Full(t)
 	c, token := kyctest.New(t), hsmtest.New(t)
 	m := newManager(c)
 	m.HSM = token.Client()
@@ -91,6 +94,7 @@ func TestOnlyAWithdrawalLocks(t *testing.T) {
 }
 
 func TestASecondKeyDoesNotHideAWithdrawal(t *testing.T) {
+	testtier.Full(t)
 	c, token := kyctest.New(t), hsmtest.New(t)
 	m := newManager(c)
 	m.HSM = token.Client()

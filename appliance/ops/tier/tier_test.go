@@ -20,6 +20,7 @@ import (
 	"gatehouse/store/backup/s3test"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 func TestOnlyOldPicturesWithABackupLeave(t *testing.T) {
@@ -304,6 +305,7 @@ func TestEnableRefuses(t *testing.T) {
 }
 
 func TestObjectStore(t *testing.T) {
+	testtier.Full(t)
 	store, w := s3test.Start(t), newWorld(t)
 	store.CreateBucket(t, "tier", s3test.BucketOptions{Versioned: true})
 	store.CreateBucket(t, "locked", s3test.BucketOptions{LockDays: 1})

@@ -196,6 +196,7 @@ func TestResponsesFitTheDescription(t *testing.T) {
 }
 
 func TestExampleSite(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) {

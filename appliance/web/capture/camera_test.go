@@ -17,6 +17,7 @@ func (c *customer) reload(scene string) {
 
 // Every trouble with the camera is named and has a way out. The scenes show no document, so that the shutter stays open.
 func TestCameraTrouble(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	c := newCustomer(t, device{browser.Chromium, true}, "size: 0")
 	c.waitFor(showsScript("camera", "live"))
@@ -63,6 +64,7 @@ func TestCameraTrouble(t *testing.T) {
 
 // Each flaw of a picture gets its advice, and the shutter fires only without one.
 func TestGuidance(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	c := newCustomer(t, device{browser.Chromium, true}, "size: 0")
 	advises := func(scenes ...[2]string) {

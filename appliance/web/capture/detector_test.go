@@ -51,6 +51,7 @@ func imageData(p *picture.Picture) string {
 
 // The Worker's own executor finds the face where ONNX Runtime does, and reports a damaged model instead of hanging.
 func TestDetectorAgreesWithTheServer(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	models := enginetest.Pack(t)
 	m, err := models.FindOne(pack.FaceDetect)
@@ -86,6 +87,7 @@ func TestDetectorAgreesWithTheServer(t *testing.T) {
 
 // The Worker's mesh shows the turn that the server measures, so that the page's "done" holds there too.
 func TestMeshAgreesWithTheServer(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	m, err := enginetest.Pack(t).FindOne(pack.FaceMesh)
 	if err != nil {

@@ -14,10 +14,12 @@ import (
 func isStrict() bool { return testtier.IsChaos() }
 
 func TestJourney(t *testing.T) {
+	testtier.Sequential(t)
 	checkJourney(t, device{browser.Chromium, true})
 }
 
 func TestJourneyOnOtherDevices(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	devices := []device{{browser.Firefox, false}, {browser.Chromium, false}, {browser.Firefox, true}}
 	for _, d := range devices[:testtier.Sweep(1, len(devices))] {

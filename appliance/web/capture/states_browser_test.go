@@ -20,6 +20,7 @@ func reachAndReload(b *tabtest.Tab, state string) {
 
 // The customer begins on a computer without a camera, and finishes on a phone without script.
 func TestEveryStateSurvivesAReload(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	t.Parallel()
 	n := startBrowserNode(t)

@@ -94,7 +94,7 @@ func TestKYCReportPages(t *testing.T) {
 			cmd.Stdin = bytes.NewReader(pdf)
 			out, err := cmd.Output()
 			if err != nil {
-				t.Fatalf("%v: run 'sh cmd/deps.sh test'", err)
+				t.Fatalf("%v: run 'sh cmd/deps.sh test full'", err)
 			}
 			return string(out)
 		}

@@ -12,6 +12,7 @@ import (
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
 	"gatehouse/engine/specimen/forgery"
+	"gatehouse/store/testtier"
 )
 
 // plain returns a picture of one colour, which stands in for a portrait.
@@ -68,6 +69,7 @@ func differences(a, b *specimen.Specimen) (fields []forgery.Kind, lines int) {
 }
 
 func TestEachKindForgesItsPartOnly(t *testing.T) {
+	testtier.Full(t)
 	for seed, format := range specimen.Formats() {
 		o, s := genuine(t, format, uint64(seed))
 		mrzBox := s.LineBoxes[0].Union(s.LineBoxes[len(s.LineBoxes)-1])
@@ -109,6 +111,7 @@ func TestDrawRefusesWhatItCannotForge(t *testing.T) {
 }
 
 func TestCopiesFollowTheirSeed(t *testing.T) {
+	testtier.Full(t)
 	_, s := genuine(t, mrz.TD1, 1)
 	for name, recapture := range map[string]func(seed uint64) *picture.Picture{
 		"photocopy": func(seed uint64) *picture.Picture { return forgery.Photocopy(s.Image, forgery.BlackAndWhite, seed) },

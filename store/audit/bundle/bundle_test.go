@@ -310,6 +310,7 @@ func TestBeyond32Bits(t *testing.T) {
 
 // Segments end where seq is a multiple of 65,536, and each has its anchor.
 func TestChunks(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	t.Parallel()
 	w := newWorld(t).grow(t, 140_000, 5, 60_000, 65_536, 70_000, 131_000, 132_000, 140_000)

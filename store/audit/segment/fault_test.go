@@ -85,6 +85,7 @@ func (f *dyingFile) Close() error {
 
 // A crash at any step leaves no segment or a complete one, and a retry succeeds without leftovers.
 func TestCrash(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	_, id := small()
 	run := func(left int) *dying {

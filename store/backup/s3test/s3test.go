@@ -25,6 +25,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"gatehouse/store/backup"
+	"gatehouse/store/testtier"
 )
 
 // User is an account on the server. It has the same permissions in every bucket.
@@ -56,6 +57,7 @@ type Server struct {
 // Start runs a server until the test ends.
 func Start(t testing.TB) *Server {
 	t.Helper()
+	testtier.RequireFull(t, "an S3 server")
 	socket := startGateway(t)
 	// The gateway cannot report a port that the kernel chose, so TLS ends here.
 	front := httptest.NewUnstartedServer(&httputil.ReverseProxy{

@@ -7,9 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/backup/s3test"
+	"gatehouse/store/testtier"
 )
 
 func TestServerStarts(t *testing.T) {
+	testtier.Full(t)
 	s := s3test.Start(t)
 	s.CreateBucket(t, "locked", s3test.BucketOptions{LockDays: 7})
 	config, err := s.Admin.GetBucketVersioning(t.Context(), "locked")

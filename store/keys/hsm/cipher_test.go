@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/store/keys/hsm"
 	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testtier"
 )
 
 const (
@@ -39,6 +40,7 @@ func openAsEarlierRelease(t *testing.T, ciphertext []byte) string {
 }
 
 func TestVendorsConventions(t *testing.T) {
+	testtier.Full(t)
 	token, ctx := hsmtest.New(t), t.Context()
 	token.ImportKnownKey("key", knownKey)
 	token.ImportKey("other")
@@ -97,6 +99,7 @@ func TestVendorsConventions(t *testing.T) {
 }
 
 func TestGoldenForms(t *testing.T) {
+	testtier.Full(t)
 	token := hsmtest.New(t)
 	token.ImportKnownKey("key", knownKey)
 	client := token.Client()
@@ -114,6 +117,7 @@ func TestGoldenForms(t *testing.T) {
 }
 
 func TestFailingTokenKeepsItsForm(t *testing.T) {
+	testtier.Full(t)
 	token := hsmtest.New(t)
 	token.ImportKey("key")
 	token.Inject(hsmtest.Failing)
@@ -122,6 +126,7 @@ func TestFailingTokenKeepsItsForm(t *testing.T) {
 }
 
 func TestMissingMechanismsAreNamed(t *testing.T) {
+	testtier.Full(t)
 	token, ctx := hsmtest.New(t), t.Context()
 	token.ImportKey("key")
 	wantLacks := func(lacks ...hsm.Mechanism) {
@@ -143,6 +148,7 @@ func TestMissingMechanismsAreNamed(t *testing.T) {
 }
 
 func TestSlotChoosesAmongTokensWithOneLabel(t *testing.T) {
+	testtier.Full(t)
 	token, ctx := hsmtest.New(t), t.Context()
 	first, second := token.AddTwin(), token.AddTwin()
 	inspect := func(slot, label string) error {

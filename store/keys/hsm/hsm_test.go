@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/store/keys/hsm"
 	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -42,6 +43,7 @@ func generateOnce(t *testing.T, c hsm.Config, loginFile string) error {
 }
 
 func TestKeyLifeCycle(t *testing.T) {
+	testtier.Full(t)
 	token, ctx := hsmtest.New(t), t.Context()
 	client, custodian := token.Client(), token.Client()
 	secret, aad := []byte("a secret"), []byte("its place")
@@ -75,6 +77,7 @@ func TestKeyLifeCycle(t *testing.T) {
 }
 
 func TestKeysWithOneLabel(t *testing.T) {
+	testtier.Full(t)
 	token, ctx := hsmtest.New(t), t.Context()
 	client := token.Client()
 	want(t, client.GenerateKey(ctx, "key"), nil)
@@ -97,6 +100,7 @@ func TestKeysWithOneLabel(t *testing.T) {
 }
 
 func TestClientOutlivesItsLibrary(t *testing.T) {
+	testtier.Full(t)
 	token, ctx := hsmtest.New(t), t.Context()
 	client := token.Client()
 	want(t, client.GenerateKey(ctx, "key"), nil)
@@ -113,6 +117,7 @@ func TestClientOutlivesItsLibrary(t *testing.T) {
 }
 
 func TestHangingLibrary(t *testing.T) {
+	testtier.Full(t)
 	token := hsmtest.New(t)
 	end := token.Inject(hsmtest.Hang)
 
@@ -135,6 +140,7 @@ func TestHangingLibrary(t *testing.T) {
 }
 
 func TestWrongPINsAreCountedAcrossRuns(t *testing.T) {
+	testtier.Full(t)
 	token, loginFile := hsmtest.New(t), filepath.Join(t.TempDir(), "logins")
 	token.WritePIN("first wrong PIN")
 	for range 3 {
@@ -159,6 +165,7 @@ func TestWrongPINsAreCountedAcrossRuns(t *testing.T) {
 }
 
 func TestCrashInLogin(t *testing.T) {
+	testtier.Full(t)
 	token, loginFile := hsmtest.New(t), filepath.Join(t.TempDir(), "logins")
 	end := token.Inject(hsmtest.CrashInLogin)
 	for range 3 {
@@ -176,6 +183,7 @@ func TestCrashInLogin(t *testing.T) {
 }
 
 func TestBadSettingsSpendNoLogin(t *testing.T) {
+	testtier.Full(t)
 	token := hsmtest.New(t)
 	pinFile := func(content string, mode os.FileMode) func(*hsm.Config) {
 		return func(c *hsm.Config) {

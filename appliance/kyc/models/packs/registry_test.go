@@ -138,6 +138,7 @@ func TestFaultyPacksAreRefused(t *testing.T) {
 }
 
 func TestFaultyUploadsAreRefused(t *testing.T) {
+	testtier.Full(t)
 	c, config := configure(t)
 	file := enginetest.NewBankPack(t).File(t)
 	store := func(config packs.Config, body io.Reader, size int64, sum []byte) error {
@@ -233,6 +234,7 @@ func TestImportedPack(t *testing.T) {
 }
 
 func TestRetirementDuringALoadIsNoError(t *testing.T) {
+	testtier.Full(t)
 	c, config := configure(t)
 	importer, stop := start(t, config)
 	file := enginetest.NewBankPack(t).File(t)

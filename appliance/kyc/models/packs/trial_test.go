@@ -10,9 +10,11 @@ import (
 
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 )
 
 func TestTrialThatHangsIsEnded(t *testing.T) {
+	testtier.Full(t)
 	withhold := func(io.Writer) error { return nil } // the child waits for the file for ever
 	_, err := packs.RunTrial(t.Context(), packs.TrialJob{Assets: enginetest.ReadAsset, Size: 1, Write: withhold, Memory: 1 << 30, Timeout: time.Second})
 	r := (*packs.Rejection)(nil)

@@ -11,9 +11,11 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
+	"gatehouse/store/testtier"
 )
 
 func TestDocumentOnArrival(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	front, back := sides(t, draw(t, mrz.TD1, 7, nil))
 	page, blank := passport(t).jpeg, jpeg(t, picture.New(800, 600))

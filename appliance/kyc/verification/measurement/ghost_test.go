@@ -10,9 +10,11 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 func TestGhostPortrait(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	holder, stranger := headOf(t, e, "obama"), headOf(t, e, "biden")

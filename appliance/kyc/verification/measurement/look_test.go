@@ -15,6 +15,7 @@ import (
 
 // The upload check and the full verification refuse the same pictures, for the same reasons.
 func TestLookIsAsAVerification(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	obama, biden := decoded(t, photo(t, "obama2")), decoded(t, photo(t, "biden"))
 	refused, accepted := 0, 0

@@ -110,6 +110,7 @@ func TestCancelled(t *testing.T) {
 
 // On a busy engine, cancellation stops both queued and running verifications.
 func TestCancelledBehindBusyWorkers(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Open(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	in := measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2")}

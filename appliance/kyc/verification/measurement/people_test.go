@@ -43,6 +43,7 @@ func above(a, b *picture.Picture) *picture.Picture {
 
 // Two people's documents are never treated as one, whatever their layout and whoever is in the selfie.
 func TestTwoDocuments(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	one, other := draw(t, mrz.TD3, 10, headOf(t, e, "obama")).Picture, draw(t, mrz.TD3, 9, headOf(t, e, "biden")).Picture
@@ -67,6 +68,7 @@ func TestTwoDocuments(t *testing.T) {
 
 // The two sides of a card are taken the right way round, and only together.
 func TestSidesOfACard(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	card := draw(t, mrz.TD1, 8, nil)
 	front, back := sides(t, card)

@@ -104,6 +104,7 @@ func blot(p *picture.Picture, x, y, radius float64, colour [3]float64) *picture.
 // Glare or a finger on a printed field asks for another picture. It neither passes nor counts as a forgery, and does not excuse a
 // forged field that can be read.
 func TestObstructedField(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	o := specimen.Options{Format: mrz.TD3, Seed: 7, Portrait: decoded(t, photo(t, "obama"))}

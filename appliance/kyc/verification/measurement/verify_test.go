@@ -267,6 +267,7 @@ func TestFrames(t *testing.T) {
 }
 
 func TestBackCarriesTheMRZ(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	front, back := passport(t), draw(t, mrz.TD1, 8, nil)
 	upper, lower := sides(t, back)

@@ -29,6 +29,7 @@ action(type="omfile" file="%[1]s/own")
 
 // A real rsyslog is frozen, is sent events, and is killed. After its restart it has them all.
 func TestRsyslogIsFrozenAndKilled(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	t.Parallel()
 	ca, address, dir := newAuthority(t), testport.Reserve(t), t.TempDir()

@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/appliance/ops/auditlog/report"
 	"gatehouse/store/audit"
+	"gatehouse/store/testtier"
 )
 
 func TestNothingIsLoadedOrRun(t *testing.T) {
@@ -191,6 +192,7 @@ func TestLongTextsAreCutAndToldApart(t *testing.T) {
 
 // Memory stays bounded over a million leaves with distinct names, spanning decades.
 func TestMemoryIsBounded(t *testing.T) {
+	testtier.Full(t)
 	n := int64(200_000)
 	if testing.Short() {
 		n = 20_000 // still ten times the number of names tracked

@@ -16,6 +16,7 @@ import (
 	"gatehouse/engine"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
+	"gatehouse/store/testtier"
 )
 
 // idleGPU loads and runs any model without an error, and computes nothing.
@@ -30,6 +31,7 @@ func (idleGPU) Run(shape []int64, _ []float32) ([]onnx.Output, error) {
 }
 
 func TestModelsVerifyReportsAWrongGPU(t *testing.T) {
+	testtier.Full(t)
 	config, now := enginetest.Config(t), time.Time{}
 	config.Runtime.Devices = []onnx.Device{idleGPU{}}
 	config.Runtime.Now = func() time.Time {

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/store/keys/hsm"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -68,6 +69,7 @@ type Token struct {
 // New creates a token without keys.
 func New(t testing.TB) *Token {
 	t.Helper()
+	testtier.RequireFull(t, "SoftHSM")
 	dir := t.TempDir()
 	k := &Token{t: t, dir: dir, Config: hsm.Config{Library: filepath.Join(dir, "shim.so"), Token: "gatehouse-test", PINFile: filepath.Join(dir, "pin"),
 		Timeout: testwait.Timeout, Backoff: 10 * time.Millisecond,
@@ -157,7 +159,7 @@ func (t *Token) run(program string, args ...string) string {
 	cmd.Env = append(os.Environ(), t.Config.Env...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		t.t.Fatalf("%s: %v: %s (run 'cmd/deps.sh test' to install what the tests need)", program, err, strings.TrimSpace(string(out)))
+		t.t.Fatalf("%s: %v: %s (run 'cmd/deps.sh test full' to install what the tests need)", program, err, strings.TrimSpace(string(out)))
 	}
 	return string(out)
 }
