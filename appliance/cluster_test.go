@@ -327,8 +327,8 @@ func (c *testCluster) testIdempotencyKey(t *testing.T) {
 	one := func(what string, status int, do ...func() *appliancetest.Response) {
 		t.Helper()
 		a := sendConcurrently(t, do...)
-		assert.Equal(t, status, a[0].Status, "%s: sendConcurrently[0].Status: %s, %d, %s", what, a[0].Body, a[1].Status, a[1].Body)
-		assert.Equal(t, status, a[1].Status, "%s: sendConcurrently[1].Status: %d, %s, %s", what, a[0].Status, a[0].Body, a[1].Body)
+		assert.Equal(t, status, a[0].Status, "%s: status of the first: %s", what, a[0].Body)
+		assert.Equal(t, status, a[1].Status, "%s: status of the second: %s", what, a[1].Body)
 		assert.Equal(t, a[1].Body, a[0].Body, "%s: sendConcurrently[0].Body", what)
 	}
 	clients, sessions := count("/v1/clients"), appliancetest.Counts(home.Leaves(t))["session.create"]
@@ -354,8 +354,8 @@ func (c *testCluster) testIdempotencyKey(t *testing.T) {
 	form := appliancetest.VerificationFormOf(t, "customer of one key", p.Document, p.Selfie)
 	v := sendConcurrently(t, prepareRequest(t, ops[1], "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: v"),
 		prepareRequest(t, ops[2], "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: v"))
-	assert.Equal(t, 200, v[0].Status, "a verification: sendConcurrently[0].Status: %s, %d, %s", v[0].Body, v[1].Status, v[1].Body)
-	assert.Equal(t, 200, v[1].Status, "a verification: sendConcurrently[1].Status: %d, %s, %s", v[0].Status, v[0].Body, v[1].Body)
+	assert.Equal(t, 200, v[0].Status, "a verification: status of the first: %s", v[0].Body)
+	assert.Equal(t, 200, v[1].Status, "a verification: status of the second: %s", v[1].Body)
 	assert.Equal(t, v[1].Text(t, "id"), v[0].Text(t, "id"), "a verification: id")
 	assert.Equal(t, v[1].Text(t, "state"), v[0].Text(t, "state"), "a verification: state")
 	if got := appliancetest.Counts(home.Leaves(t))["decision.make"] - made; got != 1 {

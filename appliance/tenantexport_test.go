@@ -55,6 +55,7 @@ func (l *leafChecker) requireAudited(t *testing.T, c *appliancetest.Client, oper
 
 // A tenant is suspended, exported and deleted. This is TestNothingWithoutAgreement for the routes that need a second tenant.
 func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	t.Parallel()
 	l := &leafChecker{}

@@ -324,6 +324,7 @@ func (r *simulation) testAuditLogAndMetrics(t *testing.T) {
 
 // A load test verifies as any other tenant does, and after a day there is nothing left.
 func TestALoadTestTenant(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)

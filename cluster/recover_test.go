@@ -15,6 +15,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // gone stops a node for good.
@@ -94,6 +95,7 @@ func (s *seat) counted(t *testing.T) (epoch uint64, events int64) {
 // The survivors of a lost quorum recover together into a new epoch. The one with the newest entries keeps
 // them all, and the other's uncommitted entries are dropped.
 func TestRecover(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	t.Run("the newest has an open entry", func(t *testing.T) {
 		t.Parallel()

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"gatehouse/cluster/peer"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // A node catches up even if a full batch takes longer than the base request timeout.
 func TestASlowLink(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	const (
 		rpc   = time.Second

@@ -25,6 +25,7 @@ import (
 	"gatehouse/cluster/pki"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -374,6 +375,7 @@ func TestANewNodeGetsTheState(t *testing.T) {
 // After a power failure, any two of three nodes continue at once: peers never record more of a node than it
 // has on disk.
 func TestAPowerCutOfAll(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := three(t)
 	for _, gone := range c.nodes {

@@ -81,6 +81,7 @@ func TestCancelled(t *testing.T) {
 
 // Cancellation works while every worker is busy.
 func TestCancelledBehindBusyWorkers(t *testing.T) {
+	testtier.Full(t)
 	c := engine.Config{Runtime: enginetest.Runtime(t), Pack: enginetest.Pack(t)}
 	c.Runtime.Workers = 2
 	e, err := engine.Open(c)

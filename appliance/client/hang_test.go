@@ -145,6 +145,7 @@ func TestAServerThatHangsLater(t *testing.T) {
 
 // Neither a slow response nor a slow upload causes a failover, though both exceed the hang timeout.
 func TestAServerThatTakesLong(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	const long = 12 * time.Second
 	t.Run("over an answer", func(t *testing.T) {

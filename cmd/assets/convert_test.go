@@ -17,6 +17,7 @@ import (
 // TestConvert compares the converted models with the TFLite files, for TFLite's fixed batch size and for one
 // picture.
 func TestConvert(t *testing.T) {
+	testtier.Full(t)
 	rt := openRuntime(t)
 	mobileFaceNet := cachedFile(t, "package/android/src/main/assets/MobileFaceNet.tflite")
 	for name, b := range map[string][]byte{"tiny": tinyNet(), "MobileFaceNet": mobileFaceNet} {

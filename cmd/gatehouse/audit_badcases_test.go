@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/keys"
+	"gatehouse/store/testtier"
 )
 
 // badCase is a tampered audit log, verified through the command line. The forger has the bank's own key
@@ -114,6 +115,7 @@ func flipBit(b []byte, at int) []byte {
 }
 
 func TestBadCases(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	l := newForger(t)
 	start := newAuditor(t, l.bank.policy())

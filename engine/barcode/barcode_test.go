@@ -131,6 +131,7 @@ func tiled(side int, rows ...string) *picture.Picture {
 }
 
 func TestScanEndsOnPicturesFullOfPatterns(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	for name, p := range map[string]*picture.Picture{
 		"one pixel": picture.New(1, 1),

@@ -62,6 +62,7 @@ func TestHiddenCharacters(t *testing.T) {
 
 // Webcam programs save mirrored pictures.
 func TestMirrored(t *testing.T) {
+	testtier.Full(t)
 	s := draw(t, mrz.TD3, 3, false)
 	d := read(t, s.Image.Mirror())
 	if !d.Mirrored || !d.Trusted || !slices.Equal(d.MRZ.Lines, s.Lines) {

@@ -41,11 +41,9 @@ func draw(t testing.TB, f mrz.Format, seed uint64, photographed bool) *specimen.
 // A hundred documents of all formats are read, half of them photographed. Some may be misread, but a trusted
 // reading must be exact.
 func TestReadsHundredSpecimens(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Shared(t)
 	seeds, printed := uint64(testtier.Sweep(8, 20)), uint64(testtier.Sweep(2, 4))
-	if testing.Short() {
-		seeds = 2
-	}
 	type outcome struct {
 		name                  string
 		exact, valid, trusted bool

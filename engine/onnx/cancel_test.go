@@ -12,6 +12,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/onnxwriter"
+	"gatehouse/store/testtier"
 )
 
 // slow multiplies a matrix a hundred times: seconds of a core in small steps.
@@ -41,6 +42,7 @@ func slow(t *testing.T) []byte {
 var square = []int64{1024, 1024}
 
 func TestCancelledInsideTheNetwork(t *testing.T) {
+	testtier.Full(t)
 	s := session(t, open(t, 1), slow(t), "x", "y")
 	if err := s.Warm(); err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -172,6 +173,7 @@ func (h hollow) Health() (onnx.Health, bool)                     { return onnx.H
 
 // On a T4, every shape of the pack fits into half the memory. A small GPU still takes every model.
 func TestPackFitsTheGPU(t *testing.T) {
+	testtier.Full(t)
 	networks := map[hollow]int{}
 	const t4, small hollow = 15360 << 20, 4 << 30
 	for _, size := range []hollow{80 << 30, t4, small} {
@@ -235,6 +237,7 @@ type second struct{ *standIn }
 func (second) Name() string { return "gpu:1" }
 
 func TestFailingGPUDoesNotReplaceAWorkingOne(t *testing.T) {
+	testtier.Full(t)
 	rt, d := withGPU(t, plainGPU)
 	p := enginetest.Pack(t)
 	n := rt.NewNetwork(p, p.Find(pack.FaceVisibility)[0])

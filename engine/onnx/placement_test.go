@@ -18,6 +18,7 @@ import (
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
+	"gatehouse/store/testtier"
 )
 
 // behaviour describes a scripted GPU in one precision.
@@ -171,6 +172,8 @@ func millis(small, large time.Duration) behaviour {
 }
 
 func TestModelIsPlacedWhereItIsFaster(t *testing.T) {
+	testtier.Sequential(t)
+	testtier.Full(t)
 	with := func(b behaviour, scale float32, err error, needs int64) behaviour {
 		b.scale, b.err, b.needs = scale, err, needs
 		return b
@@ -207,6 +210,7 @@ func TestModelIsPlacedWhereItIsFaster(t *testing.T) {
 }
 
 func TestPlacementsHoldTheMeasurements(t *testing.T) {
+	testtier.Full(t)
 	var told []onnx.Placement
 	rt, _, _ := warmLandmarks(t, millis(4, 64), millis(3, 32), func(c *onnx.Config) { c.Placed = func(rows []onnx.Placement) { told = rows } })
 	got := rt.Placements()
@@ -242,6 +246,7 @@ func TestGPUThatIsWrongAtTheStartGetsNoWork(t *testing.T) {
 
 // An overflow is caught in any run, not only in those that are sampled.
 func TestFP16ThatFailsInUseGivesWayToFP32(t *testing.T) {
+	testtier.Full(t)
 	for _, fault := range []behaviour{{scale: float32(math.Inf(1))}, {err: errors.New("no kernel")}} {
 		rt, n, g := warmLandmarks(t, millis(4, 32), millis(2, 16), nil)
 		want := feedGrey(t, n)
@@ -274,6 +279,7 @@ func TestNothingIsMeasuredWithoutAGPU(t *testing.T) {
 }
 
 func TestGPUAddedLaterIsMeasured(t *testing.T) {
+	testtier.Full(t)
 	rt, _, g := warmLandmarks(t, millis(4, 32), millis(2, 16), func(c *onnx.Config) { c.Devices = nil })
 	require.NoError(t, rt.SetDevices([]onnx.Device{g}, false))
 	assert.Equal(t, "gpu:0 fp16", placedOn(rt), "placedOn")

@@ -3,6 +3,7 @@ package picture_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -177,7 +178,13 @@ func TestPDFPages(t *testing.T) {
 }
 
 // decoders reads a built decoder.
-func decoders(name string) ([]byte, error) { return os.ReadFile("../../build/assets/" + name) }
+func decoders(name string) ([]byte, error) {
+	b, err := os.ReadFile("../../build/assets/" + name)
+	if err != nil {
+		return nil, fmt.Errorf("%w; run make assets", err)
+	}
+	return b, nil
+}
 
 // A picture that needs too much memory is refused by its declared sizes, without running a decoder.
 func TestForeignMemory(t *testing.T) {

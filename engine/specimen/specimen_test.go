@@ -263,7 +263,7 @@ func TestWrite(t *testing.T) {
 func BenchmarkDraw(b *testing.B) {
 	data, err := os.ReadFile("../../build/assets/OCRB.otf")
 	if err != nil {
-		b.Fatal(err)
+		b.Fatalf("%v; run make assets", err)
 	}
 	o := specimen.Options{Format: mrz.TD3, Portrait: gradient(1200, 1600), Today: today, Font: data}
 	for b.Loop() {

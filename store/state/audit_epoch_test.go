@@ -178,6 +178,7 @@ func TestEpochsThatAreRefused(t *testing.T) {
 
 // A closed log's segments are sealed, read and checked like any other's.
 func TestSealingAClosedLog(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	w, all := grown(t)
 	w.ok(w.startEpoch(2))

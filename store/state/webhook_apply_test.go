@@ -132,6 +132,7 @@ func TestGivenUpAndSentAgain(t *testing.T) {
 
 // A receiver that is down for long costs a bounded number of rows.
 func TestOutboxIsBounded(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	w := foundedAt(t, 4)
 	w.ok(w.addWebhook("whk_1"))

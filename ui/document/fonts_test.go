@@ -70,7 +70,7 @@ func TestFontThatFailsLateIsLeftOut(t *testing.T) {
 func TestPostScriptOutlinesSurviveSubsetting(t *testing.T) {
 	ocr, err := readTypeface("../../build/assets/OCRB.otf")
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%v; run make assets", err)
 	}
 	ids := []uint16{0}
 	for _, r := range "B8 <B" {

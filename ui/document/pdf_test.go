@@ -19,7 +19,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func readFont(name string) ([]byte, error) { return os.ReadFile("../../build/assets/fonts/" + name) }
+func readFont(name string) ([]byte, error) {
+	b, err := os.ReadFile("../../build/assets/fonts/" + name)
+	if err != nil {
+		return nil, fmt.Errorf("%w; run make assets", err)
+	}
+	return b, nil
+}
 
 var builtInFonts = NewFonts(readFont, "")
 

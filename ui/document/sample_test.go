@@ -45,7 +45,7 @@ func events(n int) Table {
 func sample(t testing.TB) *Document {
 	portrait, err := os.ReadFile("../../build/assets/samples/obama.jpg")
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%v; run make assets", err)
 	}
 	var facts Facts
 	for _, name := range names {

@@ -126,6 +126,7 @@ func TestVerifyMeanwhile(t *testing.T) {
 
 // The HNSW index is built on demand, and its results are identified.
 func TestGraph(t *testing.T) {
+	testtier.Full(t)
 	w := founded(t)
 	w.many(home, 0, 2000)
 	k := w.loaded()

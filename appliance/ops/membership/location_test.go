@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -54,6 +55,7 @@ func (n *node) waitForAdvice(t *testing.T, text string, want bool) {
 }
 
 func TestStatusWarnsOfLocations(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	h := three(t)
 	a, b, c := h.nodes[0], h.nodes[1], h.nodes[2]

@@ -12,11 +12,13 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // Verifications that fail on damaged pictures raise an alarm everywhere that their tenant looks, and for no other.
 func TestAnomalyAlarm(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	home, other := n.Tenant(t), n.Tenant(t)

@@ -13,6 +13,7 @@ import (
 
 // What staff have done about a customer shows in the profile, the case and the reports.
 func TestProfileAndReportsTellAll(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")

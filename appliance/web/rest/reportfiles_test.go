@@ -21,6 +21,7 @@ import (
 
 // A real verification gives a report whose events and checkpoint are those of the audit log.
 func TestKYCReport(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	home := appliancetest.NodeOf(t).Tenant(t)
 	officer, auditor := home.Key(t, access.Compliance), home.Key(t, access.Auditor)

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/store/testtier"
 )
 
 func description(t *testing.T) []byte {
@@ -33,6 +34,7 @@ func rendered(t *testing.T, description []byte) string {
 }
 
 func TestRenderingIsStable(t *testing.T) {
+	testtier.Full(t)
 	first := rendered(t, description(t))
 	for range 5 {
 		if rendered(t, description(t)) != first {
@@ -94,6 +96,7 @@ func section(page, operation string) string {
 }
 
 func TestLinksLeadSomewhere(t *testing.T) {
+	testtier.Full(t)
 	page := rendered(t, description(t))
 	for _, part := range strings.Split(page, `href="`)[1:] {
 		target, _, _ := strings.Cut(part, `"`)

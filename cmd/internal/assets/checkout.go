@@ -9,14 +9,15 @@ import (
 	"syscall"
 )
 
-// read looks for the built files in the working directory and above it. Libraries among them are executed, so it passes
+// startDir is where the process began, which a test may leave.
+var startDir, _ = os.Getwd()
+
+func read(name string) ([]byte, error) { return readAbove(startDir, name) }
+
+// readAbove looks for the built files in dir and above it. Libraries among them are executed, so it passes
 // over those of another user, who could have left them in a shared folder such as /tmp.
-func read(name string) ([]byte, error) {
-	dir, err := os.Getwd()
-	if err != nil {
-		return nil, err
-	}
-	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+func readAbove(dir, name string) ([]byte, error) {
+	for ; filepath.IsAbs(dir) && dir != "/"; dir = filepath.Dir(dir) {
 		path := filepath.Join(dir, "cmd/internal/assets/built", name)
 		if info, err := os.Stat(path); err == nil && int(info.Sys().(*syscall.Stat_t).Uid) == os.Getuid() {
 			return os.ReadFile(path)

@@ -19,7 +19,6 @@ func TestPlainBuildReadsTheCheckout(t *testing.T) {
 }
 
 func TestMissingAssetNamesTheCommand(t *testing.T) {
-	t.Chdir(t.TempDir())
-	_, err := OCRB.Open()
+	_, err := readAbove(t.TempDir(), string(OCRB))
 	assert.ErrorContains(t, err, "make assets")
 }

@@ -345,7 +345,7 @@ func verify(t testing.TB, b []byte, o bundle.Options) *bundle.Verdict {
 func good(t testing.TB, b []byte, o bundle.Options) *bundle.Verdict {
 	t.Helper()
 	v := verify(t, b, o)
-	require.True(t, v.Good, "Good: %+v", *v.Finding)
+	require.True(t, v.Good, "want a good bundle: %+v", v.Finding)
 	return v
 }
 

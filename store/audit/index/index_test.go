@@ -19,6 +19,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/index"
+	"gatehouse/store/testtier"
 )
 
 const (
@@ -158,6 +159,7 @@ func TestTerms(t *testing.T) {
 }
 
 func TestBounds(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	r := rand.New(rand.NewPCG(3, 4))
 	for _, count := range []int{0, 1, 255, 256, 257, 2000} {

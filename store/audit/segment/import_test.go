@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"gatehouse/store/audit/segment"
+	"gatehouse/store/testtier"
 )
 
 // A segment that another node has made is kept once it is verified, and nothing
@@ -62,6 +63,7 @@ func TestImport(t *testing.T) {
 
 // TestWriteDuringImport checks that a stalled transfer does not hold up Write, which Apply calls with the state locked.
 func TestWriteDuringImport(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	g, s := world(), store(t)
 	whole, err := os.ReadFile(put(t, store(t), 0))

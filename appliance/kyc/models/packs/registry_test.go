@@ -195,6 +195,7 @@ func TestUpgradedClusterKeepsItsPack(t *testing.T) {
 }
 
 func TestImportedPack(t *testing.T) {
+	testtier.Full(t)
 	c, config := configure(t)
 	r, stop := start(t, config)
 	file := enginetest.NewBankPack(t).File(t)

@@ -47,6 +47,7 @@ func TestDocumentOnArrival(t *testing.T) {
 }
 
 func TestVerificationUsesTheReadingOfTheArrivalOnce(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	in := measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2"), DocumentID: "evi_1"}
 	first := verified(t, v, in).Document.MRZ.Fields.Number

@@ -16,10 +16,12 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
+	"gatehouse/store/testtier"
 )
 
 // Nothing but the person with the document is accepted.
 func TestNotAccepted(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	doc, obama2, biden := passport(t), photo(t, "obama2"), decoded(t, photo(t, "biden"))
 	black := jpeg(t, picture.New(640, 480))

@@ -19,6 +19,7 @@ import (
 
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/store/audit"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -252,6 +253,7 @@ func (s slow) Read(b []byte) (int, error) {
 
 // A receiver that stalls beyond the timeout and cannot buffer a whole batch gets smaller ones.
 func TestReceiverThatTakesLittle(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	r, l := newReceiver(t), newLogs()
 	r.buffer = small
