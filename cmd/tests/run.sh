@@ -47,7 +47,7 @@ test)
 	sh cmd/deps.sh test
 	# Cached inferences are of no use after a day, because specimens follow the calendar.
 	[ ! -d build/inferences ] || find build/inferences -type f -mtime +0 -delete
-	gotest -json -short $(product) | build/tests report build/test.json
+	hangs=10m gotest -json -short $(product) | build/tests report build/test.json
 	;;
 test-full) # the marked tests, the tools' tests and the race detector
 	sh cmd/deps.sh test full

@@ -42,6 +42,8 @@ type Cluster struct {
 	t     testing.TB
 	mu    sync.Mutex
 	index uint64
+
+	clock sync.Mutex // not mu, because a use case reads the time inside a view, for which Propose may be waiting
 	now   time.Time
 }
 
@@ -106,15 +108,15 @@ func (c *Cluster) Propose(_ context.Context, cmd *command.Command) (*command.Ans
 
 // Now returns the cluster's time.
 func (c *Cluster) Now() time.Time {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	c.clock.Lock()
+	defer c.clock.Unlock()
 	return c.now
 }
 
 // Advance moves the clock forward.
 func (c *Cluster) Advance(d time.Duration) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	c.clock.Lock()
+	defer c.clock.Unlock()
 	c.now = c.now.Add(d)
 }
 
