@@ -6,7 +6,7 @@ set -eu -o pipefail
 hangs=40m
 # More packages, and tests in each, run at once than there are cores, because the cluster tests mostly wait.
 atonce=$(($(nproc) + 1))
-gotest() { go test -vet=off -timeout $hangs -p $atonce -parallel $atonce ${TESTFLAGS:-} "$@"; }
+gotest() { go test -vet=off -timeout $hangs -p $((atonce + 1)) -parallel $atonce ${TESTFLAGS:-} "$@"; }
 # The random seed of the chaos tests differs on every run.
 seed=${SEED:-$(date +%s)}
 
@@ -20,7 +20,7 @@ slow="./appliance/web/rest ./appliance/web/console ./appliance/ops/keyrotation .
 	./engine ./engine/document ./engine/picture ./store/audit ./store/audit/index ./store/audit/segment"
 
 lines() { printf '%s\n' "$@"; }
-packages() { go list -e "$@" | sed 's/^gatehouse/./'; }
+packages() { go list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' "$@" | sed 's/^gatehouse/./'; }
 product() { lines $longest; packages ./... | grep -vxFf <(lines $longest; packages $tools); }
 
 # race runs the race detector on every library whose code or tests may be concurrent. It leaves out the tests marked
@@ -28,11 +28,24 @@ product() { lines $longest; packages ./... | grep -vxFf <(lines $longest; packag
 race() {
 	concurrent=$(grep -rlE --include='*.go' '^\s*go |\.Go\W|AfterFunc|"sync|synctest|httptest|appliancetest' ./appliance ./cluster ./engine ./store | xargs dirname)
 	pixels=$(printf -- '-gcflags=%s=-race=false\n' gatehouse/engine/{picture,document,face,recapture,specimen/...} image/... golang.org/x/image/...)
-	gotest -json -short -race -parallel 2 $pixels $(product | grep -xFf <(lines $concurrent) | grep -vxFf <(lines $slow))
+	gotest -json -short -race -p $atonce -parallel 2 $pixels $(product | grep -xFf <(lines $concurrent) | grep -vxFf <(lines $slow))
 }
 
 # marked filters a list of packages for those that have a full tier (store/testtier). That of cmd/lint is 'make lint-quick'.
 marked() { grep -xFf <(grep -rlE --include='*_test.go' --exclude-dir=build 'testtier\.Full|testing\.Short' . | xargs dirname) | grep -vx ./cmd/lint; }
+
+# kept tests the product's packages that pass the filter $1, with further flags. Linking takes a third of 'make test', so the
+# binaries are kept, and go test links only those that have changed. It names them after their folders, so packages of the
+# same name take turns.
+kept() {
+	local turns turn some failed=0
+	turns=$(product | awk -F/ '{ print ++seen[$NF], $0 }')
+	for turn in $(cut -d' ' -f1 <<<"$turns" | sort -u); do
+		some=$(sed -n "s/^$turn //p" <<<"$turns" | $1) || continue
+		gotest -json -ldflags='-s -w' -o "build/test-programs/$turn/" "${@:2}" $some || failed=1
+	done
+	return $failed
+}
 
 go build -o build/tests ./cmd/tests
 tests="'$PWD/build/tests'"
@@ -47,13 +60,14 @@ test)
 	sh cmd/deps.sh test
 	# Cached inferences are of no use after a day, because specimens follow the calendar.
 	[ ! -d build/inferences ] || find build/inferences -type f -mtime +0 -delete
-	hangs=10m gotest -json -short $(product) | build/tests report build/test.json
+	# Collecting less often saves up to a third of a package's time. The full tier runs the nodes' own setting.
+	GOGC=300 hangs=10m kept cat -short | build/tests report build/test.json
 	;;
 test-full) # the marked tests, the tools' tests and the race detector
 	sh cmd/deps.sh test full
 	{
 		failed=0
-		gotest -json -exec "$tests full" $(product | marked) || failed=1
+		kept marked -exec "$tests full" || failed=1
 		gotest -json $tools || failed=1
 		race || failed=1
 		exit $failed
@@ -62,7 +76,7 @@ test-full) # the marked tests, the tools' tests and the race detector
 test-times) # the CPU time of the tests of 'make test', which run one at a time in each package; TESTFLAGS=-short=false adds the full tier
 	sh cmd/deps.sh test
 	rm -f build/test-times.json
-	TESTFLAGS="-short ${TESTFLAGS:-}" gotest -json -parallel 1 -exec "$tests meter '$PWD/build/test-times.json'" $(product) | build/tests report build/test.json
+	TESTFLAGS="-short ${TESTFLAGS:-}" kept cat -parallel 1 -exec "$tests meter '$PWD/build/test-times.json'" | build/tests report build/test.json
 	build/tests times build/test-times.json
 	;;
 fuzz) # Before 1.27, Go sometimes reports the end of the time as a failure (golang/go#75804). Such a target is run again.
