@@ -1,6 +1,7 @@
 package appliance_test
 
 import (
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -51,6 +52,17 @@ func TestLostKeyFileIsReplacedAtItsPath(t *testing.T) {
 	assert.Equal(t, "false", admin.Do(t, "GET", "/v1/seal", nil).Want(t, 200).Text(t, "sealed"), "sealed after the restart")
 }
 
+func TestRequestsThatWouldLoseTheKeyAreRefused(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.Start(t)
+	swept := map[string]string{"kind": "file", "path": filepath.Join(n.Data, "blobs", "tmp", "key")}
+	refusal := n.Home.Admin.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(swept)).Refused(t, "bad-value")
+	assert.Contains(t, refusal.Text(t, "detail"), "data directory")
+
+	n.LoseKeyFile(t)
+	n.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Refused(t, "cluster-state")
+}
+
 func TestOnlySharesStayWhileAKeyFileFails(t *testing.T) {
 	testtier.Full(t)
 	testtier.Sequential(t)
@@ -67,8 +79,16 @@ func TestOnlySharesStayWhileAKeyFileFails(t *testing.T) {
 	second.LoseKeyFile(t)
 	testwait.For(t, "the first node to learn of the alarm", isAlarmReported)
 	refusal := first.Home.Admin.Do(t, "DELETE", shares, nil).Refused(t, "last-one")
-	assert.Contains(t, refusal.Text(t, "detail"), "fails on b", "reason for keeping the shares")
+	assert.Contains(t, refusal.Text(t, "detail"), "b may need them", "reason for keeping the shares")
 
 	repairKeyFile(t, second)
+	second.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
+	testwait.For(t, "the first node to learn that the second is repaired, but sealed", func() bool {
+		report, _ := first.Appliance().Members().LastReport(second.ID(t))
+		return report.Sealed && !isAlarmReported()
+	})
+	first.Home.Admin.Do(t, "DELETE", shares, nil).Refused(t, "last-one")
+
+	second.Home.Admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Want(t, 200)
 	testwait.For(t, "the shares to be removed after the repair", func() bool { return first.Home.Admin.Do(t, "DELETE", shares, nil).Status == 200 })
 }

@@ -401,8 +401,8 @@ func (n *Node) openAPI() error {
 	exports := tenantmove.NewExporter(tenantmove.ExporterConfig{Backend: n.backend, AuditLog: n.auditLog, Blobs: n.replica, Dir: n.Data,
 		HasSpace: n.hasSpace, Version: n.Version})
 	n.goLive = &health.GoLive{Sources: sources, Policies: n.policies, Data: n.Data, FirstKeyFile: n.firstKey, Now: n.Now}
-	n.admin = admin.New(admin.Config{Backend: n.backend, HSM: n.hsm, Name: n.Name, Finalise: n.members.Finalise, FailingSlots: n.members.FailingSlots,
-		Distributor: n.distributor, Opened: n.onUnsealed, Closing: n.jobs.Pause, Closed: n.onSealed})
+	n.admin = admin.New(admin.Config{Backend: n.backend, HSM: n.hsm, Name: n.Name, Finalise: n.members.Finalise, MayNeedShares: n.members.MayNeedShares,
+		Data: n.Data, Distributor: n.distributor, Opened: n.onUnsealed, Closing: n.jobs.Pause, Closed: n.onSealed})
 	n.hsmSlots = hsmseal.New(hsmseal.Config{Counter: hsmseal.Counter{Backend: n.backend, Peers: n.rpc}, Keys: n.seal, Settings: n.HSM, Client: n.hsm,
 		Unseal: n.admin.AutoUnseal, Enforce: n.admin.EnforceSealPolicy,
 		Alarm: func(problem string) { n.setAlarm(watch.HSMFailing, problem) }, Fatal: n.fail, Log: n.Log})

@@ -3872,7 +3872,7 @@ paths:
     delete:
       operationId: removeAttachment
       x-roles: [compliance]
-      x-while: {suspended: true, locked: false}
+      x-while: {suspended: false, locked: false}
       x-audit: session.attach
       x-client: RemoveAttachment
       tags: [customers]

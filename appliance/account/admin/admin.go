@@ -42,6 +42,7 @@ const maxName = 128
 type Config struct {
 	proposal.Backend
 	HSM  *hsm.Client // nil if the node has none
+	Data string      // the data directory
 	Name string      // the node's display name; may be empty
 	// Distributor changes the key-ring on all nodes.
 	Distributor interface {
@@ -49,8 +50,8 @@ type Config struct {
 		AddClusterSlot(ctx context.Context, slot []byte) error
 		RemoveClusterSlot(ctx context.Context, id string) error
 	}
-	// FailingSlots names the nodes that report a key file or an HSM which would not unseal them.
-	FailingSlots func() ([]string, error)
+	// MayNeedShares names the nodes whose own slots are not known to unseal them.
+	MayNeedShares func() ([]string, error)
 	// Finalise raises the active version.
 	Finalise func(context.Context, access.Caller) (uint32, error)
 	// Opened is called after unsealing, Closing before sealing, and Closed after sealing.

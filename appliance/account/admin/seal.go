@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -27,6 +26,9 @@ func (s *Service) SealStatus() keys.Status { return s.Keys.Status() }
 func (s *Service) Seal(ctx context.Context, c access.Caller) error {
 	s.seal.Lock()
 	defer s.seal.Unlock()
+	if err := s.requireWayToUnseal(ctx); err != nil {
+		return err
+	}
 	if err := s.recordSystemEvent(ctx, c, audit.SealSeal, "node", s.Node, audit.OK, nil); err != nil {
 		return err
 	}
@@ -98,7 +100,8 @@ func (s *Service) sealProblem(err error) *problem.Problem {
 	case errors.Is(err, keys.ErrShares):
 		return problem.New(problem.BadValue, "%v", keys.ErrShares).WithField("shares")
 	case errors.Is(err, keys.ErrExists):
-		return problem.New(problem.Exists, "the key file already exists").WithField("path")
+		return problem.New(problem.Exists, "the key file already exists").WithField("path").
+			WithAdvice("choose another path; if that file is damaged, you can also move it away")
 	case errors.Is(err, keys.ErrLimit), errors.Is(err, keys.ErrName):
 		return problem.New(problem.BadValue, "the seal cannot have more slots of this kind")
 	case errors.Is(err, keys.ErrSealed):
@@ -120,8 +123,8 @@ func (s *Service) sealProblem(err error) *problem.Problem {
 
 // AddSlot adds another way to unseal this node. Shares are returned only this once.
 func (s *Service) AddSlot(ctx context.Context, c access.Caller, m keys.Method) (keys.Slot, []string, error) {
-	if m.Kind() == keys.File {
-		if err := s.refuseIfHSMRequired("a key file cannot be added"); err != nil {
+	if file, ok := m.(keys.KeyFile); ok {
+		if err := cmp.Or(s.refuseIfHSMRequired("a key file cannot be added"), s.checkKeyFilePlace(file.Path)); err != nil {
 			return keys.Slot{}, nil, err
 		}
 	}
@@ -201,19 +204,6 @@ func (s *Service) RemoveSlot(ctx context.Context, c access.Caller, slot string) 
 		return s.recordOutcome(ctx, c, s.Distributor.RemoveClusterSlot(ctx, slot), audit.SealSlotRemove, slot, facts)
 	}
 	return s.recordOutcome(ctx, c, s.Keys.RemoveSlot(ctx, slot, s.token()), audit.SealSlotRemove, slot, facts)
-}
-
-// requireOwnSlots refuses to remove the cluster's last shares while they may be all that unseals a node.
-func (s *Service) requireOwnSlots(ctx context.Context, shares string) error {
-	if _, err := s.Keys.SpareSlot(ctx, shares, s.token()); err != nil {
-		return s.sealProblem(err)
-	}
-	nodes, err := s.FailingSlots()
-	if len(nodes) > 0 {
-		return problem.New(problem.LastOne, "the cluster's only shares cannot be removed while a key file or the HSM fails on %s", strings.Join(nodes, ", ")).
-			WithAdvice("repair that, or add other shares first with 'gatehouse seal add shamir --cluster'")
-	}
-	return err
 }
 
 // token returns the node's HSM, or nil if it has none.

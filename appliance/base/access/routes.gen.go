@@ -152,7 +152,7 @@ func Routes() []Route {
 		{"detachSession", "POST", "/v1/sessions/{session}/detachment", []Role{Operator, Reviewer, Compliance}, "session.detach", 0},
 		{"addAttachment", "POST", "/v1/sessions/{session}/attachments", []Role{Reviewer, Compliance}, "session.attach", Bulk},
 		{"getAttachment", "GET", "/v1/sessions/{session}/attachments/{attachment}", []Role{Reviewer, Compliance}, "access.evidence", WhileSuspended},
-		{"removeAttachment", "DELETE", "/v1/sessions/{session}/attachments/{attachment}", []Role{Compliance}, "session.attach", WhileSuspended},
+		{"removeAttachment", "DELETE", "/v1/sessions/{session}/attachments/{attachment}", []Role{Compliance}, "session.attach", 0},
 		{"unlockSubject", "POST", "/v1/subjects/{subject}/unlock", []Role{Reviewer, Compliance}, "subject.unlock", 0},
 		{"setRelationship", "PUT", "/v1/subjects/{subject}/relationship", []Role{Operator, Compliance}, "subject.relationship", WhileSuspended | WhileLocked},
 		{"getScreeningHistory", "GET", "/v1/subjects/{subject}/screening", []Role{Compliance, Reviewer}, "access.subject", WhileSuspended},

@@ -141,14 +141,16 @@ func (s *Service) Overview() (*Overview, error) {
 	return o, nil
 }
 
-// FailingSlots names the members whose last report has an alarm about a key file or the HSM.
-func (s *Service) FailingSlots() (names []string, err error) {
+// MayNeedShares names the members whose own slots are not known to unseal them: they are down, starting or sealed, or
+// have an alarm about a key file or the HSM.
+func (s *Service) MayNeedShares() (names []string, err error) {
 	o, err := s.Overview()
 	if err != nil {
 		return nil, err
 	}
 	for _, m := range o.Members {
-		if slices.Contains(m.Report.Alarms, alarm.KeyFileFailing) || slices.Contains(m.Report.Alarms, alarm.HSMFailing) {
+		hasAlarm := slices.Contains(m.Report.Alarms, alarm.KeyFileFailing) || slices.Contains(m.Report.Alarms, alarm.HSMFailing)
+		if hasAlarm || !m.Up || m.Report.Starting || m.Report.Sealed {
 			names = append(names, m.Label())
 		}
 	}
