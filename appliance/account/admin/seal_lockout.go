@@ -21,7 +21,7 @@ func (s *Service) requireOwnSlots(ctx context.Context, shares string) error {
 	}
 	nodes, err := s.MayNeedShares()
 	if len(nodes) > 0 {
-		return problem.New(problem.LastOne, "the cluster's only shares cannot be removed while %s may need them: down, sealed, or with a failing key file or HSM",
+		return problem.New(problem.LastOne, "the only shares cannot be removed while %s may need them: down, sealed, or with a failing key file or HSM",
 			strings.Join(nodes, ", ")).
 			WithAdvice("repair that, or add other shares first with 'gatehouse seal add shamir --cluster'")
 	}
