@@ -289,3 +289,22 @@ func TestPurgeVersions(t *testing.T) {
 		b.expect("", 1, 0)
 	})
 }
+
+func TestDryRunOfPruneKeepsVersions(t *testing.T) {
+	testtier.Full(t)
+	b := bucketMaker(t)(t, s3test.BucketOptions{Versioned: true})
+	data := b.as(s3test.Root)
+	w := newWorldIn(t, data)
+	w.copies()
+	must(t, w.archive.RecordDrill(t.Context(), time.Now()))
+	ring, err := backup.OpenDir(t.TempDir(), "nod_a")
+	must(t, err)
+	_, err = backup.InitKeys(t.Context(), ring, cluster)
+	must(t, err)
+	b.write("alive/a", "alive/a")
+
+	would, err := backup.Prune(t.Context(), data, ring, backup.KeyRetention, false, time.Now())
+	must(t, err)
+	assert.Positive(t, would.Versions, "versions that would be deleted")
+	b.expect("alive/", 2, 0)
+}

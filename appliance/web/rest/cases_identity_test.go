@@ -51,7 +51,7 @@ func TestEnteredIdentityIsShownOnce(t *testing.T) {
 	typed := identity("Xenia  Šimkutė ", "1974-08-12")
 	for range 2 {
 		got := decodeCase(t, postToCase(t, reviewer, c.ID, "identity", typed, "Idempotency-Key: identity-1"))
-		assert.Equal(t, "review", got.Desk, "after the identity was entered: Desk")
+		assert.Equal(t, "review", got.Desk, "after the identity was entered: queue")
 		assert.NotContains(t, got.Reasons, "screening.not_screened", "after the identity was entered")
 	}
 	var shown struct {
