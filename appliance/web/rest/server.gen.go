@@ -401,7 +401,7 @@ type ServerInterface interface {
 	// AddSlot Add another way to unseal
 	// (POST /v1/seal/slots)
 	AddSlot(w http.ResponseWriter, r *http.Request)
-	// RemoveSlot Remove a slot, except the last one
+	// RemoveSlot Remove a slot, except the last one that opens
 	// (DELETE /v1/seal/slots/{slot})
 	RemoveSlot(w http.ResponseWriter, r *http.Request, slot string)
 	// ListSessions Sessions, oldest first
