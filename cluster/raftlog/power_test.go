@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"gatehouse/cluster/raftlog"
+	"gatehouse/store/testtier"
 )
 
 // cutter cuts the power of a disk at every byte that a session writes.
@@ -146,6 +147,7 @@ func (c *cutter) lasts(d *memory) bool {
 // After a power failure at any byte, all stored entries are present, and no deleted entry reappears in place
 // of a later one.
 func TestPowerCutAtEveryByte(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	c := &cutter{t: t, disk: newMemory(), rand: rand.New(rand.NewPCG(3, 4))}
 	c.s = newSession(raftlog.Config{Dir: "log", Cluster: cluster, Segment: 700, FS: c.disk})

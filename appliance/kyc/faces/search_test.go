@@ -19,6 +19,7 @@ import (
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/pack"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 )
 
 // The next search reflects every enrolment, erasure, block and unblock, without a notification.
@@ -176,6 +177,7 @@ func TestProbeOfAnotherModel(t *testing.T) {
 
 // A subject's own faces are not candidates and mask no others, however many there are.
 func TestOwnFaces(t *testing.T) {
+	testtier.Sequential(t)
 	for _, own := range []int{1, 60, 1100} { // 10 candidates are asked for first, gallery.MaxK is the most
 		t.Run(fmt.Sprint(own), func(t *testing.T) {
 			w := founded(t)
@@ -211,6 +213,7 @@ func TestOwnFaces(t *testing.T) {
 // The threshold rises with the list's size, to keep the false positive rate. Each candidate reports the false
 // positive rate at its score.
 func TestThreshold(t *testing.T) {
+	testtier.Sequential(t)
 	w := founded(t)
 	c := calibration()
 	var last float64
@@ -339,6 +342,7 @@ func TestTwoAtOnce(t *testing.T) {
 // Again matches a fresh search without repeating it: it accounts for later enrolments and removals, and for
 // the list's current size.
 func TestAgainIsAsASearchAnew(t *testing.T) {
+	testtier.Sequential(t)
 	const p, before = 9, 200
 	between := func() uint64 { // a person whose similarity exceeds only a small list's threshold
 		c := calibration()

@@ -37,6 +37,7 @@ func (k *testManager) ended(t *testing.T, tenant string) faces.TaskStatus {
 
 // A rebuild yields the same galleries. Only one runs at a time, and searches continue.
 func TestRebuild(t *testing.T) {
+	testtier.Sequential(t)
 	w := founded(t)
 	w.many(home, 0, 2000)
 	w.manyBlocked(home, 5000, 5010)
@@ -126,6 +127,7 @@ func TestVerifyMeanwhile(t *testing.T) {
 
 // The HNSW index is built on demand, and its results are identified.
 func TestGraph(t *testing.T) {
+	testtier.Sequential(t)
 	testtier.Full(t)
 	w := founded(t)
 	w.many(home, 0, 2000)

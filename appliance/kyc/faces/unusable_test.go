@@ -171,6 +171,7 @@ func TestSnapshotOfAnotherModel(t *testing.T) {
 
 // The state was rolled back, or has diverged from the snapshot's history.
 func TestSnapshotOfAnotherState(t *testing.T) {
+	testtier.Sequential(t)
 	w := founded(t)
 	w.many(home, 0, 290)
 	w.erase(home, subject(3)) // and the snapshot knows it

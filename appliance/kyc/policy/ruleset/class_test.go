@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
+	"gatehouse/store/testtier"
 )
 
 // A rule set without classes derives them from the outcomes.
@@ -41,6 +42,7 @@ var suspicion = regexp.MustCompile(`(?i)attack|fraud|fake|alter|forg|copy|blockl
 // Whatever fails or is missing, alone, in pairs or all together, each reason has
 // a class and words for the customer that name no suspicion.
 func TestReasonsForCustomers(t *testing.T) {
+	testtier.Sequential(t)
 	rules := standard(t)
 	all := append(slices.Clone(needed), ruleset.SamePerson, ruleset.DocumentSharp, ruleset.Unreflected, ruleset.Print, ruleset.Century, ruleset.ExpiryNamed,
 		ruleset.PrintConfirmed, ruleset.PrintLegible, ruleset.Complete, ruleset.NotSpecimen, ruleset.Ghost, ruleset.NotPhotocopy)
