@@ -1,7 +1,7 @@
 # make run      build everything, start a demo node with a few cases and print its sign-in link
 # make install  install the program, its man pages and shell completion under PREFIX
 # make cluster  start three nodes on this machine and kill the leader
-# make test     the quick tests, and one journey through each feature; make test-full runs the rest of what CI runs
+# make test     every package's quick tests, and a few whole journeys; make test-full runs the rest of what CI runs
 # make quick    lint and test only what changed
 # make field    install, upgrade and use the packages on bare servers (needs root)
 SHELL := /bin/bash
