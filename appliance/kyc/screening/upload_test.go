@@ -126,3 +126,17 @@ func TestMappedList(t *testing.T) {
 		t.Errorf("the same file changes the list: %v, %v", l, err)
 	}
 }
+
+func TestFormerIDsAreStored(t *testing.T) {
+	const party = `{"id":"Q1","schema":"Person","properties":{"name":["Anna Berg"]}`
+	w := founded(t)
+	w.activated(bank, "plain", map[string][]byte{"a": []byte(party + "}")})
+	w.activated(bank, "merged", map[string][]byte{"a": []byte(party + `,"referents":["ofac-7","Q1"]}` + "\n" + party + `,"referents":["NK-1","ofac-7"]}`)})
+	node := w.service()
+	plain, err := node.Entry(t.Context(), officer(bank, "a"), "plain", "Q1")
+	require.NoError(t, err)
+	merged, err := node.Entry(t.Context(), officer(bank, "a"), "merged", "Q1")
+	require.NoError(t, err)
+	assert.Equal(t, []string{"NK-1", "ofac-7"}, merged.FormerIDs, "former IDs on another node")
+	assert.Equal(t, plain.Sum, merged.Sum, "the hash that judgements refer to")
+}

@@ -34,6 +34,7 @@ func (c *compactor) compact(e *Entry) {
 		was = &c.earlier[i]
 		e.ID = was.ID
 	}
+	e.FormerIDs = reuse(e.FormerIDs, was.FormerIDs)
 	e.Names, e.Documents = reuse(e.Names, was.Names), reuse(e.Documents, was.Documents)
 	e.Nationalities, e.Programs = c.internCodes(e.Nationalities, was.Nationalities), c.internCodes(e.Programs, was.Programs)
 	if len(e.Births) == 1 && !slices.Equal(e.Births, was.Births) {
@@ -111,4 +112,5 @@ func reuse[T comparable](values, was []T) []T {
 func (e *Entry) unshare() {
 	e.Names, e.Births, e.Documents = slices.Clone(e.Names), slices.Clone(e.Births), slices.Clone(e.Documents)
 	e.Nationalities, e.Programs = slices.Clone(e.Nationalities), slices.Clone(e.Programs)
+	e.FormerIDs = slices.Clone(e.FormerIDs)
 }

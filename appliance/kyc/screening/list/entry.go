@@ -35,6 +35,8 @@ type Entry struct {
 
 	// Untyped means that its list does not say what it is. Kind is then a guess, so it is compared with every kind of customer.
 	Untyped bool `json:",omitzero"`
+	// FormerIDs holds the IDs that the publisher has merged into this entry, sorted. They are not part of Sum.
+	FormerIDs []string `json:",omitzero"`
 }
 
 // Name is a name or alias of an entry, in any script and word order.

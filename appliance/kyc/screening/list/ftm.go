@@ -15,6 +15,7 @@ type ftmEntity struct {
 	ID         string
 	Schema     string
 	Caption    string
+	Referents  []string
 	Target     *bool // false for a party that is only related to a listed one
 	Properties struct {
 		Name, Alias, PreviousName, WeakAlias, FirstName, LastName []string
@@ -131,7 +132,7 @@ func (p *ftmParser) addDocuments(e *ftmEntity) error {
 
 func (p *ftmParser) addParty(e *ftmEntity) error {
 	v := &e.Properties
-	r := record{id: e.ID, kind: ftmKind(e.Schema)}
+	r := record{id: e.ID, formerIDs: e.Referents, kind: ftmKind(e.Schema)}
 	if r.kind == "" {
 		return nil
 	}

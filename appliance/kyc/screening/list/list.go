@@ -208,6 +208,17 @@ func (b *builder) skipDate(at string, text string) {
 	}
 }
 
+// addFormerIDs adds IDs in the form that they had as an Entry.ID.
+func (e *Entry) addFormerIDs(ids []string) {
+	for _, id := range ids {
+		if id = CleanID(clean(id)); id != "" && id != e.ID && len(e.FormerIDs) < maxParts {
+			e.FormerIDs = append(e.FormerIDs, id)
+		}
+	}
+	slices.Sort(e.FormerIDs)
+	e.FormerIDs = slices.Compact(e.FormerIDs)
+}
+
 // addName adds a name unless it is present. A name listed as both weak and strong is strong.
 func (e *Entry) addName(text string, weak bool) {
 	if text = clean(text); text == "" {

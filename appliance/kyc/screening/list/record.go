@@ -11,6 +11,7 @@ import (
 // record is a party as a file describes it in one place, before its values are cleaned and deduplicated.
 type record struct {
 	id        string
+	formerIDs []string
 	kind      Kind
 	names     []Name
 	births    []Date
@@ -65,6 +66,7 @@ func (b *builder) mergeRecord(r *record) (*Entry, error) {
 	if fresh {
 		e.Kind = r.kind
 	}
+	e.addFormerIDs(r.formerIDs)
 	for _, n := range r.names {
 		e.addName(n.Text, n.Weak)
 	}
