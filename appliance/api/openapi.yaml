@@ -5776,7 +5776,7 @@ components:
     IdempotencyKey: {name: Idempotency-Key, in: header, schema: {type: string, minLength: 1, maxLength: 255}}
     CustomerStatusFilter: {name: status, in: query, description: "One of the values of `status`", schema: {type: string, maxLength: 16}}
     CustomerRiskFilter: {name: risk, in: query, description: "low, medium or high", schema: {type: string, maxLength: 16}}
-    CustomerCountryFilter: {name: country, in: query, description: "Three letters", schema: {type: string, maxLength: 3}}
+    CustomerCountryFilter: {name: country, in: query, description: "Two or three letters, or the English name", schema: {type: string, maxLength: 64}}
     CustomerDocumentTypeFilter: {name: document_type, in: query, description: "Such as passport", schema: {type: string, maxLength: 32}}
     CustomerBranchFilter: {name: branch, in: query, description: "Where the customer was verified", schema: {type: string, maxLength: 64}}
     CustomerPepFilter: {name: pep, in: query, description: "Only politically exposed people", schema: {type: boolean}}
@@ -6929,7 +6929,7 @@ components:
         subject_ref: {type: string}
         name: {type: string}
         birth_date: {type: string}
-        country: {type: string, description: "The nationality, or else the document's issuer"}
+        country: {type: string, description: "The nationality, or else the document's issuer, in three letters"}
         document_type: {type: string, description: Of the newest approved document}
         document_number: {type: string}
         document_expiry: {type: string}
@@ -7978,7 +7978,7 @@ components:
         name: {type: string, minLength: 1, maxLength: 400, x-go-type-skip-optional-pointer: true}
         kind: {$ref: "#/components/schemas/ListedKind"}
         birth_date: {type: string, maxLength: 10, pattern: "^[0-9]{4}(-[0-9]{2}(-[0-9]{2})?)?$", description: "As far as it is known: `1974-08-12`, `1974-08` or `1974`"}
-        nationalities: {type: array, maxItems: 10, items: {type: string}, description: Two capital letters of ISO 3166-1 each; another value agrees with no entry}
+        nationalities: {type: array, maxItems: 10, items: {type: string}, description: "Two or three letters of ISO 3166-1, or the English name; another value is ignored"}
         documents: {type: array, maxItems: 10, items: {type: string}, description: Numbers of documents or wallet addresses}
         threshold: {type: number, format: double, minimum: 0.5, maximum: 1, description: "The score from which a hit is an alert in this search, in place of the tenant's thresholds (by default 0.91, and 0.94 for PEPs)"}
     Screening:

@@ -14,11 +14,11 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/usertext"
+	"gatehouse/appliance/kyc/country"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/records"
-	"gatehouse/engine/document/mrz"
 	"gatehouse/store/audit"
 	"gatehouse/store/id"
 )
@@ -45,7 +45,8 @@ const maxWithinDays = 3660
 
 // filter checks a query, and converts it.
 func (q Query) filter(now time.Time) (f directory.Filter, err error) {
-	q.Country = strings.ToUpper(strings.TrimSpace(q.Country))
+	typed := strings.TrimSpace(q.Country)
+	q.Country = string(country.Parse(typed))
 	for _, one := range []struct {
 		field, value string
 		values       []string
@@ -56,8 +57,8 @@ func (q Query) filter(now time.Time) (f directory.Filter, err error) {
 		}
 	}
 	switch {
-	case q.Country != "" && (len(q.Country) != 3 || !mrz.IsKnownCountry(q.Country)):
-		return f, problem.New(problem.BadValue, "write the three letters of the country, such as AUT, DEU or USA").WithField("country")
+	case typed != "" && q.Country == "":
+		return f, problem.New(problem.BadValue, "the country is unknown: write its code or English name, such as AT, AUT or Austria").WithField("country")
 	case q.WithinDays < 0 || q.WithinDays > maxWithinDays:
 		return f, problem.New(problem.BadValue, "within_days must be 0 to %d", maxWithinDays).WithField("within_days")
 	}

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/country"
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
@@ -236,7 +237,10 @@ func (s *Service) readSessions(r *Record) error {
 				}
 			}
 			if approved = cmp.Or(approved, x); len(h.Queries) > 0 && len(h.Queries[0].Nationalities) > 0 {
-				r.Country = h.Queries[0].Nationalities[0]
+				for _, stored := range h.Queries[0].Nationalities {
+					r.facts.Nationalities = append(r.facts.Nationalities, country.Parse(stored))
+				}
+				r.Country = string(r.facts.Nationalities[0])
 			}
 		}
 	}
@@ -268,6 +272,9 @@ func (s *Service) readDocument(r *Record, x *command.Session) error {
 		return err
 	}
 	r.facts.Attributes = measurement.Attributes(d, r.Since)
+	if r.facts.Nationality != "" { // a document's code is more exact than its two letters
+		r.facts.Nationalities = nil
+	}
 	r.Country, r.Document = cmp.Or(r.facts.Nationality, r.Country, r.facts.Issuer), r.facts.DocumentType
 	if f := d.UsableIdentity(); f != nil && x.Id != r.Source { // a newer document than the one that names the customer
 		r.Number = f.Number

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/country"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/store/audit"
@@ -77,7 +78,7 @@ func dropUnusable(q *match.Query, now time.Time) (ignored []string) {
 	}
 	var codes []string
 	for _, n := range q.Nationalities {
-		if code := list.CountryCode(n); code != "" {
+		if code := country.Parse(n).Alpha2(); code != "" {
 			codes = append(codes, code)
 		}
 	}

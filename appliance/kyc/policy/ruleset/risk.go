@@ -12,6 +12,7 @@ import (
 	"github.com/google/cel-go/common/ast"
 
 	"gatehouse/appliance/base/strictyaml"
+	"gatehouse/appliance/kyc/country"
 )
 
 // Risk ratings.
@@ -63,6 +64,8 @@ type Risk struct {
 
 // RiskFacts is what a rating can depend on.
 type RiskFacts struct {
+	Nationalities []country.Code // from a file of customers; a rule applies if it does for one of them
+
 	Attributes // without the age, with which a rating would change although nothing has happened
 	Branch     string
 	Metadata   map[string]string
@@ -168,9 +171,14 @@ func (r *Risk) Rate(f RiskFacts) (rating string, why []string) {
 	if f.TrueMatch {
 		raise(HighRisk, "true match of a screening list")
 	}
-	variables := map[string]any{varNationality: f.Nationality, varIssuer: f.Issuer, varDocumentType: f.DocumentType, "branch": f.Branch, "metadata": f.Metadata}
+	variables := map[string]any{varIssuer: f.Issuer, varDocumentType: f.DocumentType, "branch": f.Branch, "metadata": f.Metadata}
 	for i, p := range r.programs {
-		if out, _, err := p.Eval(variables); err == nil && out.Value() == true {
+		applies := func(nationality country.Code) bool {
+			variables[varNationality] = string(nationality)
+			out, _, err := p.Eval(variables)
+			return err == nil && out.Value() == true
+		}
+		if applies(country.Code(f.Nationality)) || slices.ContainsFunc(f.Nationalities, applies) {
 			raise(r.source.Rules[i].Rating, r.source.Rules[i].Text)
 		}
 	}

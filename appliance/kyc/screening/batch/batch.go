@@ -76,6 +76,7 @@ func (r *Run) Parse(ctx context.Context, o Options) error {
 		return screening.FileProblem(err, problem.BadDocument, "correct the file and send it again; nothing was screened or stored")
 	}
 	r.options, r.customers, r.columns, r.content = o, read.Customers, read.Columns, nil
+	r.totals = read.Totals
 	return nil
 }
 

@@ -39,13 +39,23 @@ func hasField(columns []list.Column, field string) bool {
 // Warnings returns the signs that the file was not read as its author meant. Call it after Start.
 func (r *Run) Warnings() (all []string) {
 	unreferenced, short := 0, 0
+	var unknown []int
 	for i := range r.customers {
+		if r.customers[i].UnknownNationality {
+			unknown = append(unknown, r.customers[i].Line)
+		}
 		if r.customers[i].Reference == "" {
 			unreferenced++
 		}
 		if r.customers[i].Kind != list.Organisation && !strings.Contains(r.customers[i].Names[0], " ") {
 			short++
 		}
+	}
+	if len(r.totals) > 0 {
+		all = append(all, fmt.Sprintf("rows that were skipped as totals: %d, the first in line %d", len(r.totals), r.totals[0]))
+	}
+	if len(unknown) > 0 {
+		all = append(all, fmt.Sprintf("rows with an unknown nationality, which screening and risk rules ignore: %d, the first in line %d", len(unknown), unknown[0]))
 	}
 	const consequence = ", so a corrected row or a later verification becomes another customer"
 	switch {

@@ -161,6 +161,7 @@ func (c *row) note() string {
 	add(c.renamed, "the name is wholly different from the one that an earlier file had for this reference")
 	add(c.unlikeVerified, "the name is wholly different from the one in this customer's verification")
 	add(c.PlaceholderBirth, "the date of birth is a placeholder, and was treated as unknown")
+	add(c.UnknownNationality, "a nationality is not a known country and was ignored")
 	add(c.ownQueries > 1, "also screened as "+describeQueries(c.queries[1:c.ownQueries]))
 	add(len(c.queries) > c.ownQueries, "the data of earlier files was screened too")
 	add(c.lostName, "there are too many earlier names, so an old one is left out")

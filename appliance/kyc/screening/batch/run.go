@@ -53,6 +53,7 @@ type Run struct {
 	content   []byte // until it is parsed
 	customers []list.Customer
 	columns   []list.Column
+	totals    []int // lines that were skipped
 	options   Options
 	tenant    *keys.Tenant
 

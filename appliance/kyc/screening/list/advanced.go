@@ -158,7 +158,7 @@ func (a *advancedParser) parseElement(d *xmlReader, at xml.StartElement) error {
 			return err
 		}
 		if a.places[l.ID] = a.country(l.Country.ID); a.places[l.ID] == "" && len(l.Parts) == 1 { // a nationality
-			a.places[l.ID] = a.countries.code(l.Parts[0])
+			a.places[l.ID] = a.countries.Alpha2(l.Parts[0])
 		}
 	case "IDRegDocument":
 		var r idDocument
@@ -185,9 +185,9 @@ func (a *advancedParser) parseElement(d *xmlReader, at xml.StartElement) error {
 func (a *advancedParser) country(id string) string {
 	v := a.values["Country"][id]
 	if v.ISO != "" {
-		return a.countries.code(v.ISO)
+		return a.countries.Alpha2(v.ISO)
 	}
-	return a.countries.code(v.Text)
+	return a.countries.Alpha2(v.Text)
 }
 
 func (a *advancedParser) addProfile(d *xmlReader, p *profile) error {

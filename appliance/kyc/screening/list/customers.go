@@ -16,6 +16,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"gatehouse/appliance/kyc/country"
 )
 
 const (
@@ -46,6 +48,8 @@ type Customer struct {
 	Unread []Cell
 	// PlaceholderBirth means that the row has a date such as 1900-01-01, which was left out of Births.
 	PlaceholderBirth bool
+	// UnknownNationality means that the row has a nationality that is no known country, and was left out.
+	UnknownNationality bool
 }
 
 // Cell is a value with the header of its column.
@@ -55,6 +59,7 @@ type Cell struct{ Header, Text string }
 type CustomerFile struct {
 	Customers []Customer
 	Columns   []Column
+	Totals    []int // lines that were skipped because they sum up other rows
 }
 
 // CustomerOptions says how a file of customers is read.
@@ -81,6 +86,7 @@ type customerReader struct {
 	columns []Column
 	unknown []int // the ignored columns that may hold names
 	split   splitColumns
+	totals  []int
 }
 
 // ReadCustomers parses a file of customers, saved in any way that a bank's own list may be. Only a column with
@@ -99,7 +105,7 @@ func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerO
 		encoding = windows1252
 	}
 	for order := ""; ; order = MonthFirst {
-		g := &builder{countries: newCountries(), at: map[string]int{}, compactor: newCompactor(nil), mapping: &Mapping{}}
+		g := &builder{countries: country.NewNames(), at: map[string]int{}, compactor: newCompactor(nil), mapping: &Mapping{}}
 		own := &ownReader{builder: g, Reading: Reading{Encoding: encoding, file: name}, dates: dateReader{order: order}}
 		r := &customerReader{CustomerOptions: o, own: own, fieldOf: o.Mapping.over(customerField), first: map[string]int{}}
 		err := read(r, ctx, f)
@@ -119,7 +125,7 @@ func ReadCustomers(ctx context.Context, name string, content []byte, o CustomerO
 			if err := cmp.Or(own.checkDateOrder(), (&List{Reading: &own.Reading}).Check(now)); err != nil {
 				return nil, err
 			}
-			return &CustomerFile{r.all, r.columns}, nil
+			return &CustomerFile{r.all, r.columns, r.totals}, nil
 		}
 	}
 }
@@ -141,7 +147,13 @@ func (r *customerReader) readText(ctx context.Context, f File) error {
 	if err := r.setHeader(t.header[:t.width]); err != nil {
 		return t.withLine(err)
 	}
-	t.badRow = r.own.reportAt
+	t.badRow = func(line int, err error) {
+		if totalLabelAt(t.row) < 0 {
+			r.own.reportAt(line, err)
+			return
+		}
+		r.totals = append(r.totals, line)
+	}
 	for {
 		more, err := t.next()
 		if errors.Is(err, ErrCutOff) {
@@ -295,7 +307,7 @@ func (r *customerReader) cell(field string) string {
 	return ""
 }
 
-func (r *customerReader) addRow(line int, cells []string) error {
+func (r *customerReader) addCustomer(line int, cells []string) error {
 	if len(r.all) == MaxCustomers {
 		return fmt.Errorf("%w: it has more than %d customers; split it", ErrTooLarge, MaxCustomers)
 	}
@@ -312,6 +324,9 @@ func (r *customerReader) addRow(line int, cells []string) error {
 	}
 	r.addOtherNames(&c)
 	for i, field := range r.fields {
+		if field == "nationalities" {
+			r.cells[i] = r.keepKnownCountries(&c, r.cells[i])
+		}
 		if field == "birth_date" && placeholderYear.MatchString(r.cells[i]) {
 			r.cells[i], c.PlaceholderBirth = strings.Join(slices.DeleteFunc(splitField(r.cells[i]), placeholderYear.MatchString), ";"), true
 		}
@@ -346,6 +361,29 @@ func (r *customerReader) addRow(line int, cells []string) error {
 	r.checkUnique(&c)
 	r.all = append(r.all, c)
 	return nil
+}
+
+// keepKnownCountries returns the countries of a cell as two letters each, and notes if it has left one out.
+func (r *customerReader) keepKnownCountries(c *Customer, cell string) string {
+	var codes []string
+	for text := range strings.FieldsFuncSeq(cell, func(r rune) bool { return strings.ContainsRune(";\r\n", r) }) {
+		if text = clean(text); isPlaceholder(text, "nationalities") {
+			continue
+		}
+		parts := []string{text}
+		if country.Parse(text) == "" { // "Korea, North" is one country
+			parts = strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(",/|", r) })
+		}
+		for _, part := range parts {
+			// A number may be the bank's own code, and not that of ISO 3166-1.
+			if code := country.Parse(part).Alpha2(); r.own.countries.Alpha2(code) != "" && strings.ContainsFunc(part, unicode.IsLetter) {
+				codes = append(codes, code)
+			} else {
+				c.UnknownNationality = true
+			}
+		}
+	}
+	return strings.Join(codes, ";")
 }
 
 // checkUnique reports a customer whose reference an earlier row has with other data.

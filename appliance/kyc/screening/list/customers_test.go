@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"golang.org/x/text/encoding/unicode"
 
 	"gatehouse/appliance/kyc/screening/list"
@@ -74,7 +75,26 @@ func TestBadCustomersAreNamed(t *testing.T) {
 	}
 }
 
+func TestTotalsAreSkipped(t *testing.T) {
+	const file, anna = "ref,name,dob,balance\n1,Anna Berg,,5\n", "2/1//Anna Berg/[]"
+	for row, want := range map[string]string{
+		"Total,,,5":          anna,
+		"Total: 1 customers": anna,
+		"Summe,1,,5 EUR":     anna,
+		",,,5.00":            anna,
+		",Total,1,5":         anna,
+		",Total,,5":          anna + " 3///Total/[]",
+		"2,Total,,5":         anna + " 3/2//Total/[]",
+		"Total,Otto Berg,,5": anna + " 3/Total//Otto Berg/[]",
+	} {
+		got, err := readCustomers(t, file+row)
+		assert.NoError(t, err, "reading %q", row)
+		assert.Equal(t, want, got, "customers with %q", row)
+	}
+}
+
 func FuzzReadCustomers(f *testing.F) {
+	f.Add("name,ref,dob,nationality\nTotal,1,2,\nAnna Berg,1,,PAN/Atlantis\nSum\n")
 	f.Add("name\nAnna Berg\n")
 	f.Add("Title\nref;first name;surname;company;type;dob;nationality\n1;Anna;Berg;;person;25.08.1974;SE\n")
 	f.Fuzz(func(t *testing.T, text string) {

@@ -34,9 +34,9 @@ func readEU(ctx context.Context, g *builder, f *detectedFile) error {
 		e.preferLatinName()
 		e.addRemark(removeBreaks(t.get("namealias_function")))
 		e.addProgram(t.get("entity_regulation_programme"))
-		e.addNationality(g.countries.code(t.get("citizenship_countryiso2code")))
+		e.addNationality(g.countries.Alpha2(t.get("citizenship_countryiso2code")))
 		e.addDocument(t.get("identification_typedescription"), removeBreaks(t.get("identification_number")),
-			g.countries.code(t.get("identification_countryiso2code")))
+			g.countries.Alpha2(t.get("identification_countryiso2code")))
 		b := euBirth{Date: t.get("birthdate_birthdate"), Year: t.get("birthdate_year"), Month: t.get("birthdate_month"), Day: t.get("birthdate_day"),
 			From: t.get("birthdate_yearrangefrom"), To: t.get("birthdate_yearrangeto"), Circa: t.get("birthdate_circa"),
 			Calendar: t.get("birthdate_calendartype")}

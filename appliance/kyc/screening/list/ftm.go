@@ -118,7 +118,7 @@ func (p *ftmParser) addDocuments(e *ftmEntity) error {
 	}
 	var country string
 	if len(v.Country) == 1 {
-		country = p.countries.code(v.Country[0])
+		country = p.countries.Alpha2(v.Country[0])
 	}
 	id := CleanID(v.Holder[0])
 	for _, number := range slices.Concat(v.Number, v.PassportNumber, v.PublicKey) {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"gatehouse/appliance/kyc/country"
 )
 
 // Format is a list's file format.
@@ -102,7 +104,7 @@ func readList(ctx context.Context, g *builder, files []File) (_ *List, err error
 		}
 		all[one.kind] = one
 	}
-	g.countries, g.at = newCountries(), map[string]int{}
+	g.countries, g.at = country.NewNames(), map[string]int{}
 	g.list.Extended = skipped
 	read, err := selectReader(all)
 	if err != nil {
@@ -169,7 +171,7 @@ var readers = map[fileKind]func(context.Context, *builder, *detectedFile) error{
 type builder struct {
 	list      List
 	at        map[string]int // index into list.Entries, keyed by entry ID
-	countries countries
+	countries country.Names
 	verbatim  bool           // see ReadVerbatim
 	mapping   *Mapping       // nil unless ReadMapped reads
 	keepRows  bool           // see ReadTable

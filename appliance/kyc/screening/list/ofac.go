@@ -158,13 +158,13 @@ func (b *builder) parseRemarks(e *Entry, t *csvTable, text string) {
 				b.skipDate(t.withLine(errBirth).Error(), m[1])
 			}
 		} else if m := countryRemark.FindStringSubmatch(part); m != nil {
-			e.addNationality(b.countries.code(m[1]))
+			e.addNationality(b.countries.Alpha2(m[1]))
 		} else if m := walletRemark.FindStringSubmatch(part); m != nil {
 			e.addDocument(m[1], m[2], "")
 		} else if m := bankRemark.FindStringSubmatch(part); m != nil {
-			e.addDocument(bankCode, m[1], b.countries.code(m[2]))
+			e.addDocument(bankCode, m[1], b.countries.Alpha2(m[2]))
 		} else if m := documentRemark.FindStringSubmatch(part); m != nil && !strings.Contains(m[1], "Phone") && !strings.HasPrefix(m[1], "Linked To") {
-			e.addDocument(m[1], m[2], b.countries.code(m[3]))
+			e.addDocument(m[1], m[2], b.countries.Alpha2(m[3]))
 		}
 	}
 	e.addRemark(text)

@@ -13,6 +13,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"gatehouse/appliance/kyc/country"
 )
 
 // Reading says how a bank's own list was understood, so that the importer can check it.
@@ -52,8 +54,8 @@ type ownReader struct {
 	from   []int    // for each of them, its index in the file
 	dates  dateReader
 	line   int
-	likely []string  // the row of a workbook that looks most like a header
-	words  countries // for nationalities; loaded on first use
+	likely []string      // the row of a workbook that looks most like a header
+	words  country.Names // for nationalities; loaded on first use
 }
 
 // readOwn parses a bank's own list. It is strict, because the bank can correct the file. It starts again if
@@ -275,17 +277,17 @@ func (r *ownReader) readBirths(e *Entry) error {
 func (r *ownReader) readNationalities(e *Entry) error {
 	rewritten := false
 	for _, text := range splitField(r.table.get("nationalities")) {
-		if code := r.countries.code(text); code != "" {
+		if code := r.countries.Alpha2(text); code != "" {
 			e.addNationality(code)
 			continue
 		}
 		for part := range strings.SplitSeq(strings.NewReplacer("/", ",", "|", ",").Replace(text), ",") {
-			code := cmp.Or(r.countries.code(part), r.countries.codeOfAlpha3(part))
+			code := cmp.Or(r.countries.Alpha2(part), r.countries.FromAlpha3(part))
 			if code == "" && r.mapping != nil {
 				if r.words == nil {
-					r.words = newNationalities()
+					r.words = country.NewNationalities()
 				}
-				code, r.list.Mapped = r.words.code(part), true
+				code, r.list.Mapped = r.words.Alpha2(part), true
 			}
 			if code == "" {
 				return formatErrorf("the nationality %.40q is unknown: write the country's name or ISO 3166-1 code, with semicolons between several", text)

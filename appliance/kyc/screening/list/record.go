@@ -77,10 +77,10 @@ func (b *builder) mergeRecord(r *record) (*Entry, error) {
 		e.addBirth(d)
 	}
 	for _, c := range r.countries {
-		e.addNationality(b.countries.code(c))
+		e.addNationality(b.countries.Alpha2(c))
 	}
 	for _, d := range r.documents {
-		e.addDocument(d.Kind, d.Number, b.countries.code(d.Country))
+		e.addDocument(d.Kind, d.Number, b.countries.Alpha2(d.Country))
 	}
 	for _, p := range r.programs {
 		e.addProgram(p)

@@ -139,6 +139,7 @@ func (t *csvTable) next() (bool, error) {
 			row = row[:len(row)-1]
 		}
 		if len(row) != t.width && t.badRow != nil {
+			t.row = row
 			t.badRow(t.line, formatErrorf("the row has %d fields, expected %d: complete or remove it, or quote a cell that has a separator", len(row), t.width))
 			continue
 		}

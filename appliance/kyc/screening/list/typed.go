@@ -1,10 +1,7 @@
 package list
 
 import (
-	"cmp"
 	"strings"
-
-	"golang.org/x/text/language"
 )
 
 // ParseTypedDate parses a date as people type it, such as 1962-11-23, 23.11.1962 or 23 Nov 1962. It refuses
@@ -21,15 +18,3 @@ func ParseTypedDate(text string) (Date, bool) {
 
 // ParseKind returns the kind that a word such as company or ship stands for, or "".
 func ParseKind(word string) Kind { return kindOfWord(word) }
-
-// CountryCode returns the ISO 3166-1 alpha-2 code for a country's name, its code of two or three letters or a
-// nationality, or "".
-func CountryCode(text string) string {
-	if code := cmp.Or(newCountries().code(text), newNationalities().code(text)); code != "" {
-		return code
-	}
-	if r, err := language.ParseRegion(text); err == nil && r.IsCountry() {
-		return r.String()
-	}
-	return ""
-}

@@ -13,11 +13,6 @@ func TestTypedValues(t *testing.T) {
 			t.Errorf("%q is %v, %v", text, d, ok)
 		}
 	}
-	for text, want := range map[string]string{"VEN": "VE", "deu": "DE", "ve": "VE", "Germany": "DE", "XK": "XK", "Utopia": "", "ZZ": "", "": ""} {
-		if got := list.CountryCode(text); got != want {
-			t.Errorf("%q is %q", text, got)
-		}
-	}
 	if got := list.ParseKind("Company"); got != list.Organisation {
 		t.Errorf("a company is %q", got)
 	}

@@ -63,7 +63,7 @@ func (b *builder) readUKTable(ctx context.Context, f *detectedFile, columns *ukC
 			}
 		}
 		for _, n := range splitItems(t.get(columns.nationality)) {
-			e.addNationality(b.countries.code(n))
+			e.addNationality(b.countries.Alpha2(n))
 		}
 		for _, d := range []struct{ kind, number, more string }{{"Passport", columns.passport, columns.passportMore},
 			{"National ID", columns.identity, columns.identityMore}, {"IMO", "imo number", ""}} {

@@ -2,16 +2,9 @@ package list
 
 import (
 	"context"
-	_ "embed"
 	"regexp"
 	"strings"
 )
-
-// demonyms has a line for each country: its code and the adjectives by which OFSI's early layout gives a
-// nationality. They are not in countries.txt, because that would change the entries of stored lists.
-//
-//go:embed demonyms.txt
-var demonyms string
 
 var (
 	// proseNumber matches a document number in a sentence, with a series such as the D in "D 000952".
@@ -25,7 +18,7 @@ func readEarlyOFSI(ctx context.Context, g *builder, f *detectedFile) (err error)
 	if g.list.Published, err = readReportDate(ctx, f.file); err != nil {
 		return err
 	}
-	g.countries.addNames(demonyms)
+	g.countries.AddDemonyms()
 	return eachRow(ctx, f, func(t *csvTable) error {
 		name := ukName(t)
 		r := record{id: t.get("group id"), kind: ukKind(t.get("group type")), names: []Name{{Text: name}},

@@ -108,11 +108,11 @@ func (b *builder) fillUNEntry(e *Entry, one *unEntry, d *xmlReader) {
 	}
 	for _, n := range one.Nationality {
 		if clean(n) != "na" { // not available, rather than Namibia
-			e.addNationality(b.countries.code(n))
+			e.addNationality(b.countries.Alpha2(n))
 		}
 	}
 	for _, doc := range one.Documents {
-		e.addDocument(doc.Type+" "+doc.More, doc.Number, b.countries.code(doc.Country+doc.Place))
+		e.addDocument(doc.Type+" "+doc.More, doc.Number, b.countries.Alpha2(doc.Country+doc.Place))
 	}
 	e.addProgram(one.Program)
 	for _, post := range one.Posts {

@@ -3,6 +3,7 @@ package measurement
 import (
 	"time"
 
+	"gatehouse/appliance/kyc/country"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine/document"
 )
@@ -14,7 +15,11 @@ func Attributes(d *document.Document, day time.Time) ruleset.Attributes {
 	if f == nil {
 		return ruleset.Attributes{}
 	}
-	a := ruleset.Attributes{Age: age(f.Birth.ISO, day), Nationality: alpha3(f.Nationality), Issuer: alpha3(f.Issuer)}
+	a := ruleset.Attributes{
+		Age:         age(f.Birth.ISO, day),
+		Nationality: string(country.FromDocument(f.Nationality)),
+		Issuer:      string(country.FromDocument(f.Issuer)),
+	}
 	if d.Type != document.Unknown || d.MRZ != nil { // A document that can be approved must pass the tenant's list of types.
 		a.DocumentType = d.Type
 	}
@@ -36,13 +41,4 @@ func age(birth string, day time.Time) *int {
 		years = max(0, years-1)
 	}
 	return &years
-}
-
-// alpha3 returns the three-letter code of a country. Only Germany writes another in the MRZ
-// (Doc 9303-3, section 5).
-func alpha3(code string) string {
-	if code == "D" {
-		return "DEU"
-	}
-	return code
 }

@@ -5,8 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/text/language"
-
+	"gatehouse/appliance/kyc/country"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	entry "gatehouse/appliance/kyc/screening/list"
@@ -53,7 +52,7 @@ func HolderQuery(d *document.Document) match.Query {
 	for _, h := range d.OtherHolders() {
 		q.Births = appendBirth(q.Births, h.Birth)
 	}
-	if code := alpha2(f.Nationality); code != "" {
+	if code := country.FromDocument(f.Nationality).Alpha2(); code != "" {
 		q.Nationalities = []string{code}
 	}
 	if f.Number != "" && !aadhaar.IsMasked(f.Number) {
@@ -88,24 +87,6 @@ func appendBirth(all []entry.Date, iso string) []entry.Date {
 		return append(all, b)
 	}
 	return all
-}
-
-// alpha2 converts an MRZ country code (ICAO 9303-3, section 5) to two letters. It returns "" if the code is
-// not a country.
-func alpha2(code string) string {
-	switch code {
-	case "D":
-		return "DE"
-	case "GBD", "GBN", "GBO", "GBP", "GBS":
-		return "GB"
-	case "RKS":
-		return "XK"
-	}
-	r, err := language.ParseRegion(code)
-	if err != nil || !r.IsCountry() {
-		return ""
-	}
-	return r.String()
 }
 
 // addScreening adds the screening signals. A tenant without lists gets no signals, so its decisions are

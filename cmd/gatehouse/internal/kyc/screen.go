@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
+	"gatehouse/appliance/kyc/country"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
@@ -75,7 +76,7 @@ func (o *screenOptions) run(ctx context.Context, c *cli.Call, args []string) err
 		}
 	}
 	for i, n := range o.nations {
-		o.nations[i] = cmp.Or(list.CountryCode(n), n)
+		o.nations[i] = cmp.Or(country.Parse(n).Alpha2(), n)
 	}
 	q.Nationalities, q.Documents = cli.NonEmpty(o.nations), cli.NonEmpty(o.documents)
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.Screening, error) { return n.Screen(ctx, c.Key, q) }, describeScreening)

@@ -1,4 +1,4 @@
-package list
+package country
 
 import (
 	_ "embed"
@@ -16,30 +16,41 @@ import (
 //go:embed countries.txt
 var countryNames string
 
+// demonyms has a line for each country: its code and the adjectives by which OFSI's early layout gives a
+// nationality. They are not in countries.txt, because that would change the entries of stored lists.
+//
+//go:embed demonyms.txt
+var demonyms string
+
 // nationalityWords has the words for nationalities that demonyms lacks. They are apart, because a new demonym would
 // change the entries of stored lists. A word for two countries, such as Congolese or Korean, is in neither.
 //
 //go:embed nationalities.txt
 var nationalityWords string
 
-// countries maps country names to codes.
-type countries map[string]string
+// Names maps names to the two letters of ISO 3166-1. It is for the readers of lists, which must not recognise more
+// in a stored file than at its import. Everything else uses Parse.
+type Names map[string]string
 
-func newCountries() countries {
-	c := countries{}
+// NewNames returns the names of countries.
+func NewNames() Names {
+	c := Names{}
 	c.addNames(countryNames)
 	return c
 }
 
-// newNationalities returns the words for nationalities, such as Spanish.
-func newNationalities() countries {
-	c := countries{}
+// NewNationalities returns the words for nationalities, such as Spanish.
+func NewNationalities() Names {
+	c := Names{}
 	c.addNames(demonyms + nationalityWords)
 	return c
 }
 
+// AddDemonyms adds the adjectives of OFSI's early layout.
+func (c Names) AddDemonyms() { c.addNames(demonyms) }
+
 // addNames adds the names in a text like countryNames.
-func (c countries) addNames(text string) {
+func (c Names) addNames(text string) {
 	for line := range strings.Lines(text) {
 		code, names, _ := strings.Cut(strings.TrimSpace(line), " ")
 		c[strings.ToLower(code)] = code
@@ -49,20 +60,20 @@ func (c countries) addNames(text string) {
 	}
 }
 
-// code returns the code for a country name or code, or "" if it is unknown.
-func (c countries) code(name string) string {
+// Alpha2 returns the code for a country name or code, or "" if it is unknown.
+func (c Names) Alpha2(name string) string {
 	if code, known := c[name]; known || name == "" { // a code in lower case needs no normalising
 		return code
 	}
 	return c[countryKey(name)]
 }
 
-// codeOfAlpha3 returns the code for the three letters of ISO 3166-1, or "". It is not part of code, because
+// FromAlpha3 returns the code for the three letters of ISO 3166-1, or "". It is not part of Alpha2, because
 // that would change the entries of stored lists.
-func (c countries) codeOfAlpha3(letters string) string {
+func (c Names) FromAlpha3(letters string) string {
 	letters = strings.ToUpper(strings.TrimSpace(letters))
 	if region, err := language.ParseRegion(letters); err == nil && region.ISO3() == letters {
-		return c.code(region.String())
+		return c.Alpha2(region.String())
 	}
 	return ""
 }

@@ -1,0 +1,58 @@
+package list
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+// amountPattern matches a sum or a count, with its unit.
+const amountPattern = `(?:\PL|customers|clients|records|rows|kunden|clientes|eur|usd|gbp|chf)*$`
+
+var (
+	totalLabel = regexp.MustCompile(`(?i)^[\s*]*(?:(?:grand |sub-?)?totals?|total général|sum|count|anzahl|(?:gesamt|zwischen)?summe|gesamt(?:ergebnis)?)` +
+		amountPattern)
+	amount = regexp.MustCompile(`(?i)^` + amountPattern)
+)
+
+// totalLabelAt returns the column of a word such as Total if the row begins with it and has only amounts after it, or -1.
+func totalLabelAt(cells []string) int {
+	i := slices.IndexFunc(cells, func(cell string) bool { return clean(cell) != "" })
+	if i < 0 || !totalLabel.MatchString(cells[i]) || slices.ContainsFunc(cells[i+1:], func(cell string) bool { return !amount.MatchString(cell) }) {
+		return -1
+	}
+	return i
+}
+
+// hasOnlySums reports whether a row has nothing but numbers in ignored columns.
+func (r *customerReader) hasOnlySums(cells []string) bool {
+	for i, cell := range cells {
+		if r.fields[i] != "" && clean(cell) != "" || strings.ContainsFunc(cell, unicode.IsLetter) {
+			return false
+		}
+	}
+	return true
+}
+
+// addRow adds a customer, unless the row sums up others. Total and Sum are names too, so a row with such a name is
+// skipped only if it cannot be read as a customer.
+func (r *customerReader) addRow(line int, cells []string) error {
+	switch label := totalLabelAt(cells); {
+	case label < 0 && !r.hasOnlySums(cells):
+		return r.addCustomer(line, cells)
+	case label >= 0 && (r.fields[label] == "name" || r.fields[label] == "company" || isNamePart(r.fields[label])):
+		before, n := *r.own, len(r.all)
+		if err := r.addCustomer(line, cells); err != nil || r.own.found == before.found {
+			return err
+		}
+		*r.own, r.all = before, r.all[:n]
+		if reference := norm.NFC.String(r.cell("reference")); r.first[reference] == n {
+			delete(r.first, reference)
+		}
+	}
+	r.totals = append(r.totals, line)
+	return nil
+}
