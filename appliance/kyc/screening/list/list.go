@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"gatehouse/appliance/kyc/country"
 )
 
 // Format is a list's file format.
@@ -102,7 +104,7 @@ func readList(ctx context.Context, g *builder, files []File) (_ *List, err error
 		}
 		all[one.kind] = one
 	}
-	g.countries, g.at = newCountries(), map[string]int{}
+	g.countries, g.at = country.NewNames(), map[string]int{}
 	g.list.Extended = skipped
 	read, err := selectReader(all)
 	if err != nil {
@@ -169,7 +171,7 @@ var readers = map[fileKind]func(context.Context, *builder, *detectedFile) error{
 type builder struct {
 	list      List
 	at        map[string]int // index into list.Entries, keyed by entry ID
-	countries countries
+	countries country.Names
 	verbatim  bool           // see ReadVerbatim
 	mapping   *Mapping       // nil unless ReadMapped reads
 	keepRows  bool           // see ReadTable
@@ -206,6 +208,17 @@ func (b *builder) skipDate(at string, text string) {
 	if b.list.Unread++; len(b.list.UnreadAt) < maxUnread {
 		b.list.UnreadAt = append(b.list.UnreadAt, fmt.Sprintf("%s: %.100q", at, text))
 	}
+}
+
+// addFormerIDs adds IDs in the form that they had as an Entry.ID.
+func (e *Entry) addFormerIDs(ids []string) {
+	for _, id := range ids {
+		if id = CleanID(clean(id)); id != "" && id != e.ID && len(e.FormerIDs) < maxParts {
+			e.FormerIDs = append(e.FormerIDs, id)
+		}
+	}
+	slices.Sort(e.FormerIDs)
+	e.FormerIDs = slices.Compact(e.FormerIDs)
 }
 
 // addName adds a name unless it is present. A name listed as both weak and strong is strong.

@@ -11,6 +11,7 @@ import (
 // record is a party as a file describes it in one place, before its values are cleaned and deduplicated.
 type record struct {
 	id        string
+	formerIDs []string
 	kind      Kind
 	names     []Name
 	births    []Date
@@ -65,6 +66,7 @@ func (b *builder) mergeRecord(r *record) (*Entry, error) {
 	if fresh {
 		e.Kind = r.kind
 	}
+	e.addFormerIDs(r.formerIDs)
 	for _, n := range r.names {
 		e.addName(n.Text, n.Weak)
 	}
@@ -75,10 +77,10 @@ func (b *builder) mergeRecord(r *record) (*Entry, error) {
 		e.addBirth(d)
 	}
 	for _, c := range r.countries {
-		e.addNationality(b.countries.code(c))
+		e.addNationality(b.countries.Alpha2(c))
 	}
 	for _, d := range r.documents {
-		e.addDocument(d.Kind, d.Number, b.countries.code(d.Country))
+		e.addDocument(d.Kind, d.Number, b.countries.Alpha2(d.Country))
 	}
 	for _, p := range r.programs {
 		e.addProgram(p)
