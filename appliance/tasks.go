@@ -67,6 +67,7 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("customer index", n.kyc.Subjects.Directory.Run),
 		task.Loop("due reviews", n.kyc.Subjects.Announcer(n.raft.IsLeader).Run),                                      // acts on the leader
 		task.Loop("template recomputation", func(ctx context.Context) { n.kyc.Recompute.Run(ctx, n.raft.IsLeader) }), // acts on the leader
+		task.Loop("findings", func(ctx context.Context) { n.kyc.Standing.Run(ctx, n.raft.IsLeader) }),                // acts on the leader
 		task.Loop("screening", n.screening.Run),                                                                      // rescreening acts on the leader
 		task.Loop("clock and blob sweep", n.runMaintenance),                                                          // the clock acts on the leader
 		task.Periodic("simulated reviews", task.Schedule{On: task.Leader, Every: reviewEvery}, n.runTestReviews),

@@ -3,6 +3,7 @@
 package kyc
 
 import (
+	"cmp"
 	"time"
 
 	"gatehouse/appliance/kyc/capture"
@@ -17,6 +18,7 @@ import (
 	"gatehouse/appliance/kyc/review/approval"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/batch"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification"
 	"gatehouse/appliance/kyc/verification/analysis"
 	"gatehouse/appliance/kyc/verification/connector"
@@ -56,6 +58,8 @@ type Config struct {
 	CaptureURL string
 	// PackStatuses returns the packs that each member has loaded.
 	PackStatuses func() []packs.NodeStatus
+	// Embedder, if not nil, replaces the models that compute the templates of a single picture.
+	Embedder faces.Embedder
 	// Fatal stops the node after a failed fsync.
 	Fatal func(error)
 }
@@ -71,6 +75,7 @@ type Services struct {
 	Approvals  *approval.Service
 	Batch      *batch.Service
 	Reviews    *review.Service
+	Standing   *standing.Service
 	Retention  *customers.Retention
 	Statistics *statistics.Service
 	Costs      *statistics.Costs
@@ -85,26 +90,28 @@ type Services struct {
 // New returns the services, and the pipeline that verifies the sessions submitted to them.
 func New(c Config) (Services, *verification.Pipeline) {
 	anchors := trust.New(c.Store)
+	pictures := analysis.New(c.Store, c.Models, c.Verifier, c.Policies, anchors)
+	galleries := faces.New(c.Store, c.Galleries, c.Models, cmp.Or[faces.Embedder](c.Embedder, pictures))
+	people := &standing.Service{Store: c.Store, Screening: c.Screening, Policies: c.Policies, Models: c.Models, Galleries: c.Galleries, Faces: galleries}
+	galleries.Blocked = people.FollowUp
 	worker := verification.NewPipeline(verification.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies, Galleries: c.Galleries,
 		Screening: c.Screening, Jobs: c.Jobs, Rollout: c.Rollout, Nodes: c.Nodes, Metrics: c.Metrics, Attempts: c.Attempts, Fatal: c.Fatal,
-		Connectors: c.Connectors, Trust: anchors})
-	pictures := analysis.New(c.Store, c.Models, c.Verifier, c.Policies, anchors)
+		Connectors: c.Connectors, Trust: anchors, Standing: people})
 	recomputer := models.NewRecomputer(models.RecomputerConfig{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Jobs: c.Jobs.Stats})
-	galleries, reviews := faces.New(c.Store, c.Galleries, c.Models, pictures), review.New(c.Store, c.Screening, c.Policies, c.Galleries)
-	reviews.SameFace = galleries.SameFace
 	sessions := session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
 		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics, Trust: anchors,
 		PrecheckTimeout: c.PrecheckTimeout})
 	return Services{
 		Sessions:   sessions,
 		Capture:    capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, BaseURL: c.CaptureURL}),
-		Subjects:   customers.New(c.Store, c.Policies, c.Screening, c.Galleries, c.Jobs, c.Nodes),
+		Subjects:   customers.New(people, c.Jobs, c.Nodes),
 		Faces:      galleries,
 		Analysis:   pictures,
 		Challenges: liveness.New(c.Store, c.Models, c.Policies),
 		Approvals:  approval.New(c.Store),
-		Batch:      batch.New(c.Store, c.Screening),
-		Reviews:    reviews,
+		Batch:      batch.New(people),
+		Reviews:    review.New(people),
+		Standing:   people,
 		Retention:  customers.NewRetention(c.Store),
 		Statistics: statistics.New(c.Store),
 		Costs:      statistics.NewCosts(c.Store),

@@ -207,6 +207,8 @@ const (
 	Type_ANNOUNCE_DUE            Type = 246 // webhooks learn of reviews and documents that are due
 	Type_SET_API_AUTHORITY       Type = 247 // the CA of the nodes' API certificates is introduced or activated
 	Type_SET_SEAL_POLICY         Type = 248
+	Type_FILE_SESSIONS           Type = 260 // sessions that an earlier version decided get their marks and findings
+	Type_FOLLOW_UP               Type = 261 // a finding gets its face, or reaches a customer who shares it
 	Type_NOTE_CASE               Type = 141 // a note without a decision
 )
 
@@ -337,6 +339,8 @@ var (
 		246: "ANNOUNCE_DUE",
 		247: "SET_API_AUTHORITY",
 		248: "SET_SEAL_POLICY",
+		260: "FILE_SESSIONS",
+		261: "FOLLOW_UP",
 		141: "NOTE_CASE",
 	}
 	Type_value = map[string]int32{
@@ -464,6 +468,8 @@ var (
 		"ANNOUNCE_DUE":            246,
 		"SET_API_AUTHORITY":       247,
 		"SET_SEAL_POLICY":         248,
+		"FILE_SESSIONS":           260,
+		"FOLLOW_UP":               261,
 		"NOTE_CASE":               141,
 	}
 )
@@ -2524,6 +2530,9 @@ type DetachSession struct {
 	// Of an approval, if the session has alerts: the new subject and monitoring record that take them over.
 	Successor     *MonitoredCustomer `protobuf:"bytes,3,opt,name=successor,proto3" json:"successor,omitempty"`
 	Records       []*ScreeningRecord `protobuf:"bytes,4,rep,name=records,proto3" json:"records,omitempty"` // hit and note of each record of the session, sealed for the successor
+	Basis         *Basis             `protobuf:"bytes,260,opt,name=basis,proto3" json:"basis,omitempty"`
+	Finding       []byte             `protobuf:"bytes,261,opt,name=finding,proto3" json:"finding,omitempty"`   // Finding.sealed, for the successor
+	Template      *Template          `protobuf:"bytes,262,opt,name=template,proto3" json:"template,omitempty"` // the face that a finding is attached to, for the successor
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2582,6 +2591,27 @@ func (x *DetachSession) GetSuccessor() *MonitoredCustomer {
 func (x *DetachSession) GetRecords() []*ScreeningRecord {
 	if x != nil {
 		return x.Records
+	}
+	return nil
+}
+
+func (x *DetachSession) GetBasis() *Basis {
+	if x != nil {
+		return x.Basis
+	}
+	return nil
+}
+
+func (x *DetachSession) GetFinding() []byte {
+	if x != nil {
+		return x.Finding
+	}
+	return nil
+}
+
+func (x *DetachSession) GetTemplate() *Template {
+	if x != nil {
+		return x.Template
 	}
 	return nil
 }
@@ -3010,6 +3040,9 @@ type Complete struct {
 	DiscardFrames      bool                   `protobuf:"varint,140,opt,name=discard_frames,json=discardFrames,proto3" json:"discard_frames,omitempty"`    // the tenant does not keep them after the decision
 	DiscardSelfie      bool                   `protobuf:"varint,141,opt,name=discard_selfie,json=discardSelfie,proto3" json:"discard_selfie,omitempty"`    // nor the selfie
 	SameFaceAs         string                 `protobuf:"bytes,240,opt,name=same_face_as,json=sameFaceAs,proto3" json:"same_face_as,omitempty"`            // with the outcome review: the session of a true match who has this face
+	Basis              *Basis                 `protobuf:"bytes,260,opt,name=basis,proto3" json:"basis,omitempty"`
+	Marks              *Marks                 `protobuf:"bytes,261,opt,name=marks,proto3" json:"marks,omitempty"`
+	Suspicion          *Finding               `protobuf:"bytes,262,opt,name=suspicion,proto3" json:"suspicion,omitempty"` // only face and sealed
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -3210,6 +3243,27 @@ func (x *Complete) GetSameFaceAs() string {
 		return x.SameFaceAs
 	}
 	return ""
+}
+
+func (x *Complete) GetBasis() *Basis {
+	if x != nil {
+		return x.Basis
+	}
+	return nil
+}
+
+func (x *Complete) GetMarks() *Marks {
+	if x != nil {
+		return x.Marks
+	}
+	return nil
+}
+
+func (x *Complete) GetSuspicion() *Finding {
+	if x != nil {
+		return x.Suspicion
+	}
+	return nil
 }
 
 // Screened has the versions of the lists that a name was compared with.
@@ -3518,6 +3572,10 @@ type DecideCase struct {
 	Diligence     []byte                 `protobuf:"bytes,40,opt,name=diligence,proto3" json:"diligence,omitempty"`        // of an approval, sealed: the enhanced due diligence on a true match
 	Delisted      []*EntryRef            `protobuf:"bytes,41,rep,name=delisted,proto3" json:"delisted,omitempty"`          // as Complete.delisted
 	Followers     []string               `protobuf:"bytes,45,rep,name=followers,proto3" json:"followers,omitempty"`        // of an approval: the sessions that follow the case, and whose hits were checked
+	Bases         []*Basis               `protobuf:"bytes,260,rep,name=bases,proto3" json:"bases,omitempty"`               // of an approval
+	Weighed       []string               `protobuf:"bytes,261,rep,name=weighed,proto3" json:"weighed,omitempty"`           // of an approval: as Past.weighed
+	Second        bool                   `protobuf:"varint,262,opt,name=second,proto3" json:"second,omitempty"`            // of an approval: it takes two people
+	Compliance    bool                   `protobuf:"varint,263,opt,name=compliance,proto3" json:"compliance,omitempty"`    // the second is from compliance
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3620,6 +3678,34 @@ func (x *DecideCase) GetFollowers() []string {
 		return x.Followers
 	}
 	return nil
+}
+
+func (x *DecideCase) GetBases() []*Basis {
+	if x != nil {
+		return x.Bases
+	}
+	return nil
+}
+
+func (x *DecideCase) GetWeighed() []string {
+	if x != nil {
+		return x.Weighed
+	}
+	return nil
+}
+
+func (x *DecideCase) GetSecond() bool {
+	if x != nil {
+		return x.Second
+	}
+	return false
+}
+
+func (x *DecideCase) GetCompliance() bool {
+	if x != nil {
+		return x.Compliance
+	}
+	return false
 }
 
 // EnterIdentity records the name, date of birth and document number that the holder of a
@@ -7477,9 +7563,10 @@ type ScreeningRecord struct {
 	Subject       string                 `protobuf:"bytes,9,opt,name=subject,proto3" json:"subject,omitempty"` // whose key seals hit and note
 	By            *Actor                 `protobuf:"bytes,10,opt,name=by,proto3" json:"by,omitempty"`
 	AtNs          int64                  `protobuf:"varint,11,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
-	Index         uint64                 `protobuf:"varint,12,opt,name=index,proto3" json:"index,omitempty"`  // the entry that made it
-	Note          []byte                 `protobuf:"bytes,13,opt,name=note,proto3" json:"note,omitempty"`     // sealed: the rationale, or the enhanced due diligence
-	Exact         bool                   `protobuf:"varint,240,opt,name=exact,proto3" json:"exact,omitempty"` // of a judged hit: a sanctions entry has the very name
+	Index         uint64                 `protobuf:"varint,12,opt,name=index,proto3" json:"index,omitempty"`    // the entry that made it
+	Note          []byte                 `protobuf:"bytes,13,opt,name=note,proto3" json:"note,omitempty"`       // sealed: the rationale, or the enhanced due diligence
+	Exact         bool                   `protobuf:"varint,240,opt,name=exact,proto3" json:"exact,omitempty"`   // of a judged hit: a sanctions entry has the very name
+	Beyond        bool                   `protobuf:"varint,260,opt,name=beyond,proto3" json:"beyond,omitempty"` // no earlier false positive covers the facts of this hit
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7608,6 +7695,13 @@ func (x *ScreeningRecord) GetNote() []byte {
 func (x *ScreeningRecord) GetExact() bool {
 	if x != nil {
 		return x.Exact
+	}
+	return false
+}
+
+func (x *ScreeningRecord) GetBeyond() bool {
+	if x != nil {
+		return x.Beyond
 	}
 	return false
 }
@@ -10769,6 +10863,8 @@ type Session struct {
 	CloneSuspected    bool                   `protobuf:"varint,117,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"`           // a verification has found a wrong response of the chip; never cleared
 	DetachedNs        int64                  `protobuf:"varint,240,opt,name=detached_ns,json=detachedNs,proto3" json:"detached_ns,omitempty"`                       // of an erased session whose subject is not erased, and no longer has it
 	AlertsOf          string                 `protobuf:"bytes,241,opt,name=alerts_of,json=alertsOf,proto3" json:"alerts_of,omitempty"`                              // of a monitoring record: the detached session whose alerts it keeps
+	Marks             *Marks                 `protobuf:"bytes,260,opt,name=marks,proto3" json:"marks,omitempty"`                                                    // absent until it is decided or filed under version 7
+	Past              *Past                  `protobuf:"bytes,261,opt,name=past,proto3" json:"past,omitempty"`                                                      // set by the state
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -11116,6 +11212,20 @@ func (x *Session) GetAlertsOf() string {
 		return x.AlertsOf
 	}
 	return ""
+}
+
+func (x *Session) GetMarks() *Marks {
+	if x != nil {
+		return x.Marks
+	}
+	return nil
+}
+
+func (x *Session) GetPast() *Past {
+	if x != nil {
+		return x.Past
+	}
+	return nil
 }
 
 type Evidence struct {
@@ -14259,12 +14369,13 @@ type Step struct {
 	Note     []byte                 `protobuf:"bytes,6,opt,name=note,proto3" json:"note,omitempty"`           // sealed
 	Location *Location              `protobuf:"bytes,167,opt,name=location,proto3" json:"location,omitempty"` // of a vote
 	// While a vote is secret: where its leaf is, and what opens the commitments there.
-	Secret        bool   `protobuf:"varint,7,opt,name=secret,proto3" json:"secret,omitempty"`
-	Log           string `protobuf:"bytes,8,opt,name=log,proto3" json:"log,omitempty"`
-	Seq           uint64 `protobuf:"varint,9,opt,name=seq,proto3" json:"seq,omitempty"`
-	Openings      []byte `protobuf:"bytes,10,opt,name=openings,proto3" json:"openings,omitempty"`
-	Diligence     []byte `protobuf:"bytes,40,opt,name=diligence,proto3" json:"diligence,omitempty"` // of a vote to accept a true match, sealed
-	Index         uint64 `protobuf:"varint,41,opt,name=index,proto3" json:"index,omitempty"`        // of a vote that approves in view of a true match: its entry
+	Secret        bool     `protobuf:"varint,7,opt,name=secret,proto3" json:"secret,omitempty"`
+	Log           string   `protobuf:"bytes,8,opt,name=log,proto3" json:"log,omitempty"`
+	Seq           uint64   `protobuf:"varint,9,opt,name=seq,proto3" json:"seq,omitempty"`
+	Openings      []byte   `protobuf:"bytes,10,opt,name=openings,proto3" json:"openings,omitempty"`
+	Diligence     []byte   `protobuf:"bytes,40,opt,name=diligence,proto3" json:"diligence,omitempty"` // of a vote to accept a true match, sealed
+	Index         uint64   `protobuf:"varint,41,opt,name=index,proto3" json:"index,omitempty"`        // of a vote that approves in view of a true match: its entry
+	Weighed       []string `protobuf:"bytes,260,rep,name=weighed,proto3" json:"weighed,omitempty"`    // of a vote: as Past.weighed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -14388,6 +14499,13 @@ func (x *Step) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *Step) GetWeighed() []string {
+	if x != nil {
+		return x.Weighed
+	}
+	return nil
 }
 
 // Desk counts its cases.
@@ -18173,6 +18291,7 @@ type Raised struct {
 	Approved      bool                   `protobuf:"varint,7,opt,name=approved,proto3" json:"approved,omitempty"`     // the session was, until then
 	Reason        string                 `protobuf:"bytes,45,opt,name=reason,proto3" json:"reason,omitempty"`         // of its case, if that differs from the command's
 	Triage        *Triage                `protobuf:"bytes,46,opt,name=triage,proto3" json:"triage,omitempty"`         // likewise; not stored
+	Beyond        bool                   `protobuf:"varint,260,opt,name=beyond,proto3" json:"beyond,omitempty"`       // as ScreeningRecord.beyond
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -18268,6 +18387,13 @@ func (x *Raised) GetTriage() *Triage {
 		return x.Triage
 	}
 	return nil
+}
+
+func (x *Raised) GetBeyond() bool {
+	if x != nil {
+		return x.Beyond
+	}
+	return false
 }
 
 // Identity of somebody on file, in the words of the document.
@@ -18722,6 +18848,585 @@ func (x *Judgement) GetSecond() bool {
 	return false
 }
 
+// Marks are what a session's pictures say about who came.
+type Marks struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Documents     [][]byte               `protobuf:"bytes,1,rep,name=documents,proto3" json:"documents,omitempty"`                               // blind indexes of issuer, type and number; new pictures add to them
+	Live          bool                   `protobuf:"varint,2,opt,name=live,proto3" json:"live,omitempty"`                                        // the selfie has passed as live
+	Replayed      bool                   `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`                                // it looks like a copy, a screen or a mask
+	OtherFace     bool                   `protobuf:"varint,4,opt,name=other_face,json=otherFace,proto3" json:"other_face,omitempty"`             // it is not the reference's face on file
+	OtherIdentity bool                   `protobuf:"varint,5,opt,name=other_identity,json=otherIdentity,proto3" json:"other_identity,omitempty"` // the document names somebody else than the reference
+	OtherHolder   bool                   `protobuf:"varint,6,opt,name=other_holder,json=otherHolder,proto3" json:"other_holder,omitempty"`       // the document is on file with another face
+	Swapped       bool                   `protobuf:"varint,7,opt,name=swapped,proto3" json:"swapped,omitempty"`                                  // a new selfie shows somebody else than the one that a finding is attached to
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Marks) Reset() {
+	*x = Marks{}
+	mi := &file_command_proto_msgTypes[240]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Marks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Marks) ProtoMessage() {}
+
+func (x *Marks) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[240]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Marks.ProtoReflect.Descriptor instead.
+func (*Marks) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{240}
+}
+
+func (x *Marks) GetDocuments() [][]byte {
+	if x != nil {
+		return x.Documents
+	}
+	return nil
+}
+
+func (x *Marks) GetLive() bool {
+	if x != nil {
+		return x.Live
+	}
+	return false
+}
+
+func (x *Marks) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+func (x *Marks) GetOtherFace() bool {
+	if x != nil {
+		return x.OtherFace
+	}
+	return false
+}
+
+func (x *Marks) GetOtherIdentity() bool {
+	if x != nil {
+		return x.OtherIdentity
+	}
+	return false
+}
+
+func (x *Marks) GetOtherHolder() bool {
+	if x != nil {
+		return x.OtherHolder
+	}
+	return false
+}
+
+func (x *Marks) GetSwapped() bool {
+	if x != nil {
+		return x.Swapped
+	}
+	return false
+}
+
+// Past is what remains of a session's earlier decisions.
+type Past struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Approved      bool                   `protobuf:"varint,1,opt,name=approved,proto3" json:"approved,omitempty"` // at any time
+	Steps         uint32                 `protobuf:"varint,2,opt,name=steps,proto3" json:"steps,omitempty"`       // that its case had at the last approval
+	Revoked       bool                   `protobuf:"varint,3,opt,name=revoked,proto3" json:"revoked,omitempty"`   // it was rejected as fraud or error since
+	Rejected      bool                   `protobuf:"varint,4,opt,name=rejected,proto3" json:"rejected,omitempty"` // a screening alert has reopened its rejection
+	Weighed       []string               `protobuf:"bytes,5,rep,name=weighed,proto3" json:"weighed,omitempty"`    // keys of the findings and conflicts in view of which people have approved it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Past) Reset() {
+	*x = Past{}
+	mi := &file_command_proto_msgTypes[241]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Past) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Past) ProtoMessage() {}
+
+func (x *Past) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[241]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Past.ProtoReflect.Descriptor instead.
+func (*Past) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{241}
+}
+
+func (x *Past) GetApproved() bool {
+	if x != nil {
+		return x.Approved
+	}
+	return false
+}
+
+func (x *Past) GetSteps() uint32 {
+	if x != nil {
+		return x.Steps
+	}
+	return 0
+}
+
+func (x *Past) GetRevoked() bool {
+	if x != nil {
+		return x.Revoked
+	}
+	return false
+}
+
+func (x *Past) GetRejected() bool {
+	if x != nil {
+		return x.Rejected
+	}
+	return false
+}
+
+func (x *Past) GetWeighed() []string {
+	if x != nil {
+		return x.Weighed
+	}
+	return nil
+}
+
+// Finding is a doubt about a session, a suspicion of fraud, or a rejection for fraud.
+type Finding struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Origin        string                 `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`                   // the session in which it arose; differs after a detachment
+	State         string                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`                     // open, confirmed, ended
+	SinceNs       int64                  `protobuf:"varint,4,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"` // when it was opened or confirmed
+	Compliance    bool                   `protobuf:"varint,5,opt,name=compliance,proto3" json:"compliance,omitempty"`          // only compliance may judge it
+	Face          bool                   `protobuf:"varint,6,opt,name=face,proto3" json:"face,omitempty"`                      // it is attached to the selfie, if that is live
+	Replayed      bool                   `protobuf:"varint,7,opt,name=replayed,proto3" json:"replayed,omitempty"`              // staff have found that the selfie is not its presenter's face
+	Sealed        []byte                 `protobuf:"bytes,8,opt,name=sealed,proto3" json:"sealed,omitempty"`                   // JSON: its reason codes; empty if only staff have raised it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Finding) Reset() {
+	*x = Finding{}
+	mi := &file_command_proto_msgTypes[242]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Finding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Finding) ProtoMessage() {}
+
+func (x *Finding) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[242]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Finding.ProtoReflect.Descriptor instead.
+func (*Finding) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{242}
+}
+
+func (x *Finding) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *Finding) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *Finding) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *Finding) GetSinceNs() int64 {
+	if x != nil {
+		return x.SinceNs
+	}
+	return 0
+}
+
+func (x *Finding) GetCompliance() bool {
+	if x != nil {
+		return x.Compliance
+	}
+	return false
+}
+
+func (x *Finding) GetFace() bool {
+	if x != nil {
+		return x.Face
+	}
+	return false
+}
+
+func (x *Finding) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+func (x *Finding) GetSealed() []byte {
+	if x != nil {
+		return x.Sealed
+	}
+	return nil
+}
+
+// Basis names what a decision has read, so that the state can tell whether that has changed.
+type Basis struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Subjects      []string               `protobuf:"bytes,1,rep,name=subjects,proto3" json:"subjects,omitempty"`
+	Documents     [][]byte               `protobuf:"bytes,2,rep,name=documents,proto3" json:"documents,omitempty"`
+	Sum           []byte                 `protobuf:"bytes,3,opt,name=sum,proto3" json:"sum,omitempty"` // of their revisions
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Basis) Reset() {
+	*x = Basis{}
+	mi := &file_command_proto_msgTypes[243]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Basis) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Basis) ProtoMessage() {}
+
+func (x *Basis) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[243]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Basis.ProtoReflect.Descriptor instead.
+func (*Basis) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{243}
+}
+
+func (x *Basis) GetSubjects() []string {
+	if x != nil {
+		return x.Subjects
+	}
+	return nil
+}
+
+func (x *Basis) GetDocuments() [][]byte {
+	if x != nil {
+		return x.Documents
+	}
+	return nil
+}
+
+func (x *Basis) GetSum() []byte {
+	if x != nil {
+		return x.Sum
+	}
+	return nil
+}
+
+// Filing is what version 7 would have stored for an earlier session.
+type Filing struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"` // of the session, as it was read
+	Marks         *Marks                 `protobuf:"bytes,3,opt,name=marks,proto3" json:"marks,omitempty"`
+	Past          *Past                  `protobuf:"bytes,4,opt,name=past,proto3" json:"past,omitempty"`
+	Finding       *Finding               `protobuf:"bytes,5,opt,name=finding,proto3" json:"finding,omitempty"`
+	Alerts        []*ScreeningRecord     `protobuf:"bytes,6,rep,name=alerts,proto3" json:"alerts,omitempty"` // that nobody has judged
+	Raised        []*Raised              `protobuf:"bytes,7,rep,name=raised,proto3" json:"raised,omitempty"` // sanctions alerts that an old false positive does not cover
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Filing) Reset() {
+	*x = Filing{}
+	mi := &file_command_proto_msgTypes[244]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Filing) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Filing) ProtoMessage() {}
+
+func (x *Filing) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[244]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Filing.ProtoReflect.Descriptor instead.
+func (*Filing) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{244}
+}
+
+func (x *Filing) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *Filing) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *Filing) GetMarks() *Marks {
+	if x != nil {
+		return x.Marks
+	}
+	return nil
+}
+
+func (x *Filing) GetPast() *Past {
+	if x != nil {
+		return x.Past
+	}
+	return nil
+}
+
+func (x *Filing) GetFinding() *Finding {
+	if x != nil {
+		return x.Finding
+	}
+	return nil
+}
+
+func (x *Filing) GetAlerts() []*ScreeningRecord {
+	if x != nil {
+		return x.Alerts
+	}
+	return nil
+}
+
+func (x *Filing) GetRaised() []*Raised {
+	if x != nil {
+		return x.Raised
+	}
+	return nil
+}
+
+// FileSessions is a step of a tenant's migration to findings.
+type FileSessions struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Filings       []*Filing              `protobuf:"bytes,1,rep,name=filings,proto3" json:"filings,omitempty"`
+	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"` // all sessions up to this one are filed
+	Finished      bool                   `protobuf:"varint,3,opt,name=finished,proto3" json:"finished,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileSessions) Reset() {
+	*x = FileSessions{}
+	mi := &file_command_proto_msgTypes[245]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileSessions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileSessions) ProtoMessage() {}
+
+func (x *FileSessions) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[245]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
+func (*FileSessions) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{245}
+}
+
+func (x *FileSessions) GetFilings() []*Filing {
+	if x != nil {
+		return x.Filings
+	}
+	return nil
+}
+
+func (x *FileSessions) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *FileSessions) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
+}
+
+// FollowUp is one step of what a subject's findings call for.
+type FollowUp struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Template      *Template              `protobuf:"bytes,1,opt,name=template,proto3" json:"template,omitempty"` // a face that a finding needs
+	Sessions      []string               `protobuf:"bytes,2,rep,name=sessions,proto3" json:"sessions,omitempty"` // of one person who shares a finding
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`     // of their case
+	Triage        *Triage                `protobuf:"bytes,4,opt,name=triage,proto3" json:"triage,omitempty"`
+	SameFaceAs    string                 `protobuf:"bytes,5,opt,name=same_face_as,json=sameFaceAs,proto3" json:"same_face_as,omitempty"`
+	Finished      string                 `protobuf:"bytes,6,opt,name=finished,proto3" json:"finished,omitempty"`  // the subject for whom nothing is left to do
+	Revision      uint64                 `protobuf:"varint,7,opt,name=revision,proto3" json:"revision,omitempty"` // of its row in follow_ups
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FollowUp) Reset() {
+	*x = FollowUp{}
+	mi := &file_command_proto_msgTypes[246]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FollowUp) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FollowUp) ProtoMessage() {}
+
+func (x *FollowUp) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[246]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
+func (*FollowUp) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{246}
+}
+
+func (x *FollowUp) GetTemplate() *Template {
+	if x != nil {
+		return x.Template
+	}
+	return nil
+}
+
+func (x *FollowUp) GetSessions() []string {
+	if x != nil {
+		return x.Sessions
+	}
+	return nil
+}
+
+func (x *FollowUp) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *FollowUp) GetTriage() *Triage {
+	if x != nil {
+		return x.Triage
+	}
+	return nil
+}
+
+func (x *FollowUp) GetSameFaceAs() string {
+	if x != nil {
+		return x.SameFaceAs
+	}
+	return ""
+}
+
+func (x *FollowUp) GetFinished() string {
+	if x != nil {
+		return x.Finished
+	}
+	return ""
+}
+
+func (x *FollowUp) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
 var file_command_proto_extTypes = []protoimpl.ExtensionInfo{
 	{
 		ExtendedType:  (*descriptorpb.EnumValueOptions)(nil),
@@ -18959,12 +19664,15 @@ const file_command_proto_rawDesc = "" +
 	"\x04note\x18\x02 \x01(\fR\x04note\x12+\n" +
 	"\x11withdraws_consent\x18\x03 \x01(\bR\x10withdrawsConsent\")\n" +
 	"\rUnlinkSubject\x12\x18\n" +
-	"\asubject\x18\x01 \x01(\tR\asubject\"\xbf\x01\n" +
+	"\asubject\x18\x01 \x01(\tR\asubject\"\xc5\x02\n" +
 	"\rDetachSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12B\n" +
 	"\tsuccessor\x18\x03 \x01(\v2$.gatehouse.command.MonitoredCustomerR\tsuccessor\x12<\n" +
-	"\arecords\x18\x04 \x03(\v2\".gatehouse.command.ScreeningRecordR\arecords\"s\n" +
+	"\arecords\x18\x04 \x03(\v2\".gatehouse.command.ScreeningRecordR\arecords\x12/\n" +
+	"\x05basis\x18\x84\x02 \x01(\v2\x18.gatehouse.command.BasisR\x05basis\x12\x19\n" +
+	"\afinding\x18\x85\x02 \x01(\fR\afinding\x128\n" +
+	"\btemplate\x18\x86\x02 \x01(\v2\x1b.gatehouse.command.TemplateR\btemplate\"s\n" +
 	"\x06Attach\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x127\n" +
 	"\bevidence\x18\x02 \x01(\v2\x1b.gatehouse.command.EvidenceR\bevidence\x12\x16\n" +
@@ -18995,7 +19703,7 @@ const file_command_proto_rawDesc = "" +
 	"score_bins\x18\x04 \x03(\v2-.gatehouse.command.Observation.ScoreBinsEntryR\tscoreBins\x1a<\n" +
 	"\x0eScoreBinsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xac\a\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xc9\b\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -19022,7 +19730,10 @@ const file_command_proto_rawDesc = "" +
 	"\x0ediscard_frames\x18\x8c\x01 \x01(\bR\rdiscardFrames\x12&\n" +
 	"\x0ediscard_selfie\x18\x8d\x01 \x01(\bR\rdiscardSelfie\x12!\n" +
 	"\fsame_face_as\x18\xf0\x01 \x01(\tR\n" +
-	"sameFaceAs\"&\n" +
+	"sameFaceAs\x12/\n" +
+	"\x05basis\x18\x84\x02 \x01(\v2\x18.gatehouse.command.BasisR\x05basis\x12/\n" +
+	"\x05marks\x18\x85\x02 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x129\n" +
+	"\tsuspicion\x18\x86\x02 \x01(\v2\x1a.gatehouse.command.FindingR\tsuspicion\"&\n" +
 	"\bScreened\x12\x1a\n" +
 	"\bversions\x18\x01 \x03(\tR\bversions\"\xae\x02\n" +
 	"\x06Return\x12\x18\n" +
@@ -19045,7 +19756,7 @@ const file_command_proto_rawDesc = "" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x14\n" +
 	"\x05desks\x18\x02 \x03(\tR\x05desks\"'\n" +
 	"\vReleaseCase\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xed\x02\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xf3\x03\n" +
 	"\n" +
 	"DecideCase\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
@@ -19057,7 +19768,13 @@ const file_command_proto_rawDesc = "" +
 	"\blocation\x18\xa6\x01 \x01(\v2\x1b.gatehouse.command.LocationR\blocation\x12\x1c\n" +
 	"\tdiligence\x18( \x01(\fR\tdiligence\x127\n" +
 	"\bdelisted\x18) \x03(\v2\x1b.gatehouse.command.EntryRefR\bdelisted\x12\x1c\n" +
-	"\tfollowers\x18- \x03(\tR\tfollowers\"\x9b\x02\n" +
+	"\tfollowers\x18- \x03(\tR\tfollowers\x12/\n" +
+	"\x05bases\x18\x84\x02 \x03(\v2\x18.gatehouse.command.BasisR\x05bases\x12\x19\n" +
+	"\aweighed\x18\x85\x02 \x03(\tR\aweighed\x12\x17\n" +
+	"\x06second\x18\x86\x02 \x01(\bR\x06second\x12\x1f\n" +
+	"\n" +
+	"compliance\x18\x87\x02 \x01(\bR\n" +
+	"compliance\"\x9b\x02\n" +
 	"\rEnterIdentity\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\fR\bidentity\x12\x14\n" +
@@ -19357,7 +20074,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06before\x18\x04 \x01(\tR\x06before\" \n" +
 	"\n" +
 	"RemoveList\x12\x12\n" +
-	"\x04list\x18\x01 \x01(\tR\x04list\"\xd5\x02\n" +
+	"\x04list\x18\x01 \x01(\tR\x04list\"\xee\x02\n" +
 	"\x0fScreeningRecord\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x12\x14\n" +
 	"\x05entry\x18\x02 \x01(\tR\x05entry\x12\x10\n" +
@@ -19373,7 +20090,8 @@ const file_command_proto_rawDesc = "" +
 	"\x05at_ns\x18\v \x01(\x03R\x04atNs\x12\x14\n" +
 	"\x05index\x18\f \x01(\x04R\x05index\x12\x12\n" +
 	"\x04note\x18\r \x01(\fR\x04note\x12\x15\n" +
-	"\x05exact\x18\xf0\x01 \x01(\bR\x05exact\"\xad\x01\n" +
+	"\x05exact\x18\xf0\x01 \x01(\bR\x05exact\x12\x17\n" +
+	"\x06beyond\x18\x84\x02 \x01(\bR\x06beyond\"\xad\x01\n" +
 	"\tJudgeHits\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04same\x18\x02 \x01(\bR\x04same\x126\n" +
@@ -19640,7 +20358,7 @@ const file_command_proto_rawDesc = "" +
 	"\task_staff\x18\x04 \x01(\bR\baskStaff\x12\x16\n" +
 	"\x06resume\x18\x05 \x01(\bR\x06resume\"(\n" +
 	"\fExtendTicket\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xa2\v\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\x81\f\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -19694,7 +20412,9 @@ const file_command_proto_rawDesc = "" +
 	"\x0fclone_suspected\x18u \x01(\bR\x0ecloneSuspected\x12 \n" +
 	"\vdetached_ns\x18\xf0\x01 \x01(\x03R\n" +
 	"detachedNs\x12\x1c\n" +
-	"\talerts_of\x18\xf1\x01 \x01(\tR\balertsOf\"\xa4\x03\n" +
+	"\talerts_of\x18\xf1\x01 \x01(\tR\balertsOf\x12/\n" +
+	"\x05marks\x18\x84\x02 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x12,\n" +
+	"\x04past\x18\x85\x02 \x01(\v2\x17.gatehouse.command.PastR\x04past\"\xa4\x03\n" +
 	"\bEvidence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x14\n" +
@@ -19987,7 +20707,7 @@ const file_command_proto_rawDesc = "" +
 	"\bassignee\x18F \x01(\tR\bassignee\x123\n" +
 	"\bcomments\x18G \x03(\v2\x17.gatehouse.command.StepR\bcomments\x12!\n" +
 	"\fsame_face_as\x18\xf0\x01 \x01(\tR\n" +
-	"sameFaceAs\"\xe9\x02\n" +
+	"sameFaceAs\"\x84\x03\n" +
 	"\x04Step\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12(\n" +
 	"\x02by\x18\x02 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
@@ -20002,7 +20722,8 @@ const file_command_proto_rawDesc = "" +
 	"\bopenings\x18\n" +
 	" \x01(\fR\bopenings\x12\x1c\n" +
 	"\tdiligence\x18( \x01(\fR\tdiligence\x12\x14\n" +
-	"\x05index\x18) \x01(\x04R\x05index\".\n" +
+	"\x05index\x18) \x01(\x04R\x05index\x12\x19\n" +
+	"\aweighed\x18\x84\x02 \x03(\tR\aweighed\".\n" +
 	"\x04Desk\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x04R\x04open\x12\x12\n" +
 	"\x04late\x18\x02 \x01(\x04R\x04late\"\xaa\x04\n" +
@@ -20329,7 +21050,7 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"started_ns\x18\a \x01(\x03R\tstartedNs\x12\x1f\n" +
 	"\vfinished_ns\x18\b \x01(\x03R\n" +
-	"finishedNs\"\xf2\x01\n" +
+	"finishedNs\"\x8b\x02\n" +
 	"\x06Raised\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04list\x18\x02 \x01(\tR\x04list\x12\x14\n" +
@@ -20339,7 +21060,8 @@ const file_command_proto_rawDesc = "" +
 	"\x05at_ns\x18\x06 \x01(\x03R\x04atNs\x12\x1a\n" +
 	"\bapproved\x18\a \x01(\bR\bapproved\x12\x16\n" +
 	"\x06reason\x18- \x01(\tR\x06reason\x121\n" +
-	"\x06triage\x18. \x01(\v2\x19.gatehouse.command.TriageR\x06triage\"\"\n" +
+	"\x06triage\x18. \x01(\v2\x19.gatehouse.command.TriageR\x06triage\x12\x17\n" +
+	"\x06beyond\x18\x84\x02 \x01(\bR\x06beyond\"\"\n" +
 	"\bIdentity\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\"\xd2\x05\n" +
 	"\vListVersion\x12\x0e\n" +
@@ -20387,14 +21109,65 @@ const file_command_proto_rawDesc = "" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
 	"\x03pep\x18\x05 \x01(\bR\x03pep\x12\x17\n" +
-	"\x06second\x18\xf0\x01 \x01(\bR\x06second*F\n" +
+	"\x06second\x18\xf0\x01 \x01(\bR\x06second\"\xd8\x01\n" +
+	"\x05Marks\x12\x1c\n" +
+	"\tdocuments\x18\x01 \x03(\fR\tdocuments\x12\x12\n" +
+	"\x04live\x18\x02 \x01(\bR\x04live\x12\x1a\n" +
+	"\breplayed\x18\x03 \x01(\bR\breplayed\x12\x1d\n" +
+	"\n" +
+	"other_face\x18\x04 \x01(\bR\totherFace\x12%\n" +
+	"\x0eother_identity\x18\x05 \x01(\bR\rotherIdentity\x12!\n" +
+	"\fother_holder\x18\x06 \x01(\bR\votherHolder\x12\x18\n" +
+	"\aswapped\x18\a \x01(\bR\aswapped\"\x88\x01\n" +
+	"\x04Past\x12\x1a\n" +
+	"\bapproved\x18\x01 \x01(\bR\bapproved\x12\x14\n" +
+	"\x05steps\x18\x02 \x01(\rR\x05steps\x12\x18\n" +
+	"\arevoked\x18\x03 \x01(\bR\arevoked\x12\x1a\n" +
+	"\brejected\x18\x04 \x01(\bR\brejected\x12\x18\n" +
+	"\aweighed\x18\x05 \x03(\tR\aweighed\"\xd4\x01\n" +
+	"\aFinding\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x12\x16\n" +
+	"\x06origin\x18\x02 \x01(\tR\x06origin\x12\x14\n" +
+	"\x05state\x18\x03 \x01(\tR\x05state\x12\x19\n" +
+	"\bsince_ns\x18\x04 \x01(\x03R\asinceNs\x12\x1e\n" +
+	"\n" +
+	"compliance\x18\x05 \x01(\bR\n" +
+	"compliance\x12\x12\n" +
+	"\x04face\x18\x06 \x01(\bR\x04face\x12\x1a\n" +
+	"\breplayed\x18\a \x01(\bR\breplayed\x12\x16\n" +
+	"\x06sealed\x18\b \x01(\fR\x06sealed\"S\n" +
+	"\x05Basis\x12\x1a\n" +
+	"\bsubjects\x18\x01 \x03(\tR\bsubjects\x12\x1c\n" +
+	"\tdocuments\x18\x02 \x03(\fR\tdocuments\x12\x10\n" +
+	"\x03sum\x18\x03 \x01(\fR\x03sum\"\xc0\x02\n" +
+	"\x06Filing\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12.\n" +
+	"\x05marks\x18\x03 \x01(\v2\x18.gatehouse.command.MarksR\x05marks\x12+\n" +
+	"\x04past\x18\x04 \x01(\v2\x17.gatehouse.command.PastR\x04past\x124\n" +
+	"\afinding\x18\x05 \x01(\v2\x1a.gatehouse.command.FindingR\afinding\x12:\n" +
+	"\x06alerts\x18\x06 \x03(\v2\".gatehouse.command.ScreeningRecordR\x06alerts\x121\n" +
+	"\x06raised\x18\a \x03(\v2\x19.gatehouse.command.RaisedR\x06raised\"u\n" +
+	"\fFileSessions\x123\n" +
+	"\afilings\x18\x01 \x03(\v2\x19.gatehouse.command.FilingR\afilings\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\x12\x1a\n" +
+	"\bfinished\x18\x03 \x01(\bR\bfinished\"\x84\x02\n" +
+	"\bFollowUp\x127\n" +
+	"\btemplate\x18\x01 \x01(\v2\x1b.gatehouse.command.TemplateR\btemplate\x12\x1a\n" +
+	"\bsessions\x18\x02 \x03(\tR\bsessions\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x121\n" +
+	"\x06triage\x18\x04 \x01(\v2\x19.gatehouse.command.TriageR\x06triage\x12 \n" +
+	"\fsame_face_as\x18\x05 \x01(\tR\n" +
+	"sameFaceAs\x12\x1a\n" +
+	"\bfinished\x18\x06 \x01(\tR\bfinished\x12\x1a\n" +
+	"\brevision\x18\a \x01(\x04R\brevision*F\n" +
 	"\tOnRestore\x12\x0e\n" +
 	"\n" +
 	"UNDECLARED\x10\x00\x12\x0f\n" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\xcd6\n" +
+	"\bREPEATED\x10\x03*\xb57\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -20567,7 +21340,9 @@ const file_command_proto_rawDesc = "" +
 	"\fANNOUNCE_DUE\x10\xf6\x01\x1a\"\x88\xb5\x18\x06\x92\xb5\x18\vAnnounceDue\xa2\xb5\x18\vannounceDue\x12F\n" +
 	"\x11SET_API_AUTHORITY\x10\xf7\x01\x1a.\x88\xb5\x18\x06\x92\xb5\x18\x0fSetAPIAuthority\x98\xb5\x18\x01\xa2\xb5\x18\x0fsetAPIAuthority\x12=\n" +
 	"\x0fSET_SEAL_POLICY\x10\xf8\x01\x1a'\x88\xb5\x18\x06\x92\xb5\x18\n" +
-	"SealPolicy\x98\xb5\x18\x01\xa2\xb5\x18\rsetSealPolicy\x12,\n" +
+	"SealPolicy\x98\xb5\x18\x01\xa2\xb5\x18\rsetSealPolicy\x128\n" +
+	"\rFILE_SESSIONS\x10\x84\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\fFileSessions\xa2\xb5\x18\ffileSessions\x12,\n" +
+	"\tFOLLOW_UP\x10\x85\x02\x1a\x1c\x88\xb5\x18\a\x92\xb5\x18\bFollowUp\xa2\xb5\x18\bfollowUp\x12,\n" +
 	"\tNOTE_CASE\x10\x8d\x01\x1a\x1c\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase\xa2\xb5\x18\bnoteCase:9\n" +
 	"\x05since\x12!.google.protobuf.EnumValueOptions\x18ц\x03 \x01(\rR\x05since:=\n" +
 	"\apayload\x12!.google.protobuf.EnumValueOptions\x18҆\x03 \x01(\tR\apayload:=\n" +
@@ -20589,7 +21364,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 245)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 252)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -20833,21 +21608,28 @@ var file_command_proto_goTypes = []any{
 	(*ListVersion)(nil),                   // 239: gatehouse.command.ListVersion
 	(*ListFile)(nil),                      // 240: gatehouse.command.ListFile
 	(*Judgement)(nil),                     // 241: gatehouse.command.Judgement
-	nil,                                   // 242: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 243: gatehouse.command.Event.FactsEntry
-	nil,                                   // 244: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 245: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 246: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 247: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 248: google.protobuf.FieldOptions
+	(*Marks)(nil),                         // 242: gatehouse.command.Marks
+	(*Past)(nil),                          // 243: gatehouse.command.Past
+	(*Finding)(nil),                       // 244: gatehouse.command.Finding
+	(*Basis)(nil),                         // 245: gatehouse.command.Basis
+	(*Filing)(nil),                        // 246: gatehouse.command.Filing
+	(*FileSessions)(nil),                  // 247: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 248: gatehouse.command.FollowUp
+	nil,                                   // 249: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 250: gatehouse.command.Event.FactsEntry
+	nil,                                   // 251: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 252: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 253: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 254: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 255: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	242, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	243, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	249, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	250, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	160, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	174, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
 	136, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
@@ -20868,197 +21650,213 @@ var file_command_proto_depIdxs = []int32{
 	151, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
 	120, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
 	109, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	151, // 26: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	230, // 27: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	139, // 28: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	244, // 29: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	152, // 30: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	153, // 31: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	184, // 32: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
-	40,  // 33: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	38,  // 34: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	109, // 35: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	111, // 36: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	245, // 37: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	40,  // 38: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	178, // 39: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	111, // 40: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	40,  // 41: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	184, // 42: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	109, // 43: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	246, // 44: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	53,  // 45: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	170, // 46: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	139, // 47: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	153, // 48: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	173, // 49: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	174, // 50: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	174, // 51: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
-	66,  // 52: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	175, // 53: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	176, // 54: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	177, // 55: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	178, // 56: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	179, // 57: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	78,  // 58: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	188, // 59: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	189, // 60: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	83,  // 61: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	190, // 62: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	223, // 63: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	231, // 64: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	91,  // 65: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	139, // 66: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	3,   // 67: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 68: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	92,  // 69: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	104, // 70: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	99,  // 71: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	3,   // 72: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	3,   // 73: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	101, // 74: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	101, // 75: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	101, // 76: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	3,   // 77: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	3,   // 78: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	239, // 79: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	139, // 80: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	235, // 81: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 82: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	109, // 83: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	241, // 84: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	237, // 85: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	237, // 86: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	184, // 87: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	115, // 88: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	116, // 89: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	115, // 90: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	237, // 91: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	40,  // 92: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	184, // 93: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	120, // 94: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	40,  // 95: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	184, // 96: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	139, // 97: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	237, // 98: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	141, // 99: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	124, // 100: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	130, // 101: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	134, // 102: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	171, // 103: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	15,  // 104: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	92,  // 105: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	225, // 106: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	104, // 107: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	99,  // 108: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	102, // 109: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	103, // 110: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	193, // 111: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	138, // 112: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	91,  // 113: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	91,  // 114: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	34,  // 115: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	21,  // 116: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	138, // 117: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	138, // 118: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	140, // 119: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 120: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	142, // 121: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	143, // 122: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	144, // 123: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	144, // 124: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	151, // 125: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	145, // 126: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 127: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	3,   // 128: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	159, // 129: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	155, // 130: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	159, // 131: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	158, // 132: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	158, // 133: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	160, // 134: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	160, // 135: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 136: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	160, // 137: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	160, // 138: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	163, // 139: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	164, // 140: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	167, // 141: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	167, // 142: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	167, // 143: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	151, // 144: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 145: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	178, // 146: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	181, // 147: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	179, // 148: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	184, // 149: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 150: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	186, // 151: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	151, // 152: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	186, // 153: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 154: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	178, // 155: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	138, // 156: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	194, // 157: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	193, // 158: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	137, // 159: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	194, // 160: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	198, // 161: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	198, // 162: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	197, // 163: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	203, // 164: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	211, // 165: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	210, // 166: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 167: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 168: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	212, // 169: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	214, // 170: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	214, // 171: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	214, // 172: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 173: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 174: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	218, // 175: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	216, // 176: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	214, // 177: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 178: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 179: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	221, // 180: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 181: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 182: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	180, // 183: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	224, // 184: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	181, // 185: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 186: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 187: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	230, // 188: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	229, // 189: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	228, // 190: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 191: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	239, // 192: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	239, // 193: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	239, // 194: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	236, // 195: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	235, // 196: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	230, // 197: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	234, // 198: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	184, // 199: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	240, // 200: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 201: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 202: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	235, // 203: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 204: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	230, // 205: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	247, // 206: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	247, // 207: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	247, // 208: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	247, // 209: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	248, // 210: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 211: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	212, // [212:212] is the sub-list for method output_type
-	212, // [212:212] is the sub-list for method input_type
-	211, // [211:212] is the sub-list for extension type_name
-	206, // [206:211] is the sub-list for extension extendee
-	0,   // [0:206] is the sub-list for field type_name
+	245, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	153, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	151, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	230, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	139, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	251, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	152, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	153, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	184, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	40,  // 35: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
+	38,  // 36: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
+	109, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	111, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	245, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	242, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	244, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	252, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	40,  // 43: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
+	178, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	111, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	245, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	40,  // 47: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	184, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	109, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	253, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	53,  // 51: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	170, // 52: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	139, // 53: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	153, // 54: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	173, // 55: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	174, // 56: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	174, // 57: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	66,  // 58: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	175, // 59: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	176, // 60: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	177, // 61: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	178, // 62: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	179, // 63: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	78,  // 64: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	188, // 65: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	189, // 66: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	83,  // 67: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	190, // 68: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	223, // 69: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	231, // 70: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	91,  // 71: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	139, // 72: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	3,   // 73: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 74: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	92,  // 75: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	104, // 76: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	99,  // 77: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	3,   // 78: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	3,   // 79: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	101, // 80: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	101, // 81: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	101, // 82: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	3,   // 83: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	3,   // 84: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	239, // 85: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	139, // 86: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	235, // 87: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 88: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	109, // 89: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	241, // 90: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	237, // 91: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	237, // 92: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	184, // 93: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	115, // 94: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	116, // 95: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	115, // 96: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	237, // 97: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	40,  // 98: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	184, // 99: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	120, // 100: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	40,  // 101: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	184, // 102: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	139, // 103: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	237, // 104: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	141, // 105: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	124, // 106: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	130, // 107: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	134, // 108: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	171, // 109: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 110: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	92,  // 111: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	225, // 112: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	104, // 113: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	99,  // 114: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	102, // 115: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	103, // 116: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	193, // 117: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	138, // 118: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	91,  // 119: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	91,  // 120: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	34,  // 121: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	21,  // 122: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	138, // 123: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	138, // 124: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	140, // 125: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 126: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	142, // 127: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	143, // 128: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	144, // 129: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	144, // 130: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	151, // 131: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	145, // 132: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 133: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	242, // 134: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	243, // 135: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	3,   // 136: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	159, // 137: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	155, // 138: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	159, // 139: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	158, // 140: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	158, // 141: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	160, // 142: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	160, // 143: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 144: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	160, // 145: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	160, // 146: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	163, // 147: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	164, // 148: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	167, // 149: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	167, // 150: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	167, // 151: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	151, // 152: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 153: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	178, // 154: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	181, // 155: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	179, // 156: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	184, // 157: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 158: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	186, // 159: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	151, // 160: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	186, // 161: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 162: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	178, // 163: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	138, // 164: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	194, // 165: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	193, // 166: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	137, // 167: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	194, // 168: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	198, // 169: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	198, // 170: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	197, // 171: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	203, // 172: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	211, // 173: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	210, // 174: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 175: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 176: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	212, // 177: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	214, // 178: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	214, // 179: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	214, // 180: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 181: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 182: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	218, // 183: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	216, // 184: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	214, // 185: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 186: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 187: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	221, // 188: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 189: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 190: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	180, // 191: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	224, // 192: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	181, // 193: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 194: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 195: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	230, // 196: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	229, // 197: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	228, // 198: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 199: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	239, // 200: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	239, // 201: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	239, // 202: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	236, // 203: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	235, // 204: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	230, // 205: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	234, // 206: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	184, // 207: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	240, // 208: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 209: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 210: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	235, // 211: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 212: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	230, // 213: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	242, // 214: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	243, // 215: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	244, // 216: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	109, // 217: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	237, // 218: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	246, // 219: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	153, // 220: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	184, // 221: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	254, // 222: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	254, // 223: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	254, // 224: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	254, // 225: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	255, // 226: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 227: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	228, // [228:228] is the sub-list for method output_type
+	228, // [228:228] is the sub-list for method input_type
+	227, // [227:228] is the sub-list for extension type_name
+	222, // [222:227] is the sub-list for extension extendee
+	0,   // [0:222] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -21074,7 +21872,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   245,
+			NumMessages:   252,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

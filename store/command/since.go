@@ -12,7 +12,7 @@ import (
 
 // Version is the newest command version that this release understands. A cluster only uses commands of its
 // active version, which all members understand.
-const Version = 6
+const Version = 7
 
 // addedInVersion maps each audit action (audit.Action) and field ("Session.batch") added after version 1 to
 // the version that introduced it. Every addition must be listed here, or in command.proto for a type, because
@@ -211,6 +211,62 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Tenant.emergency_ns":          6,
 	"Backup.secret_ns":             6,
 	"Policy.risk_sum":              6,
+
+	"Session.marks":          7,
+	"Session.past":           7,
+	"Complete.basis":         7,
+	"Complete.marks":         7,
+	"Complete.suspicion":     7,
+	"DecideCase.bases":       7,
+	"DecideCase.weighed":     7,
+	"DecideCase.second":      7,
+	"DecideCase.compliance":  7,
+	"Step.weighed":           7,
+	"ScreeningRecord.beyond": 7,
+	"Raised.beyond":          7,
+	"DetachSession.basis":    7,
+	"DetachSession.finding":  7,
+	"DetachSession.template": 7,
+	"Marks.documents":        7,
+	"Marks.live":             7,
+	"Marks.replayed":         7,
+	"Marks.other_face":       7,
+	"Marks.other_identity":   7,
+	"Marks.other_holder":     7,
+	"Marks.swapped":          7,
+	"Past.approved":          7,
+	"Past.steps":             7,
+	"Past.revoked":           7,
+	"Past.rejected":          7,
+	"Past.weighed":           7,
+	"Finding.session":        7,
+	"Finding.origin":         7,
+	"Finding.state":          7,
+	"Finding.since_ns":       7,
+	"Finding.compliance":     7,
+	"Finding.face":           7,
+	"Finding.replayed":       7,
+	"Finding.sealed":         7,
+	"Basis.subjects":         7,
+	"Basis.documents":        7,
+	"Basis.sum":              7,
+	"Filing.session":         7,
+	"Filing.revision":        7,
+	"Filing.marks":           7,
+	"Filing.past":            7,
+	"Filing.finding":         7,
+	"Filing.alerts":          7,
+	"Filing.raised":          7,
+	"FileSessions.filings":   7,
+	"FileSessions.after":     7,
+	"FileSessions.finished":  7,
+	"FollowUp.template":      7,
+	"FollowUp.sessions":      7,
+	"FollowUp.reason":        7,
+	"FollowUp.triage":        7,
+	"FollowUp.same_face_as":  7,
+	"FollowUp.finished":      7,
+	"FollowUp.revision":      7,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

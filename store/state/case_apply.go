@@ -219,7 +219,7 @@ func (a *applier) escalateCase(p *command.EscalateCase) error {
 	if err := a.moveToCompliance(c); err != nil {
 		return err
 	}
-	return a.saveCase(c)
+	return errors.Join(a.saveCase(c), a.doubt(c, true))
 }
 
 func (a *applier) moveToCompliance(c *command.Case) error {
@@ -297,6 +297,11 @@ func (a *applier) reopenCase(p *command.ReopenCase) error {
 	}
 	if s.State == Approved {
 		if err := a.demoteToApplicant(s); err != nil {
+			return err
+		}
+	}
+	if IsCleared(s) {
+		if err := a.doubt(c, true); err != nil {
 			return err
 		}
 	}

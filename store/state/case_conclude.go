@@ -30,11 +30,18 @@ func (a *applier) concludeCase(c *command.Case, outcome string) error {
 	if err := a.releaseFollowers(c); err != nil {
 		return err
 	}
-	return a.finishCase(c, s, outcome)
+	wasOnFile := IsOnFile(s)
+	if err := a.finishCase(c, s, outcome); err != nil || !wasOnFile || IsOnFile(s) {
+		return err
+	}
+	return a.holdLaterApprovals(s)
 }
 
 // finishCase stores the outcome of a case that is in no queue, and notifies the webhooks.
 func (a *applier) finishCase(c *command.Case, s *command.Session, outcome string) error {
+	if err := a.ruleOnCase(s, c, outcome); err != nil {
+		return err
+	}
 	a.countDecision(s, c, outcome)
 	c.State = CaseDecided
 	a.rememberDecision(c)
@@ -60,7 +67,7 @@ func (a *applier) promoteToCustomer(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if err := a.unenrolFace(s.Tenant, s.Id); err != nil {
+	if err := a.unenrolFace(s.Tenant, s.Id); err != nil || !VerifiesPerson(s) { // another kind has kept it only for a finding
 		return err
 	}
 	t.UntilNs = 0

@@ -33,6 +33,7 @@ func (a *applier) enterIdentity(p *command.EnterIdentity) error {
 	if err := a.recordAlerts(c.Subject, c.Session, p.Alerts); err != nil {
 		return err
 	}
+	a.revise(c.Tenant, c.Subject)
 	a.addStep(c, &command.Step{Action: StepIdentify, Note: p.Typed})
 	if err := a.saveCase(c); err != nil {
 		return err

@@ -97,9 +97,9 @@ func loadFollowers(r scanner, c *command.Case) ([]*command.Case, error) {
 	}), err
 }
 
-// isOnlyAboutHits reports whether nothing but screening hits keeps the session of a case from approval.
+// isOnlyAboutHits reports whether nothing but screening hits and shared findings keeps the session of a case from approval.
 func isOnlyAboutHits(r scanner, c *command.Case) (bool, error) {
-	if len(c.Reasons) > 0 && !slices.ContainsFunc(c.Reasons, func(code string) bool { return !IsHitReason(code) }) {
+	if len(c.Reasons) > 0 && !slices.ContainsFunc(c.Reasons, func(code string) bool { return !isSharedReason(code) }) {
 		return true, nil
 	}
 	hits, err := loadRaisedHits(r, c.Tenant, c.Session)
@@ -114,7 +114,8 @@ func (v *View) IsApprovalUnderReview(s *command.Session) (bool, error) {
 	}
 	last := ""
 	for _, step := range c.Steps {
-		if step.Action == StepReopen && (step.Reason == RecordTrueMatch || last == Approved || slices.Contains(c.Reasons, ReasonDoubted)) {
+		if step.Action == StepReopen && (step.Reason == RecordTrueMatch || step.Reason == StepReasonFinding ||
+			last == Approved || slices.Contains(c.Reasons, ReasonDoubted)) {
 			return true, nil
 		}
 		last = step.Outcome
@@ -152,7 +153,7 @@ func (a *applier) mayFollow(c *command.Case) (bool, error) {
 // joinCases makes as many as possible of the cases about the hits of s's person follow one of them. The leader is
 // a case that cannot follow, or else the oldest.
 func (a *applier) joinCases(s *command.Session) error {
-	if !a.isVersionActive(sinceJoinedCases) || IsReauthentication(s) { // it has no hits of its own to decide
+	if !a.isVersionActive(sinceJoinedCases) || standsAlone(s) {
 		return nil
 	}
 	c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
@@ -175,7 +176,7 @@ func (a *applier) joinCases(s *command.Session) error {
 	for _, c := range all {
 		if c.State == CaseJoined {
 			joined = append(joined, c)
-		} else if isUndecidedHitCase(c) && !a.isAboutReauthentication(c) {
+		} else if isUndecidedHitCase(c) && !a.caseStandsAlone(c) {
 			may, err := a.mayFollow(c)
 			if err != nil {
 				return err
@@ -199,6 +200,11 @@ func (a *applier) joinCases(s *command.Session) error {
 		}
 	}
 	return nil
+}
+
+func (a *applier) caseStandsAlone(c *command.Case) bool {
+	s, err := load[command.Session](a, sessions, key(c.Tenant, c.Session))
+	return err == nil && standsAlone(s) // the next use of the row reports the error
 }
 
 func isUndecidedHitCase(c *command.Case) bool {
@@ -295,6 +301,9 @@ func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) 
 // unrejectedCases returns a case for each other session of c's person that is approved or in review. For an
 // approved session that had none, it makes one, to hold the decision.
 func (a *applier) unrejectedCases(c *command.Case) (all []*command.Case, err error) {
+	if is, err := a.isAboutStranger(c); is || err != nil {
+		return nil, err
+	}
 	for _, id := range sessionsOfPerson(a, c.Tenant, c.Subject) {
 		s, err := load[command.Session](a, sessions, key(c.Tenant, id))
 		if err != nil {
@@ -352,7 +361,7 @@ func (a *applier) settleFollower(f, leader *command.Case, p *command.DecideCase)
 	}
 	for _, vote := range Votes(leader) { // without the notes, which are sealed for the leader
 		f.Steps = append(f.Steps, &command.Step{Action: StepDecide, By: vote.By, AtNs: vote.AtNs, Outcome: vote.Outcome, Reason: vote.Reason,
-			Location: vote.Location})
+			Location: vote.Location, Weighed: vote.Weighed})
 	}
 	f.State, f.Follows, f.Desk = CaseDecided, leader.Session, QueueCompliance
 	if p.Outcome == Approved { // an entry can enrol one customer, so a TICK moves the face

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 
 	"gatehouse/store/audit"
@@ -47,7 +48,7 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	if p.Location, err = a.acceptLocation(p.Location); err != nil {
 		return err
 	}
-	if err := a.voidLapsedVotes(c); err != nil {
+	if err := cmp.Or(a.voidLapsedVotes(c), a.weigh(c, p)); err != nil {
 		return err
 	}
 	before, e := Votes(c), a.Events[0]
@@ -62,8 +63,9 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 		if accepting, err = a.requireClearance(c, p); err != nil {
 			return err
 		}
+		accepting.second = p.Second
 	}
-	vote := a.addStep(c, &command.Step{Action: StepDecide, Outcome: p.Outcome, Reason: p.Reason, Note: p.Note, Location: p.Location})
+	vote := a.addStep(c, &command.Step{Action: StepDecide, Outcome: p.Outcome, Reason: p.Reason, Note: p.Note, Location: p.Location, Weighed: p.Weighed})
 	if accepting.needsTwo() {
 		vote.Diligence, vote.Index = p.Diligence, a.serial(a.Tenant)
 	}
@@ -92,7 +94,10 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 		}
 	}
 	if accepting.awaitsSecond(before) {
-		if err := a.moveToCompliance(c); err != nil {
+		if p.Second && !p.Compliance && !accepting.earlier && len(accepting.matches) == 0 { // any colleague can be the second
+			a.releaseClaim(c)
+			c.Assignee = ""
+		} else if err := a.moveToCompliance(c); err != nil {
 			return err
 		}
 		return a.saveCase(c)
@@ -115,7 +120,7 @@ const ReasonSameOnFile = "same_on_file"
 
 // undoLink separates the subject that an earlier decision of a case has linked, if the new one says that it is another person.
 func (a *applier) undoLink(c *command.Case, p *command.DecideCase) error {
-	if p.Reason != "other_on_file" && p.Reason != "other_person" || !a.isVersionActive(sinceCustomerRecords) ||
+	if p.Reason != ReasonOtherOnFile && p.Reason != ReasonOtherPerson || !a.isVersionActive(sinceCustomerRecords) ||
 		!slices.ContainsFunc(c.Steps, func(s *command.Step) bool { return s.Reason == ReasonSameOnFile }) {
 		return nil
 	}

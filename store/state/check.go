@@ -164,7 +164,7 @@ func (c *checker) checkRowOwners() error {
 	for _, t := range []table{clients, subjects, references, sessions, sessionsBySubject, results, templates, enrolments, applicants, links, metadata, removals,
 		blocked, openings, heads, leaves, hashes, cosignatures, webhooks, outbox, abandonedEvents, backlogs, cases, queue, claims, queueCounts, users,
 		userNames, logins, signinBackoffs, providers, retentions, holds, policies, policyStatuses, quotas, usages, lists,
-		judgements, identities, raisedHits, screeningRecords, shards, statistics} {
+		judgements, identities, raisedHits, screeningRecords, shards, statistics, findings, sharers, revisions, followUps} {
 		cursor := c.buckets[t].Cursor()
 		for k, _ := cursor.First(); k != nil; {
 			first, _, _ := bytes.Cut(k, []byte{0})
@@ -239,7 +239,8 @@ func (c *checker) checkTenant(id string, anchors map[string][]anchorRecord) erro
 		c.checkOpenings, c.checkWebhooks, c.checkBacklogs,
 		c.checkCases, c.checkClaims, c.checkQueues,
 		c.checkUsers, c.checkUserNames, c.checkLogins, c.checkSigninBackoffs, c.checkProvider, c.checkRetention, c.checkHolds, c.checkPolicies, c.checkUsage,
-		c.checkLists, c.checkTrust, c.checkJudgements, c.checkIdentities, c.checkRaisedHits, c.checkScreeningHistory, c.checkMigration} {
+		c.checkLists, c.checkTrust, c.checkJudgements, c.checkIdentities, c.checkRaisedHits, c.checkScreeningHistory, c.checkMigration,
+		c.checkFindings, c.checkSharers, c.checkRevisions} {
 		if err := do(id); err != nil {
 			return err
 		}

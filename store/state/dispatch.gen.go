@@ -261,6 +261,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.setSealPolicy(payload.(*command.SealPolicy))
 	case command.Type_UNDO_RETENTION:
 		return a.undoRetention(payload.(*command.UndoRetention))
+	case command.Type_FILE_SESSIONS:
+		return a.fileSessions(payload.(*command.FileSessions))
+	case command.Type_FOLLOW_UP:
+		return a.followUp(payload.(*command.FollowUp))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -70,6 +71,9 @@ func hasUndecidedCase(s *command.Session) bool { return s.State == InReview || A
 
 // expireApplicantFace deletes an applicant's face at the end of its retention period.
 func (a *applier) expireApplicantFace(s *command.Session, e *command.Event) error {
+	if needed, err := a.needsFace(s); err != nil || needed {
+		return cmp.Or(err, a.keepApplicantFace(s))
+	}
 	if err := a.unenrolFace(s.Tenant, s.Id); err != nil {
 		return err
 	}

@@ -61,6 +61,7 @@ func (a *applier) blockFace(p *command.Block) error {
 		return err
 	}
 	a.scheduleLoadTestExpiry(t, b.Id)
+	a.requestFollowUp(a.Tenant, u.Id)
 	a.answer.Id = b.Id
 	return a.enrolFace(a.Tenant, FaceListBlocklist, u.Id, p.Template)
 }

@@ -128,6 +128,7 @@ func (a *applier) monitorCustomer(t *command.Tenant, m *command.MonitoredCustome
 	case s.State == Unmonitored:
 		s.State = Monitored
 	}
+	a.followUpOnImport(s)
 	s.MonitoringEndedNs, s.FinishedNs = 0, a.ProposedAtNs
 	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(action), ObjectType: "session", ObjectId: s.Id,
 		Subject: s.Subject, Result: string(audit.OK), RequestId: a.Events[0].RequestId, Route: a.Events[0].Route})

@@ -63,7 +63,20 @@ func (m *restoreMerger) keepSuccessor(a *applier, now *command.Session) error {
 	u.Person = "" // the person whom it was linked to since may be gone
 	s := &command.Session{Id: now.Id, Tenant: now.Tenant, Subject: u.Id, Kind: KindMonitoring, State: Monitored, AlertsOf: now.AlertsOf,
 		CreatedBy: now.CreatedBy, CreatedNs: now.CreatedNs, ExpiresNs: now.ExpiresNs}
-	return errors.Join(err, caseErr, a.store(subjects, key(u.Tenant, u.Id), u), a.saveSession(s), a.raiseOnce(s.Id, alerts))
+	return errors.Join(err, caseErr, a.store(subjects, key(u.Tenant, u.Id), u), a.saveSession(s), m.keepFinding(a, now, s), a.raiseOnce(s.Id, alerts))
+}
+
+// keepFinding copies the finding, documents and face of the successor now to its restored row s.
+func (m *restoreMerger) keepFinding(a *applier, now, s *command.Session) error {
+	if now.Marks == nil {
+		return nil
+	}
+	f, err1 := loadOptional[command.Finding](m.newestRows, findings, findingKey(now))
+	t, err2 := loadOptional[command.Template](m.newestRows, templates, key(now.Tenant, now.Id))
+	if t != nil && a.checkTemplateModels(t) != nil { // the restored state has another model pack
+		t = nil
+	}
+	return errors.Join(err1, err2, a.inherit(s, now.Marks, f, t), a.fileAlerts(s))
 }
 
 // mergeUnlinks undoes the links that were found wrong after the restore time. Otherwise the erasure of one of the two

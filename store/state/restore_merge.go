@@ -17,7 +17,7 @@ var rolledBackMetaKeys = [][]byte{metaFormat, metaApplied, metaFacesMigrated, me
 
 func isRolledBack(metaKey []byte) bool {
 	return bytes.HasPrefix(metaKey, recomputationKey("")) || bytes.HasPrefix(metaKey, trialKey("")) || bytes.HasPrefix(metaKey, fullRescreeningKey("")) ||
-		slices.ContainsFunc(rolledBackMetaKeys, func(m []byte) bool { return bytes.Equal(m, metaKey) })
+		bytes.HasPrefix(metaKey, filingKey("")) || slices.ContainsFunc(rolledBackMetaKeys, func(m []byte) bool { return bytes.Equal(m, metaKey) })
 }
 
 const (

@@ -1,9 +1,7 @@
 package state
 
 import (
-	"bytes"
 	"cmp"
-	"errors"
 	"slices"
 	"strconv"
 
@@ -14,8 +12,7 @@ import (
 type Clearance struct {
 	Sanctioned []Judged // true matches that forbid the approval
 	Unaccepted []Judged // true matches that need enhanced due diligence and a second approver
-	// OpenIn is a session in review, or waiting for new pictures, with an alert that is not judged. It is empty
-	// if there is none.
+	// OpenIn is a session with an alert that is not judged. It is empty if there is none.
 	OpenIn  string
 	Earlier []EarlierMatch // these need a second approver
 	// Unconfirmed holds the false positives on exact sanctions hits that need a second approver.
@@ -69,23 +66,12 @@ func loadClearance(r scanner, tenant, subject, sameAs string, delisted []*comman
 	if err != nil {
 		return nil, err
 	}
-	current := currentAlerts(r, history)
-	for _, h := range history {
-		// A later judgement settles an alert too: a case shows only the newest form of an entry.
-		j := prevailing(all, h.List, h.Entry)
-		if current[alertKey{h.Session, h.List, h.Entry}] != h || bytes.Equal(j.GetSum(), h.Sum) || j.GetIndex() > h.Index {
-			continue
-		}
-		s, err := load[command.Session](r, sessions, key(tenant, h.Session))
-		if errors.Is(err, ErrNotFound) { // a load test's session
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		if s.State == InReview || AwaitsRetake(s) {
-			c.OpenIn, unconfirmed[entryKey{h.List, h.Entry}] = cmp.Or(c.OpenIn, s.Id), true
-		}
+	open, err := openAlerts(r, tenant, all, history)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range open {
+		c.OpenIn, unconfirmed[entryKey{h.List, h.Entry}] = cmp.Or(c.OpenIn, h.Session), true
 	}
 	others, err := matchesOfOthers(r, tenant, person, unconfirmed)
 	if err != nil {
@@ -95,13 +81,13 @@ func loadClearance(r scanner, tenant, subject, sameAs string, delisted []*comman
 	return c, nil
 }
 
-// screenCompletion records the alerts of a verification. It refuses an approval by the rules unless the person
-// is clear; the proposer then tries again, and sends the session to review.
+// screenCompletion records the alerts of a verification. Before version 7, a decision has no basis, and an approval by the
+// rules is refused unless the person is clear; the proposer then tries again, and sends the session to review.
 func (a *applier) screenCompletion(s *command.Session, p *command.Complete) error {
 	if !a.isVersionActive(sinceScreeningHistory) {
 		return nil
 	}
-	if p.Outcome == Approved {
+	if p.Outcome == Approved && p.Basis == nil {
 		c, err := loadClearance(a, a.Tenant, s.Subject, p.SameAs, p.Delisted)
 		if err != nil {
 			return err
@@ -132,14 +118,15 @@ type acceptance struct {
 	first   *command.Step // an earlier vote whose due diligence covers them all, or nil
 	earlier bool          // there are earlier matches, or unconfirmed false positives
 	doubted []Judged      // false positives that the approval confirms
+	second  bool          // the standing demands two people
 }
 
 // needsTwo reports whether one person cannot give the approval.
-func (ac acceptance) needsTwo() bool { return len(ac.matches) > 0 || ac.earlier }
+func (ac acceptance) needsTwo() bool { return len(ac.matches) > 0 || ac.earlier || ac.second }
 
 // awaitsSecond reports whether the vote after the given ones is only the first of two approvals.
 func (ac acceptance) awaitsSecond(before []*command.Step) bool {
-	return len(ac.matches) > 0 && ac.first == nil || ac.earlier && !slices.ContainsFunc(before, IsFirstApproval)
+	return len(ac.matches) > 0 && ac.first == nil || (ac.earlier || ac.second) && !slices.ContainsFunc(before, IsFirstApproval)
 }
 
 // requireClearance refuses an approving vote for a person who is sanctioned or has an open alert, or who is a
@@ -226,7 +213,7 @@ func (a *applier) revokeAcceptance(c *command.Case) error {
 		if err := a.recordStep(c, j, RecordRevoked, &command.Step{By: a.Actor, AtNs: a.ProposedAtNs}); err != nil {
 			return err
 		}
-		if err := a.holdApprovedSessions(c, j.Category); err != nil {
+		if err := a.holdForMatch(c, j.Category); err != nil {
 			return err
 		}
 	}

@@ -3,8 +3,6 @@ package state
 import (
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"gatehouse/store/command"
 )
 
@@ -33,28 +31,6 @@ func recategorisedMatches(all []Judged, history []*command.ScreeningRecord) (fou
 }
 
 type entryKey struct{ list, entry string }
-
-// matchesOfOthers returns the true matches on the given entries of all subjects but those of person. It reads
-// the keys of the tenant's judgements, which only an approval with an unconfirmed alert has to pay for.
-func matchesOfOthers(r scanner, tenant string, person []string, entries map[entryKey]bool) (found []EarlierMatch, err error) {
-	if len(entries) == 0 {
-		return nil, nil
-	}
-	r.scan(judgements, tenantPrefix(tenant), nil, func(k, v []byte) bool {
-		parts := splitKey(k, 4)
-		if !entries[entryKey{parts[2], parts[3]}] || slices.Contains(person, parts[1]) {
-			return true
-		}
-		j := Judged{&command.Judgement{}, parts[1], parts[2], parts[3]}
-		if err = proto.Unmarshal(v, j.Judgement); err != nil {
-			err = corruptRowError(judgements, k, err)
-		} else if j.Same {
-			found = append(found, EarlierMatch{Judged: j, OfOther: true})
-		}
-		return err == nil
-	})
-	return found, err
-}
 
 // contradictingJudgements returns the false positives that another customer's true match casts doubt on.
 func contradictingJudgements(all []Judged, earlier []EarlierMatch) []Judged {

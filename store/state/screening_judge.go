@@ -158,7 +158,7 @@ func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same, se
 		if r.Kind = RecordTrueMatch; len(Votes(c)) > 0 {
 			a.addStep(c, &command.Step{Action: StepRevote})
 		}
-	case !old.GetSame() && bytes.Equal(old.GetSum(), r.Sum):
+	case !old.GetSame() && bytes.Equal(old.GetSum(), r.Sum) && !r.Beyond:
 		r.Kind, j.AcceptedIn, j.Second = RecordFalsePositive, old.AcceptedIn, old.Second || second
 	case !old.GetSame():
 		if r.Kind, j.Second = RecordFalsePositive, second; slices.ContainsFunc(Votes(c), IsFirstApproval) { // that approver has not seen this alert
@@ -174,7 +174,7 @@ func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same, se
 		r.Kind = RecordReversed
 	}
 	if same && j.AcceptedIn == "" {
-		if err := a.holdApprovedSessions(c, j.Category); err != nil {
+		if err := a.holdForMatch(c, j.Category); err != nil {
 			return err
 		}
 	}
@@ -182,13 +182,13 @@ func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same, se
 		if o.List != r.List || o.Entry != r.Entry {
 			continue
 		}
-		if a.del(judgements, o.key(a.Tenant)); o.Index == 0 { // the history does not have it yet
+		if a.deleteJudgement(o.key(a.Tenant)); o.Index == 0 { // the history does not have it yet
 			if err := a.appendRecord(o.record()); err != nil {
 				return err
 			}
 		}
 	}
-	return a.store(judgements, key(a.Tenant, c.Subject, r.List, r.Entry), j)
+	return a.storeJudgement(Judged{j, c.Subject, r.List, r.Entry})
 }
 
 // recordHitVerdict stores a judgement as version 4 does: without a case, a category or a record. From version
@@ -218,5 +218,5 @@ func (a *applier) recordHitVerdict(p *command.JudgeHit) error {
 	}
 	j.By, j.AtNs = a.Actor, a.ProposedAtNs
 	a.answer.Id = u.Id
-	return a.store(judgements, key(a.Tenant, u.Id, p.List, p.Entry), j)
+	return a.storeJudgement(Judged{j, u.Id, p.List, p.Entry})
 }

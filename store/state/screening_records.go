@@ -47,6 +47,7 @@ func (a *applier) appendRecord(r *command.ScreeningRecord) error {
 	if r.Index = a.serial(a.Tenant); r.AtNs == 0 {
 		r.By, r.AtNs = a.Actor, a.ProposedAtNs
 	}
+	a.revise(a.Tenant, r.Subject)
 	for n := uint64(0); ; n++ {
 		if k := key(a.Tenant, r.Subject, uint64Key(r.Index)+uint64Key(n)); a.get(screeningRecords, k) == nil {
 			return a.store(screeningRecords, k, r)
@@ -57,7 +58,7 @@ func (a *applier) appendRecord(r *command.ScreeningRecord) error {
 // newRecord returns a record with only those fields of hit that a proposer may set.
 func newRecord(kind, subject, session string, hit *command.ScreeningRecord) *command.ScreeningRecord {
 	return &command.ScreeningRecord{Kind: kind, Subject: subject, Session: session, List: hit.List, Entry: hit.Entry, Sum: hit.Sum, Hit: hit.Hit,
-		Category: hit.Category, Pep: hit.Pep}
+		Category: hit.Category, Pep: hit.Pep, Beyond: hit.Beyond}
 }
 
 func areValidHits(hits []*command.ScreeningRecord) bool {
@@ -82,7 +83,7 @@ func (a *applier) recordAlerts(subject, session string, alerts []*command.Screen
 	known := currentAlerts(a, history)
 	for _, h := range alerts {
 		k := known[alertKey{session, h.List, h.Entry}]
-		if bytes.Equal(k.GetSum(), h.Sum) && (k.Kind == RecordAlert || !a.isVersionActive(sinceKeptAlerts)) {
+		if bytes.Equal(k.GetSum(), h.Sum) && !h.Beyond && (k.Kind == RecordAlert || !a.isVersionActive(sinceKeptAlerts)) {
 			continue
 		}
 		if err := a.appendRecord(newRecord(RecordAlert, subject, session, h)); err != nil {
@@ -94,7 +95,8 @@ func (a *applier) recordAlerts(subject, session string, alerts []*command.Screen
 
 // recordRaisedHit adds a hit of rescreening, or its withdrawal, to the history of the session's subject.
 func (a *applier) recordRaisedHit(s *command.Session, kind string, h *command.Raised) error {
-	return a.appendRecord(&command.ScreeningRecord{Kind: kind, Subject: s.Subject, Session: s.Id, List: h.List, Entry: h.Entry, Sum: h.Sum, Hit: h.Sealed})
+	return a.appendRecord(&command.ScreeningRecord{Kind: kind, Subject: s.Subject, Session: s.Id, List: h.List, Entry: h.Entry, Sum: h.Sum, Hit: h.Sealed,
+		Beyond: h.Beyond})
 }
 
 func (a *applier) recordWithdrawal(h *command.Raised) error {
@@ -170,7 +172,7 @@ func (v *View) ScreeningHistory(tenant, subject string) ([]*command.ScreeningRec
 // SupportsScreeningHistory reports whether the cluster keeps screening histories and accepts JUDGE_HITS.
 func (v *View) SupportsScreeningHistory() bool { return v.Version() >= sinceScreeningHistory }
 
-// deleteJudgements deletes a subject's judgements and screening history.
+// deleteJudgements deletes a subject's judgements, screening history and revisions.
 func (a *applier) deleteJudgements(tenant, subject string) {
 	for _, t := range []table{judgements, screeningRecords} {
 		var all [][]byte
@@ -179,9 +181,15 @@ func (a *applier) deleteJudgements(tenant, subject string) {
 			return true
 		})
 		for _, k := range all {
-			a.del(t, k)
+			if t == judgements {
+				a.deleteJudgement(k)
+			} else {
+				a.del(t, k)
+			}
 		}
 	}
+	a.delIfStored(revisions, key(tenant, subject))
+	a.delIfStored(followUps, key(tenant, subject))
 }
 
 func (c *checker) checkScreeningHistory(tenant string) error {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -98,19 +99,20 @@ func loadRaisedHits(r scanner, tenant, session string) (all []*command.Raised, e
 // listChanged is the reason for a case that rescreening opens.
 const listChanged = string(ListChanged)
 
-// raiseHit records a hit, unless it is already dealt with or its session is neither approved nor in review. An
-// approved session returns to review.
+// raiseHit records a hit, unless it is already dealt with or its session is not rescreened. A
+// decided session returns to review.
 func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event string) (bool, error) {
-	s, err := load[command.Session](a, sessions, key(a.Tenant, h.Session))
-	if errors.Is(err, ErrNotFound) || err == nil && !IsRescreened(s) {
-		return false, nil
+	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, h.Session))
+	if s == nil {
+		return false, err
 	}
-	if err != nil {
+	rejected, err := isRejectedCustomer(a, s)
+	if !rejected && !IsRescreened(s) {
 		return false, err
 	}
 	known, err := load[command.Raised](a, raisedHits, raisedHitKey(a.Tenant, h))
 	if err == nil && string(known.Sum) == string(h.Sum) {
-		if again, err := a.isApprovedDespite(s, h); err != nil || !again {
+		if again, err := a.isRaisedAgain(s, h); err != nil || !again {
 			return false, err
 		}
 	}
@@ -124,7 +126,7 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 	if h.Reason, h.Triage = "", nil; a.isVersionActive(sinceJoinedCases) {
 		h.Reason = reason
 	}
-	h.AtNs, h.Approved = a.ProposedAtNs, IsCleared(s) || known.GetApproved()
+	h.AtNs, h.Approved = a.ProposedAtNs, IsCleared(s) || known.GetApproved() && !rejected
 	if err := a.store(raisedHits, raisedHitKey(a.Tenant, h), h); err != nil {
 		return false, err
 	}
@@ -140,6 +142,10 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 	if !slices.Contains(s.Reasons, reason) {
 		s.Reasons = append(s.Reasons, reason)
 	}
+	if rejected {
+		s.Past = cmp.Or(s.Past, &command.Past{})
+		s.Past.Rejected = true
+	}
 	at := len(a.Events) // a case is opened before it joins another
 	e, err := a.reopenForHit(s, triage, event)
 	if err != nil {
@@ -149,9 +155,14 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 	return true, nil
 }
 
-// isApprovedDespite reports whether a session is approved although a hit that was raised for it is neither a false
-// positive nor accepted. That happens if it was approved while the list lacked the entry.
-func (a *applier) isApprovedDespite(s *command.Session, h *command.Raised) (bool, error) {
+// isRaisedAgain reports whether a hit that was raised before needs another review: it has facts that were not judged, or the
+// session is approved although the hit is neither a false positive nor accepted. That happens if it was approved while the
+// list lacked the entry.
+func (a *applier) isRaisedAgain(s *command.Session, h *command.Raised) (bool, error) {
+	if h.Beyond {
+		open, err := a.isOpenIn(s, h.List, h.Entry)
+		return !open, err
+	}
 	if !a.isVersionActive(sinceScreeningHistory) || !IsCleared(s) {
 		return false, nil
 	}
@@ -248,7 +259,8 @@ func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 		return true, a.store(raisedHits, raisedHitKey(a.Tenant, rest[0]), rest[0])
 	}
 	c, err := a.loadCase(h.Session)
-	if err != nil || c.State != CaseOpen && c.State != CaseJoined || hasReviewStarted(c) || slices.Contains(c.Reasons, ReasonSameFace) {
+	if err != nil || c.State != CaseOpen && c.State != CaseJoined || hasReviewStarted(c) ||
+		slices.Contains(c.Reasons, ReasonSameFace) || slices.Contains(c.Reasons, ReasonSharedFinding) || a.caseStandsAlone(c) {
 		return true, err
 	}
 	if held, err := a.hasUnacceptedMatch(c.Subject); err != nil || held {

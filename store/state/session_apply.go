@@ -140,6 +140,9 @@ func (a *applier) saveSession(s *command.Session) error {
 		a.trackSimulatedReview(s)
 	}
 	a.scheduleDiscard(s)
+	if s.Outcome != "" || IsMonitoring(s) {
+		a.revise(s.Tenant, s.Subject)
+	}
 	return a.store(sessions, key(s.Tenant, s.Id), s)
 }
 
@@ -343,7 +346,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 			return err
 		}
 	}
-	if err := a.checkScreenedVersions(p.Screened); err != nil {
+	if err := cmp.Or(a.checkScreenedVersions(p.Screened), a.checkBases(p.Basis)); err != nil {
 		return err
 	}
 	if err := a.screenCompletion(s, p); err != nil {
@@ -402,6 +405,9 @@ func (a *applier) completeJob(p *command.Complete) error {
 		err = a.enrolApplicant(a.Tenant, s.Subject, p.Template, a.ProposedAtNs+keep, 0)
 	}
 	if err != nil {
+		return err
+	}
+	if err := a.ruleOnCompletion(s, p); err != nil {
 		return err
 	}
 	return a.finishSession(s, p.Outcome)

@@ -38,6 +38,9 @@ func (a *applier) detachSession(p *command.DetachSession) error {
 	if err := a.stepDeletion(s.Id, p.Step); err != nil || p.Step != StepApprove {
 		return err
 	}
+	if err := a.checkBases(p.Basis); err != nil {
+		return err
+	}
 	a.noteCorrection(u, NoteDetached, s.Id)
 	if err := cmp.Or(a.store(subjects, key(u.Tenant, u.Id), u), a.passOnAlerts(s, p)); err != nil {
 		return err
@@ -71,9 +74,14 @@ func (a *applier) detach(s *command.Session) error {
 			return err
 		}
 	}
+	if IsOnFile(s) {
+		if err := a.holdLaterApprovals(s); err != nil {
+			return err
+		}
+	}
 	a.del(sessionsBySubject, key(s.Tenant, s.Subject, s.Id))
 	s.DetachedNs = max(a.ProposedAtNs, 1)
-	if err := a.emptySession(s); err != nil {
+	if err := errors.Join(a.emptySession(s), a.indexDocuments(s.Tenant, s.Subject)); err != nil {
 		return err
 	}
 	return a.saveAndNotify(s)
@@ -111,7 +119,7 @@ func (v *View) SessionRecords(s *command.Session) ([]*command.ScreeningRecord, e
 }
 
 // passOnAlerts moves the alerts, judgements and screening history of a session to a subject of their own, whose
-// monitoring record has the stranger's name and nothing else. Alerts that still stand open a case there.
+// monitoring record has the stranger's name. Alerts that still stand open a case there.
 func (a *applier) passOnAlerts(s *command.Session, p *command.DetachSession) error {
 	records, err := a.takeRecords(s)
 	switch {
@@ -122,6 +130,9 @@ func (a *applier) passOnAlerts(s *command.Session, p *command.DetachSession) err
 	}
 	successor, err := a.createSuccessor(s, p.Successor)
 	if err != nil {
+		return err
+	}
+	if err := a.passOnFinding(s, successor, p); err != nil {
 		return err
 	}
 	for i, r := range records {
@@ -152,6 +163,13 @@ func (a *applier) passOnAlerts(s *command.Session, p *command.DetachSession) err
 
 // raiseOnce raises the alerts that a monitoring record has taken over, and ends its monitoring.
 func (a *applier) raiseOnce(session string, alerts []*command.Raised) error {
+	if err := a.raiseAll(session, alerts); err != nil {
+		return err
+	}
+	return a.endMonitoring(&command.EndMonitoring{Session: session})
+}
+
+func (a *applier) raiseAll(session string, alerts []*command.Raised) error {
 	for _, h := range alerts {
 		if !isValidListName(h.List) || !isValidName(h.Entry) || !isHashOrEmpty(h.Sum) || len(h.Sum) == 0 || h.Reason == "" {
 			return refuse(Malformed)
@@ -161,7 +179,29 @@ func (a *applier) raiseOnce(session string, alerts []*command.Raised) error {
 			return err
 		}
 	}
-	return a.endMonitoring(&command.EndMonitoring{Session: session})
+	return nil
+}
+
+// passOnFinding gives the successor of a detached session its finding, and the face and documents that findings are attached to.
+func (a *applier) passOnFinding(s, successor *command.Session, p *command.DetachSession) error {
+	f, err := loadOptional[command.Finding](a, findings, findingKey(s))
+	if err != nil || s.Marks == nil {
+		return err
+	}
+	if f != nil {
+		f.Sealed = p.Finding
+	}
+	marks := &command.Marks{Documents: s.Marks.Documents, Live: ShowsPresenter(s, f), Replayed: s.Marks.Replayed, OtherHolder: s.Marks.OtherHolder}
+	return a.inherit(successor, marks, f, p.Template)
+}
+
+// inherit stores what a successor takes over. f and t may be nil.
+func (a *applier) inherit(successor *command.Session, m *command.Marks, f *command.Finding, t *command.Template) error {
+	err := cmp.Or(a.mark(successor, m), a.rule(successor, func(r *Ruling) { r.Finding = f }), a.saveSession(successor))
+	if err != nil || t == nil {
+		return err
+	}
+	return a.enrolForFinding(t)
 }
 
 // takeRecords deletes the screening records of a session, and returns them in the order of the log.
@@ -212,7 +252,7 @@ func (a *applier) takeJudgements(subject string, moved []*command.ScreeningRecor
 	})
 	for _, j := range all {
 		if !mentions(kept, j) {
-			a.del(judgements, j.key(a.Tenant))
+			a.deleteJudgement(j.key(a.Tenant))
 		}
 	}
 	return all, errors.Join(err1, err2)
@@ -227,5 +267,5 @@ func mentions(history []*command.ScreeningRecord, j Judged) bool {
 func (a *applier) copyJudgement(j Judged, subject string) error {
 	own := proto.CloneOf(j.Judgement)
 	own.AcceptedIn, own.Reversal = "", nil
-	return a.store(judgements, key(a.Tenant, subject, j.List, j.Entry), own)
+	return a.storeJudgement(Judged{own, subject, j.List, j.Entry})
 }

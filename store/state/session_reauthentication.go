@@ -146,12 +146,6 @@ func (a *applier) checkApprovingVote(c *command.Case, p *command.DecideCase) err
 	return a.requireApprovedFace(s) // it has no name to screen
 }
 
-// isAboutReauthentication reports whether a case decides a re-authentication.
-func (a *applier) isAboutReauthentication(c *command.Case) bool {
-	s, err := load[command.Session](a, sessions, key(c.Tenant, c.Session))
-	return err == nil && IsReauthentication(s) // the next use of the row reports the error
-}
-
 // unlockSubject gives a person all attempts at re-authentication back.
 func (a *applier) unlockSubject(p *command.UnlockSubject) error {
 	u, err := loadFirstSubject(a, a.Tenant, p.Subject)

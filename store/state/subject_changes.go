@@ -28,7 +28,7 @@ func (j *journal) note(t table, k []byte) {
 		return
 	}
 	switch t {
-	case subjects, sessionsBySubject, results, identities, cases, judgements:
+	case subjects, sessionsBySubject, results, identities, cases, judgements, revisions:
 		j.ring[j.next%journalSize] = journalEntry{t, k}
 		j.next++
 	}
@@ -60,7 +60,7 @@ func (v *View) ChangedSubjects(tenant string, since uint64) (changed []string, n
 			continue
 		}
 		object, _, _ := bytes.Cut(rest, []byte{0})
-		if e.table == subjects || e.table == sessionsBySubject || e.table == judgements {
+		if e.table == subjects || e.table == sessionsBySubject || e.table == judgements || e.table == revisions {
 			changed = append(changed, string(object))
 			continue
 		}

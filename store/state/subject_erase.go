@@ -209,6 +209,7 @@ func (a *applier) deleteSessionData(s *command.Session) error {
 		a.del(raisedHits, raisedHitKey(s.Tenant, h))
 	}
 	a.cancelSimulatedReview(s)
+	a.unmark(s)
 	if err := a.unenrolFace(s.Tenant, s.Id); err != nil {
 		return err
 	}

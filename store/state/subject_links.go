@@ -162,3 +162,15 @@ func (c *checker) checkLinks(tenant string) error {
 		return c.expect(ok, "subject", describeRow(links, k), "the link refers to a missing or erased subject, or to another person")
 	})
 }
+
+// SessionsOfPerson returns the sessions of a subject and of those linked to it, the newest first.
+func (v *View) SessionsOfPerson(tenant, subject string) (all []*command.Session, err error) {
+	for _, id := range slices.Backward(slices.Sorted(slices.Values(sessionsOfPerson(v, tenant, subject)))) {
+		s, err := v.Session(tenant, id)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}

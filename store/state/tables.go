@@ -65,6 +65,10 @@ const (
 	erasures          // entry ‖ tenant, subject → key epoch and time; erasures that are not final yet
 	renewals          // last entry whose erasures the shard rotation covers
 	statistics        // tenant, branch, length of the interval ‖ its number → StatisticsRow
+	findings          // tenant, subject, session
+	sharers           // tenant, index of a document or a list entry ‖ subject → nothing
+	revisions         // tenant, subject → number of changes to its standing
+	followUps         // tenant, subject → revision at which the follow-up became due
 	tableCount
 )
 
@@ -147,6 +151,10 @@ var tableSpecs = [tableCount]tableSpec{
 	erasures:          {"erasures", ownedByErasure, merged}, // mergeErasures
 	renewals:          {"renewals", ownedByCluster, takenFromNewest},
 	statistics:        {"statistics", ownedByPrefix, rolledBack},
+	findings:          {"findings", ownedByPrefix, rolledBack},
+	sharers:           {"sharers", ownedByPrefix, rolledBack},
+	revisions:         {"revisions", ownedByPrefix, rolledBack},
+	followUps:         {"follow_ups", ownedByPrefix, rolledBack},
 }
 
 func (t table) name() string { return tableSpecs[t].name }

@@ -100,6 +100,9 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	if err := a.store(tenants, key(t.Id), t); err != nil {
 		return err
 	}
+	if a.isVersionActive(sinceFindings) { // it has no earlier sessions
+		a.put(meta, filingKey(t.Id), nil)
+	}
 	if err := a.createClient(t.Id, admin); err != nil {
 		return err
 	}

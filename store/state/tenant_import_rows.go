@@ -34,7 +34,7 @@ func importedShape(t table) (rowShape, bool) {
 	switch t {
 	case blobs, deadlines:
 		return rowShape{parts: 1}, true
-	case meta, credentials, references, metadata, jobs, simulatedReviews, userNames, leaves, hashes:
+	case meta, credentials, references, metadata, jobs, simulatedReviews, userNames, leaves, hashes, sharers, revisions, followUps:
 		return rowShape{parts: 2}, true
 	case sessionsBySubject, links, queue, claims, statistics:
 		return rowShape{parts: 3}, true
@@ -55,7 +55,7 @@ var importedMessages = map[table]rowShape{
 	users: {2, &command.User{}}, providers: {1, &command.Provider{}},
 	retentions: {1, &command.Retention{}}, holds: {3, &command.Hold{}}, policies: {3, &command.Policy{}}, policyStatuses: {2, &command.Standing{}},
 	lists: {2, &command.List{}}, judgements: {4, &command.Judgement{}}, identities: {2, &command.Identity{}}, raisedHits: {4, &command.Raised{}},
-	screeningRecords: {3, &command.ScreeningRecord{}},
+	screeningRecords: {3, &command.ScreeningRecord{}}, findings: {3, &command.Finding{}},
 }
 
 // staysBehind reports whether a row describes the source cluster rather than the tenant: the epochs and the
@@ -68,7 +68,7 @@ func staysBehind(t table, k []byte) bool {
 		kind := firstPart(k[min(8, len(k)):])
 		return kind == deadlineLogin || kind == deadlineBackoff
 	case meta:
-		return !bytes.HasPrefix(k, key(metaDecided, "")) && !bytes.HasPrefix(k, fullRescreeningKey(""))
+		return !bytes.HasPrefix(k, key(metaDecided, "")) && !bytes.HasPrefix(k, fullRescreeningKey("")) && !bytes.HasPrefix(k, filingKey(""))
 	}
 	return false
 }
@@ -128,6 +128,10 @@ func isWellFormedRow(t table, parts int, k, v []byte) bool {
 		return (firstPart(k) == byKey || firstPart(k) == byCertificate) && len(all) == 2 && len(last) == sha256.Size
 	case hashes:
 		return len(all) == 2 && len(last) == 8 && len(v) == tlog.HashSize
+	case sharers:
+		return len(all) == 2 && len(last) > sha256.Size
+	case revisions, followUps:
+		return len(all) == 2 && len(v) == 8
 	case clients, users: // the id is a principal, as the holder of the setup code is
 		return len(all) == 2 && isValidName(string(last)) && string(last) != "setup"
 	}

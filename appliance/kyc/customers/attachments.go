@@ -114,7 +114,7 @@ func attachmentEvent(c access.Caller, action audit.Action, row *command.Session,
 
 // AttachmentsOf returns the attachments of a person, the oldest first, to a caller whose access to the record has just been recorded.
 func (s *Service) AttachmentsOf(r *Record) (all []*Attachment, err error) {
-	for _, row := range r.sessions {
+	for _, row := range r.Standing.Sessions {
 		some, err := s.attachments(row)
 		if err != nil {
 			return nil, err

@@ -51,7 +51,7 @@ func (s *Service) Detach(ctx context.Context, c access.Caller, session, step str
 		}
 		p := &command.DetachSession{Session: row.Id, Step: step}
 		if step == state.StepApprove && row.State != state.Erased {
-			if err := s.addSuccessor(c, row, p); err != nil {
+			if err := s.addSuccessor(ctx, c, row, p); err != nil {
 				return "", err
 			}
 		}
@@ -69,8 +69,21 @@ func (s *Service) Detach(ctx context.Context, c access.Caller, session, step str
 	}
 }
 
-// addSuccessor adds a new subject with the alerts and the screening history of a session, if it has any, sealed under its own key.
-func (s *Service) addSuccessor(c access.Caller, row *command.Session, p *command.DetachSession) error {
+// addSuccessor adds a new subject with the findings and the screening history of a session, if it has any, sealed under its own key.
+func (s *Service) addSuccessor(ctx context.Context, c access.Caller, row *command.Session, p *command.DetachSession) error {
+	finding, err := state.Read(s.store.State, func(v *state.View) (*command.Finding, error) {
+		if !v.SupportsFindings() {
+			return nil, nil
+		}
+		if _, isFiled := v.Filing(row.Tenant); !isFiled && row.Marks == nil && row.Outcome != "" {
+			return nil, problem.New(problem.Unavailable, "the upgrade has not reached this session yet").WithAdvice("try again in a few minutes")
+		}
+		p.Basis = v.Basis(row.Tenant, []string{row.Subject}, nil)
+		return v.Finding(row)
+	})
+	if err != nil {
+		return err
+	}
 	u, err := s.store.SubjectKey(row.Tenant, row.Subject)
 	if err != nil {
 		return err
@@ -84,7 +97,7 @@ func (s *Service) addSuccessor(c access.Caller, row *command.Session, p *command
 		return err
 	}
 	history, err := state.Read(s.store.State, func(v *state.View) ([]*command.ScreeningRecord, error) { return v.SessionRecords(row) })
-	if hits = cmp.Or(hits, &screening.Result{}); err != nil || len(history) == 0 && !slices.ContainsFunc(hits.Hits,
+	if hits = cmp.Or(hits, &screening.Result{}); err != nil || !state.Stands(finding) && len(history) == 0 && !slices.ContainsFunc(hits.Hits,
 		func(h screening.Hit) bool { return h.Alert }) {
 		return err
 	}
@@ -101,6 +114,9 @@ func (s *Service) addSuccessor(c access.Caller, row *command.Session, p *command
 		h.Queries = append(h.Queries, records.Identity{Name: "Name not read"}.Query())
 	}
 	if p.Successor.Identity, err = screening.SealIdentities(successor, p.Successor.Session, h.Queries...); err != nil {
+		return err
+	}
+	if err := s.standing.Bequeath(ctx, row, successor, p); err != nil {
 		return err
 	}
 	for _, r := range history {

@@ -60,7 +60,7 @@ type visit struct {
 
 // readVisits returns the sessions of a person, the oldest first.
 func (s *Service) readVisits(r *Record) (all []*visit, err error) {
-	for _, row := range slices.Backward(r.sessions) {
+	for _, row := range slices.Backward(r.Standing.Sessions) {
 		v, err := s.readVisit(row)
 		if err != nil {
 			return nil, err

@@ -185,7 +185,7 @@ func (s *Service) describer(tenant string) (func(string) (*directory.Row, error)
 	periods, err := s.policies.RiskPeriods(tenant)
 	return func(subject string) (*directory.Row, error) {
 		r, err := s.readRecord(tenant, subject, periods)
-		if err != nil || len(r.sessions) == 0 { // all were detached
+		if err != nil || len(r.Standing.Sessions) == 0 { // all were detached
 			return nil, err
 		}
 		told, err := s.lastAnnounced(r)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
@@ -26,12 +26,12 @@ import (
 
 // Statuses of a customer.
 const (
-	Verified    = "verified"
-	UnderReview = "review"
-	Monitored   = "monitored" // from the bank's file
-	Rejected    = "rejected"
-	Former      = "former"
-	Unverified  = "unverified"
+	Verified    = standing.Verified
+	UnderReview = standing.UnderReview
+	Monitored   = standing.Monitored
+	Rejected    = standing.Rejected
+	Former      = standing.Former
+	Unverified  = standing.Unverified
 )
 
 // Statuses returns all statuses of a customer.
@@ -53,11 +53,13 @@ type Record struct {
 	Notes      []Note // the oldest first
 	// ConsentWithdrawn is when consent was withdrawn, unless a newer session has a new one.
 	ConsentWithdrawn time.Time
+	Standing         *standing.Standing
+	// LastScreened is when the person was last compared with the lists, or zero.
+	LastScreened time.Time
 
-	asked    string // the subject by which the person was named
-	facts    ruleset.RiskFacts
-	first    *command.Subject
-	sessions []*command.Session // the newest first
+	asked string // the subject by which the person was named
+	facts ruleset.RiskFacts
+	first *command.Subject
 	// onboarded, verified and accepted are the times of the first and the last approval, and of the last one with
 	// enhanced due diligence.
 	onboarded, verified, accepted time.Time
@@ -81,15 +83,7 @@ func (s *Service) readRecord(tenant, subject string, periods []policy.RiskPeriod
 			if subjects = append(subjects, row); row.Person == "" {
 				r.first = row
 			}
-			for _, session := range v.SubjectSessionIDs(tenant, one, math.MaxInt) {
-				x, err := v.Session(tenant, session)
-				if err != nil {
-					return err
-				}
-				r.sessions = append(r.sessions, x)
-			}
 		}
-		slices.SortFunc(r.sessions, func(a, b *command.Session) int { return strings.Compare(b.Id, a.Id) })
 		return r.readStanding(v)
 	})
 	if err != nil {
@@ -119,21 +113,21 @@ func (r *Record) readStanding(v *state.View) error {
 	if _, r.Held, err = v.PrimarySubject(r.first); err != nil {
 		return err
 	}
+	if r.Standing, err = standing.Of(v, r.first.Tenant, r.first.Id); err != nil {
+		return err
+	}
+	judged = slices.DeleteFunc(judged, func(j state.Judged) bool {
+		return slices.ContainsFunc(r.Standing.Findings, func(f *standing.Finding) bool { return f.OfStranger && f.List == j.List && f.Entry == j.Entry })
+	})
 	r.PEP = judged.IsPEP()
 	r.TrueMatch = slices.ContainsFunc(judged.TrueMatches(), func(j state.Judged) bool { return j.Category != state.CategoryPEP })
-	has := map[string]bool{Unverified: true, Former: r.first.Relationship == state.RelationshipEnded}
-	for _, x := range r.sessions {
-		switch {
-		case state.IsReauthentication(x):
+	r.Status = r.Standing.Status
+	for _, x := range r.Standing.Sessions {
+		if state.IsReauthentication(x) {
 			continue
-		case x.State == state.InReview || state.AwaitsRetake(x):
-			has[UnderReview] = true
-		case x.State == state.Rejected:
-			has[Rejected] = true
-		case x.State == state.Monitored:
-			has[Monitored] = true
-		case x.State == state.Approved && state.VerifiesPerson(x):
-			has[Verified], r.onboarded = true, timeOf(x.SubmittedNs)
+		}
+		if x.State == state.Approved && state.VerifiesPerson(x) {
+			r.onboarded = timeOf(x.SubmittedNs)
 			r.verified = cmp.Or(r.verified, r.onboarded)
 		}
 		if r.PEP || r.TrueMatch {
@@ -142,11 +136,6 @@ func (r *Record) readStanding(v *state.View) error {
 				r.accepted = later(r.accepted, timeOf(votes[len(votes)-1].AtNs))
 			}
 		}
-	}
-	order := []string{UnderReview, Former, Verified, Monitored, Rejected, Unverified}
-	r.Status = order[slices.IndexFunc(order, func(status string) bool { return has[status] })]
-	if r.Status == Unverified && len(r.sessions) > 0 && r.sessions[0].State == state.Unmonitored && r.sessions[0].AlertsOf == "" {
-		r.Status = Former
 	}
 	return nil
 }
@@ -169,7 +158,7 @@ func (s *Service) readSubject(r *Record, row *command.Subject) error {
 		return err
 	}
 	r.Reference = cmp.Or(r.Reference, reference)
-	if ns := row.ConsentWithdrawnNs; ns != 0 && !slices.ContainsFunc(r.sessions, func(x *command.Session) bool {
+	if ns := row.ConsentWithdrawnNs; ns != 0 && !slices.ContainsFunc(r.Standing.Sessions, func(x *command.Session) bool {
 		return x.Consent != nil &&
 			x.CreatedNs > ns
 	}) {
@@ -187,34 +176,22 @@ func (s *Service) readSubject(r *Record, row *command.Subject) error {
 	return nil
 }
 
-// trust ranks a session as the source of a customer's identity, so that an attempt with somebody else's document
-// renames nobody. Less is better.
-func trust(x *command.Session) int {
-	switch {
-	case x.State == state.Approved && state.VerifiesPerson(x):
-		return 0
-	case x.State == state.Approved, state.IsMonitoring(x):
-		return 1
-	}
-	return 2
-}
-
 // readSessions adds the identity, the document, the branch and the bank's metadata.
 func (s *Service) readSessions(r *Record) error {
-	named := slices.DeleteFunc(slices.Clone(r.sessions), state.IsReauthentication)
+	named := slices.DeleteFunc(slices.Clone(r.Standing.Sessions), state.IsReauthentication)
 	newest := slices.IndexFunc(named, func(x *command.Session) bool { return x.State == state.Approved })
 	var approved *command.Session
 	if newest >= 0 {
 		approved = named[newest]
 	}
-	slices.SortStableFunc(named, func(a, b *command.Session) int { return cmp.Compare(trust(a), trust(b)) })
+	named = records.ByTrust(named)
 	r.facts.Metadata = map[string]string{}
 	for _, x := range named {
 		u, err := s.store.SubjectKey(x.Tenant, x.Subject)
 		if err != nil {
 			return err
 		}
-		if len(x.Metadata) > 0 && trust(x) <= max(1, trust(named[0])) {
+		if len(x.Metadata) > 0 && (state.IsOnFile(x) || !state.IsOnFile(named[0])) {
 			metadata, err := records.OpenMetadata(u, x)
 			if err != nil {
 				return err
@@ -306,7 +283,12 @@ func (s *Service) RecordOf(c access.Caller, subject string) (*Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.readRecord(c.Tenant, subject, periods)
+	r, err := s.readRecord(c.Tenant, subject, periods)
+	if err != nil {
+		return nil, err
+	}
+	r.LastScreened, err = state.Read(s.store.State, func(v *state.View) (time.Time, error) { return r.Standing.LastScreened(v, c.Tenant) })
+	return r, err
 }
 
 func requireStaff(c access.Caller) error {

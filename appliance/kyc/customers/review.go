@@ -60,18 +60,26 @@ type Rating struct {
 	ByRules string
 	Why     []string // the texts of the rules that give ByRules
 	// Override is the note that counts instead of the rules, or nil. It lapses once the rules rate the customer higher
-	// than when it was made, so that it cannot hide a later true match.
+	// than when it was made, and one that lowers the risk ends with a new finding.
 	Override *Note
 }
 
 func (r *Record) rate(by *ruleset.Risk) (string, Rating) {
 	var out Rating
 	out.ByRules, out.Why = by.Rate(r.facts)
+	least := r.Standing.MinRisk
+	if ruleset.CompareRatings(least, out.ByRules) > 0 {
+		out.ByRules, out.Why = least, []string{"a finding stands against the customer"}
+	}
 	for i, n := range slices.Backward(r.Notes) {
 		if n.Kind != RatingNote {
 			continue
 		}
 		if n.Rating == "" || ruleset.CompareRatings(out.ByRules, n.ByRules) > 0 && ruleset.CompareRatings(out.ByRules, n.Rating) > 0 {
+			break
+		}
+		lowers := ruleset.CompareRatings(n.Rating, n.ByRules) < 0
+		if lowers && r.Standing.LastFinding.After(n.At) || ruleset.CompareRatings(n.Rating, least) < 0 {
 			break
 		}
 		out.Override = &r.Notes[i]
@@ -83,7 +91,7 @@ func (r *Record) rate(by *ruleset.Risk) (string, Rating) {
 // schedule sets the rating and the date of the next review.
 func (r *Record) schedule(periods []policy.RiskPeriod) {
 	r.Risk, r.Rating = r.rate(periods[len(periods)-1].Risk)
-	monitored := slices.ContainsFunc(r.sessions, func(x *command.Session) bool { return x.State == state.Monitored })
+	monitored := slices.ContainsFunc(r.Standing.Sessions, func(x *command.Session) bool { return x.State == state.Monitored })
 	if r.onboarded.IsZero() && !monitored || r.first.Relationship == state.RelationshipEnded {
 		return
 	}
@@ -176,6 +184,10 @@ func (s *Service) noteOnRecord(ctx context.Context, c access.Caller, subject str
 	if err != nil {
 		return nil, err
 	}
+	if least := r.Standing.MinRisk; n.Rating != "" && ruleset.CompareRatings(n.Rating, least) < 0 {
+		return nil, problem.New(problem.BadValue, "the risk cannot be lower than %s while a finding stands against the customer", least).WithField("rating").
+			WithAdvice("decide the finding's case first")
+	}
 	if n.At = s.store.Now(); n.Kind == RatingNote {
 		n.ByRules = r.Rating.ByRules
 	}
@@ -203,7 +215,7 @@ func (s *Service) WithdrawConsent(ctx context.Context, c access.Caller, subject 
 	// A repetition changes nothing. Damaged data must not prevent the withdrawal.
 	if periods, err := s.policies.RiskPeriods(c.Tenant); err == nil {
 		if r, err := s.readRecord(c.Tenant, subject, periods); err == nil && !r.ConsentWithdrawn.IsZero() &&
-			!slices.ContainsFunc(r.sessions, state.IsCancellable) {
+			!slices.ContainsFunc(r.Standing.Sessions, state.IsCancellable) {
 			return nil
 		}
 	}

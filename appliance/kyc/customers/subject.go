@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
@@ -32,6 +33,7 @@ type Service struct {
 	policies  *policy.Manager
 	screening *screening.Service
 	galleries *faces.Manager
+	standing  *standing.Service
 	jobs      *jobs.Pool
 	nodes     Nodes
 	shown     *shownLabels
@@ -44,9 +46,10 @@ type Nodes interface {
 }
 
 // New returns a service. An erasure removes faces from galleries and wakes the pool's watchers.
-func New(store *records.Store, policies *policy.Manager, lists *screening.Service, galleries *faces.Manager, pool *jobs.Pool, nodes Nodes) *Service {
-	s := &Service{store: store, policies: policies, screening: lists, galleries: galleries, jobs: pool, nodes: nodes, shown: newShownLabels()}
-	s.Directory = directory.New(store, s.describer)
+func New(people *standing.Service, pool *jobs.Pool, nodes Nodes) *Service {
+	s := &Service{store: people.Store, policies: people.Policies, screening: people.Screening, galleries: people.Galleries, standing: people, jobs: pool,
+		nodes: nodes, shown: newShownLabels()}
+	s.Directory = directory.New(s.store, s.describer)
 	return s
 }
 

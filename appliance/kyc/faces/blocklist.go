@@ -103,6 +103,9 @@ func (s *Service) Block(ctx context.Context, c access.Caller, p Sample, reason s
 	if a.Replay != nil { // another call with the same key came first
 		return s.replayBlock(c, idem, a.Replay)
 	}
+	if s.Blocked != nil {
+		s.Blocked(ctx, c.Tenant, row.Subject)
+	}
 	return row, s.galleries.Sync(c.Tenant)
 }
 

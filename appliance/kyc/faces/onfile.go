@@ -1,10 +1,12 @@
 package faces
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 
+	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 
 	"gatehouse/appliance/kyc/models/packs"
@@ -118,19 +120,35 @@ func identitySessions(store *records.Store, tenant, subject string,
 	})
 }
 
-// ApprovedSessions returns the identity verifications in which a person was approved, the newest first. If there is none,
-// it returns those whose approval is under review again, because a stranger must not take their place meanwhile.
-func ApprovedSessions(store *records.Store, tenant, subject string) ([]*command.Session, error) {
-	all, err := identitySessions(store, tenant, subject, func(v *state.View, row *command.Session) (bool, error) {
-		if row.State == state.Approved {
-			return true, nil
-		}
-		return v.IsApprovalUnderReview(row)
-	})
-	if approved := slices.DeleteFunc(slices.Clone(all), isNotApproved); len(approved) > 0 {
-		return approved, err
-	}
-	return all, err
-}
-
 func isNotApproved(row *command.Session) bool { return row.State != state.Approved }
+
+// SelfieOf returns the face of whoever came in a session: its stored templates, or else those of its selfie. It returns nil if
+// neither is kept.
+func (s *Service) SelfieOf(ctx context.Context, row *command.Session) (*Probe, error) {
+	set, err := s.models.Current()
+	if err != nil {
+		return nil, err
+	}
+	stored, err1 := StoredTemplate(s.store, row, set.Active, set.Other)
+	other, err2 := StoredTemplate(s.store, row, set.Other)
+	if err := cmp.Or(err1, err2); err != nil {
+		return nil, err
+	}
+	if stored != nil {
+		return &Probe{Template: stored.Template, Second: func() face.Template { return cmp.Or(other, &OnFile{}).Template }}, nil
+	}
+	e := state.EvidenceIn(row, state.SlotSelfie)
+	if e == nil || e.Specimen != "" || state.AwaitsRetake(row) { // a new selfie has not been checked yet
+		return nil, nil
+	}
+	data, err := s.store.ReadEvidence(ctx, row, e)
+	if err != nil {
+		return nil, ignoreGone(err)
+	}
+	defer clear(data)
+	first, second, err := s.embedder.Embed(ctx, access.Caller{Tenant: row.Tenant}, data)
+	if errors.Is(err, problem.New(problem.NotAPicture, "")) || picture.IsRefusal(err) {
+		return nil, nil
+	}
+	return &Probe{Template: first, Second: func() face.Template { return second }}, err
+}

@@ -46,9 +46,9 @@ type Query struct {
 // maxCandidates limits the candidates of a verification. More matches would not change the decision.
 const maxCandidates = 10
 
-// maxAttempts limits the earlier attempts examined for one face. Anyone with that many was flagged long
+// MaxAttempts limits the earlier attempts examined for one face. Anyone with that many was flagged long
 // before.
-const maxAttempts = 100
+const MaxAttempts = 100
 
 // Result holds a search result, and the newest enrolment and applicant that were compared.
 type Result struct {
@@ -227,7 +227,7 @@ func (m *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 			q.Engine = gallery.Exact // these lists are small and have no HNSW index
 		}
 		if list == applicants && q.deciding { // applicants are few, so always compare all of them
-			q.K, q.since, own = maxAttempts, 0, nil
+			q.K, q.since, own = MaxAttempts, 0, nil
 		}
 		to.Others, to.Fallback = others[list], max(0, missing[list]-others[list])
 		to.Compared, to.Engine, to.FPIR = first.lists[list].len()+to.Fallback, string(cmp.Or(q.Engine, gallery.Exact)), q.FPIR

@@ -23,6 +23,9 @@ import (
 
 // Service searches and manages the face galleries. It is safe for concurrent use.
 type Service struct {
+	// Blocked, if set, is called with the subject of a new blocklist entry.
+	Blocked func(ctx context.Context, tenant, subject string)
+
 	store     *records.Store
 	galleries *Manager
 	models    packs.Source

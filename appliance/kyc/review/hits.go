@@ -54,8 +54,8 @@ func (s *Service) Judge(ctx context.Context, c access.Caller, of string, j Judge
 	if v.Hits, err = j.selectHits(r); err != nil {
 		return nil, err
 	}
-	if judgement == screening.Same && s.SameFace != nil {
-		if v.SameFace, err = s.SameFace(ctx, c.Tenant, row.Subject); err != nil {
+	if judgement == screening.Same {
+		if v.SameFace, err = s.standing.LegacySameFace(ctx, c.Tenant, row.Subject); err != nil {
 			return nil, err
 		}
 	}
@@ -67,6 +67,7 @@ func (s *Service) Judge(ctx context.Context, c access.Caller, of string, j Judge
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
+	s.standing.FollowUp(ctx, c.Tenant, row.Subject)
 	return r, s.screening.ApplyJudgements(c.Tenant, row.Subject, r)
 }
 

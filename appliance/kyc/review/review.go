@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -29,20 +30,18 @@ import (
 
 // Service manages review cases. It is safe for concurrent use.
 type Service struct {
-	// SameFace returns the sessions of other people that have a person's face. If it is nil, nobody is searched for.
-	SameFace func(ctx context.Context, tenant, subject string) ([]string, error)
-
 	store     *records.Store
 	screening *screening.Service
 	policies  *policy.Manager
 	galleries *faces.Manager
+	standing  *standing.Service
 	// entering serialises EnterIdentity, which reads a case's identities and writes them back.
 	entering sync.Mutex
 }
 
-// New returns a service.
-func New(store *records.Store, lists *screening.Service, policies *policy.Manager, galleries *faces.Manager) *Service {
-	return &Service{store: store, screening: lists, policies: policies, galleries: galleries}
+// New returns a service that asks people for the standing of every approval.
+func New(people *standing.Service) *Service {
+	return &Service{store: people.Store, screening: people.Screening, policies: people.Policies, galleries: people.Galleries, standing: people}
 }
 
 // Case is a case without the parts that its reader must not see.

@@ -1,6 +1,7 @@
 package review_test
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -8,10 +9,12 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -36,7 +39,7 @@ func openCase(t *testing.T, fourEyes bool) (s *review.Service, c *kyctest.Cluste
 	lists := screening.New(screening.Config{Backend: st.Backend,
 		Policies: policies, Results: st})
 	row := c.NewDecidedSession(state.InReview, &command.Triage{Priority: 1, WithinNs: int64(time.Hour), Second: fourEyes, Desk: state.QueueReview})
-	return review.New(st, lists, policies, nil), c, state.CaseID(row.Id), row.Id
+	return review.New(&standing.Service{Store: st, Screening: lists, Policies: policies, Faces: noSelfies{}}), c, state.CaseID(row.Id), row.Id
 }
 
 // ok returns a function that fails the test if a step returned an error.
@@ -130,3 +133,8 @@ func TestBadDecisionsChangeNothing(t *testing.T) {
 		t.Errorf("the session is %s, want review", got)
 	}
 }
+
+// noSelfies stands in for the pictures, which these sessions lack.
+type noSelfies struct{}
+
+func (noSelfies) SelfieOf(context.Context, *command.Session) (*faces.Probe, error) { return nil, nil }

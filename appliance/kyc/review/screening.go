@@ -8,7 +8,9 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -116,6 +118,16 @@ func (s *Service) addClearance(ctx context.Context, row *command.Case, d Decisio
 func (s *Service) Clearance(ctx context.Context, c *Case) (*state.Clearance, error) {
 	held, _, err := s.screening.Clearance(ctx, c.Tenant, c.Subject, "")
 	return held, err
+}
+
+// Verdict returns what stands against the approval of a case that Get has returned, and what that approval takes. It leaves a case
+// readable while a gallery or a list is being loaded, when nobody can be approved.
+func (s *Service) Verdict(ctx context.Context, c *Case) (*standing.Verdict, error) {
+	v, err := s.standing.AssessCase(ctx, c.Tenant, append([]string{c.Session}, c.Followers...), "")
+	if errors.Is(err, faces.ErrLoading) || errors.Is(err, faces.ErrTenantLoading) || errors.Is(err, screening.ErrLoading) {
+		return &standing.Verdict{}, nil
+	}
+	return v, err
 }
 
 // EarlierMatches returns the true matches that the hits of an open case do not show, and that its approvers must

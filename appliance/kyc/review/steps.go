@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -121,7 +122,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 		e := s.voteEvent(c, row)
 		values := []audit.Opening{{Field: "outcome", Value: d.Outcome}, {Field: "reason", Value: d.Reason}}
 		if d.Outcome == state.Approved {
-			if err := s.addClearance(ctx, row, d, p); err != nil {
+			if err := cmp.Or(s.addClearance(ctx, row, d, p), s.standing.Weigh(ctx, c, p)); err != nil {
 				return nil, err
 			}
 		}
@@ -136,7 +137,10 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 			return nil, problem.New(problem.CaseClosed, "the applicant, or customer %s whom they would be joined to, has an open screening alert",
 				p.SameAs).WithAdvice("compliance must judge that alert first")
 		}
-		if !records.IsListsChanged(err) {
+		if err == nil {
+			s.standing.FollowUp(ctx, c.Tenant, row.Subject)
+		}
+		if !records.IsListsChanged(err) && !standing.IsStale(err) {
 			return out, err
 		}
 	}

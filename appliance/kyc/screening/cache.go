@@ -152,7 +152,7 @@ func (s *snapshot) entry(name, id string) *list.Entry {
 	if i < 0 {
 		return nil
 	}
-	return findEntry(s.lists[i].Entries, id)
+	return findSuccessor(s.lists[i].Entries, id)
 }
 
 // findEntry looks up an ID in entries, which must be sorted by ID.

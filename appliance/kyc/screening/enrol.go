@@ -29,7 +29,7 @@ func (s *Service) SealNewAlerts(c access.Caller, u *keys.Subject, subject, sessi
 		return nil, err
 	}
 	for _, h := range alerts {
-		triage, err := s.monitoringTriage(c.Tenant, h.Category.Reason())
+		triage, err := s.MonitoringTriage(c.Tenant, h.Category.Reason())
 		if err != nil {
 			return nil, err
 		}
@@ -37,7 +37,7 @@ func (s *Service) SealNewAlerts(c access.Caller, u *keys.Subject, subject, sessi
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(known, func(k *command.Raised) bool {
+		if !h.Beyond && slices.ContainsFunc(known, func(k *command.Raised) bool {
 			return k.List == one.List && k.Entry == one.Entry && bytes.Equal(k.Sum, one.Sum)
 		}) {
 			continue

@@ -84,11 +84,12 @@ const maxRecordedName = 120
 // sealRecords returns a record for each hit, with as much of it as a history shows.
 func sealRecords(u *keys.Subject, session string, hits []Hit) (all []*command.ScreeningRecord, err error) {
 	for _, h := range hits {
-		r := &command.ScreeningRecord{List: h.List, Entry: h.Entry, Category: string(h.Category), Pep: h.PEP}
+		r := &command.ScreeningRecord{List: h.List, Entry: h.Entry, Category: string(h.Category), Pep: h.PEP, Beyond: h.Beyond}
 		if r.Sum, err = h.sum(); err != nil {
 			return nil, err
 		}
-		b, err := json.Marshal(Hit{Version: h.Version, Score: h.Score, EntrySummary: EntrySummary{Name: clip(h.Name, maxRecordedName), Category: h.Category}})
+		b, err := json.Marshal(Hit{Version: h.Version, Score: h.Score, Facts: h.facts(),
+			EntrySummary: EntrySummary{Name: clip(h.Name, maxRecordedName), Category: h.Category}})
 		if err != nil {
 			return nil, err
 		}

@@ -159,20 +159,29 @@ func (s *Service) judgeResult(tenant, subject string, r *Result) error {
 		return nil
 	}
 	all, err := s.Judgements(tenant, subject)
+	if err != nil {
+		return err
+	}
 	r.KnownPEP = all.IsPEP()
 	for i := range r.Hits {
 		h := &r.Hits[i]
+		h.keepJudgedID(all)
 		j := all.On(h.List, h.Entry)
-		h.Accepted, h.ReversalBy = false, j.GetReversal().GetBy().GetId()
+		h.Accepted, h.Beyond, h.ReversalBy = false, false, j.GetReversal().GetBy().GetId()
 		switch {
 		case j == nil || hex.EncodeToString(j.Sum) != h.Sum:
 		case j.Same:
 			h.Judged, h.Accepted = Same, j.AcceptedIn != ""
 		default:
-			h.Judged = Other
+			if h.Beyond, err = s.isBeyond(tenant, subject, h, j); err != nil {
+				return err
+			}
+			if h.Judged = Other; h.Beyond {
+				h.Judged = ""
+			}
 		}
 	}
-	return err
+	return nil
 }
 
 // Judgements returns the judgements of a person, under all of their subjects.

@@ -168,6 +168,7 @@ func (s *Service) activeSnapshot(ctx context.Context, tenant string) (*snapshot,
 // customer is a session to rescreen.
 type customer struct {
 	session string
+	through *command.Session // whose case gets the alerts
 	subject *command.Subject
 	sealed  []byte // encrypted identity; empty if an earlier release stored none
 	// approved is set from command version 5 for a session that is approved or monitored. unaccepted then holds the
@@ -181,7 +182,7 @@ type customer struct {
 }
 
 // customerPage returns the next page of sessions after the given ID. A customer's subject is nil unless the
-// session is approved or in review.
+// session is rescreened.
 func (s *Service) customerPage(tenant, after string) (page []customer, err error) {
 	err = s.State.View(func(v *state.View) error {
 		sessions, err := v.Sessions(tenant, after, pageSize)
@@ -202,18 +203,22 @@ func (s *Service) customerPage(tenant, after string) (page []customer, err error
 
 func loadCustomer(v *state.View, s *command.Session) (f customer, err error) {
 	f.session = s.Id
-	if !state.IsRescreened(s) {
-		return f, nil
+	if f.through, err = v.ScreenedThrough(s); f.through == nil {
+		return f, err
 	}
 	if f.subject, err = v.Subject(s.Tenant, s.Subject); err != nil {
 		return f, err
 	}
 	if f.approved = state.IsCleared(s) && v.SupportsScreeningHistory(); f.approved {
-		judged, err := v.Judgements(s.Tenant, s.Subject)
+		alerts, err := v.Alerts(s.Tenant, s.Subject)
 		if err != nil {
 			return f, err
 		}
-		f.unaccepted = slices.DeleteFunc(judged.TrueMatches(), func(j state.Judged) bool { return j.AcceptedIn != "" })
+		for _, a := range alerts.Standing {
+			if a.Match.GetSame() && !a.OfStranger {
+				f.unaccepted = append(f.unaccepted, a.Match)
+			}
+		}
 	}
 	kept, err := v.Identity(s.Tenant, s.Id)
 	if err != nil && !errors.Is(err, state.ErrNotFound) {
@@ -230,6 +235,13 @@ type customerHit struct {
 	subject string
 	hit     Hit
 	triage  *command.Triage
+	through string // the session whose case gets it, if that is another
+}
+
+// partyHit is a hit with the dates of birth of the party that it was found for.
+type partyHit struct {
+	match.Hit
+	births []list.Date
 }
 
 // searcher is a whole index or a part of one.
@@ -274,14 +286,16 @@ func (s *Service) screenCustomer(ctx context.Context, t *keys.Tenant, tenant str
 	if err != nil {
 		return nil, err
 	}
-	var hits []match.Hit
+	var hits []partyHit
 	for _, q := range identities {
 		q.Least = bar.minScore()
 		some, err := w.Search(ctx, q)
 		if err != nil {
 			return nil, err
 		}
-		hits = append(hits, some...)
+		for _, h := range some {
+			hits = append(hits, partyHit{h, q.Births})
+		}
 	}
 	if len(hits)+len(f.unaccepted) == 0 || f.unreadable != nil {
 		return nil, nil
@@ -314,13 +328,13 @@ func (s *Service) loadIdentities(t *keys.Tenant, tenant string, f *customer) (al
 		f.unreadable = fmt.Errorf("the name cannot be read: %w", err)
 		return nil, nil
 	}
-	f.unnamed = len(all) == 0
+	f.unnamed = len(all) == 0 && f.through.GetId() == f.session && f.through.State != state.Rejected
 	return all, err
 }
 
 // newAlerts returns the hits that are neither false positives nor accepted. It leaves out those that were raised
 // before, unless the session is approved in spite of them.
-func (s *Service) newAlerts(ctx context.Context, tenant string, u *keys.Subject, bar thresholds, f *customer, hits []match.Hit) (all []customerHit, err error) {
+func (s *Service) newAlerts(ctx context.Context, tenant string, u *keys.Subject, bar thresholds, f *customer, hits []partyHit) (all []customerHit, err error) {
 	snap, err := s.activeSnapshot(ctx, tenant)
 	if err != nil {
 		return nil, err
@@ -330,8 +344,8 @@ func (s *Service) newAlerts(ctx context.Context, tenant string, u *keys.Subject,
 	}
 	var shown []Hit
 	for _, h := range hits {
-		if e := snap.entry(h.List, h.Entry); inForce(e) && bar.isAlert(h, e) {
-			shown = addHit(shown, newHit(h, e, true))
+		if e := snap.entry(h.List, h.Entry); inForce(e) && bar.isAlert(h.Hit, e) {
+			shown = addHit(shown, newHit(h.Hit, e, true).of(h.births))
 		}
 	}
 	for _, l := range snap.lists {
@@ -344,7 +358,7 @@ func (s *Service) newAlerts(ctx context.Context, tenant string, u *keys.Subject,
 	if err := s.applyJudgements(tenant, f.subject.Id, shown); err != nil {
 		return nil, err
 	}
-	known, err := state.Read(s.State, func(v *state.View) ([]*command.Raised, error) { return v.RaisedHits(tenant, f.session) })
+	known, err := state.Read(s.State, func(v *state.View) ([]*command.Raised, error) { return v.RaisedHits(tenant, f.through.Id) })
 	if err != nil {
 		return nil, err
 	}
@@ -352,12 +366,13 @@ func (s *Service) newAlerts(ctx context.Context, tenant string, u *keys.Subject,
 		raised := slices.ContainsFunc(known, func(k *command.Raised) bool {
 			return k.List == h.List && k.Entry == h.Entry && hex.EncodeToString(k.Sum) == h.Sum
 		})
-		if h.IsOpenAlert() && (!raised || f.approved) {
-			triage, err := s.monitoringTriage(tenant, h.Category.Reason())
+		isSettled := h.Judged == Same && f.through.State == state.Rejected && !state.IsMonitoring(f.through)
+		if h.IsOpenAlert() && !isSettled && (!raised || f.approved || h.Beyond) {
+			triage, err := s.MonitoringTriage(tenant, h.Category.Reason())
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, customerHit{u, f.session, f.subject.Id, h, triage})
+			all = append(all, customerHit{u, f.session, f.subject.Id, h, triage, f.through.Id})
 		}
 	}
 	return all, nil

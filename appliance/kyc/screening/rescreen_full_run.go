@@ -186,7 +186,7 @@ func (s *Service) loadCustomers(tenant string, sessions []string) (page []custom
 }
 
 func (r *fullRun) recordHits(ctx context.Context, hits []customerHit, with *command.Screened) error {
-	triage, err := r.s.monitoringTriage(r.caller.Tenant, HitReason)
+	triage, err := r.s.MonitoringTriage(r.caller.Tenant, HitReason)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package screening
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -76,7 +77,7 @@ func (r *rescreenRun) screenPage(ctx context.Context, w *match.Subindex, page []
 
 // propose proposes p with the progress of the run.
 func (r *rescreenRun) propose(ctx context.Context, p *command.RepeatScreening, events ...*command.Event) (err error) {
-	if p.Triage, err = r.s.monitoringTriage(r.caller.Tenant, HitReason); err != nil {
+	if p.Triage, err = r.s.MonitoringTriage(r.caller.Tenant, HitReason); err != nil {
 		return err
 	}
 	p.List, p.Version, p.Reason, p.After, p.Compared = r.list.Name, r.list.Repeat.Version, HitReason, r.after, r.pending
@@ -163,7 +164,7 @@ func (r *rescreenRun) withdrawHits(ctx context.Context, entries []list.Entry) er
 			if h.List != r.list.Name || r.skipped[h.Session] != nil {
 				continue
 			}
-			if e := findEntry(entries, h.Entry); e != nil && string(e.Sum[:]) == string(h.Sum) {
+			if e := findSuccessor(entries, h.Entry); e != nil && string(e.Sum[:]) == string(h.Sum) {
 				continue
 			}
 			e := proposal.Event(r.caller, audit.ScreeningRepeat, "session", h.Session)
@@ -201,7 +202,8 @@ func (f *customerHit) seal() (*command.Raised, error) {
 	if err != nil {
 		return nil, err
 	}
-	one := &command.Raised{Session: f.session, List: f.hit.List, Entry: f.hit.Entry, Sum: sum, Reason: f.hit.Category.Reason(), Triage: f.triage}
+	one := &command.Raised{Session: cmp.Or(f.through, f.session), List: f.hit.List, Entry: f.hit.Entry, Sum: sum, Beyond: f.hit.Beyond,
+		Reason: f.hit.Category.Reason(), Triage: f.triage}
 	one.Sealed, err = f.key.Seal(raisedPlace(one), b)
 	return one, err
 }

@@ -73,6 +73,12 @@ type Hit struct {
 	ReversalBy string `json:"reversal_by,omitempty"`
 	// MonitoredAt is when rescreening found the hit. It is zero for the hit of a verification.
 	MonitoredAt time.Time `json:"monitored_at,omitzero"`
+	// Facts has an element for each of the customer's parties that alerts.
+	Facts []Facts `json:"facts,omitempty"`
+	// Beyond means that the entry was judged a false positive, but on other facts.
+	Beyond bool `json:"beyond,omitempty"`
+
+	formerIDs []string
 }
 
 // Part is one component of a score.
@@ -193,7 +199,7 @@ func (s *Service) search(ctx context.Context, tenant, subject string, manual *Na
 			}
 			chosen := manual != nil && manual.Threshold != nil && h.Score >= *manual.Threshold // on a weak alias too
 			if alert := chosen || bar.isAlert(h, e); alert || h.Score >= match.Note || h.Certain || h.Fits {
-				r.Hits = addHit(r.Hits, newHit(h, e, alert))
+				r.Hits = addHit(r.Hits, newHit(h, e, alert).of(q.Births))
 			} else if manual != nil && len(r.Candidates) < maxHits {
 				r.Candidates = append(r.Candidates, newHit(h, e, false))
 			}
@@ -217,7 +223,9 @@ func addHit(hits []Hit, h Hit) []Hit {
 	switch i := slices.IndexFunc(hits, h.sameEntry); {
 	case i < 0:
 		return append(hits, h)
-	case h.Alert && !hits[i].Alert, h.Alert == hits[i].Alert && h.Score > hits[i].Score:
+	case h.Alert && hits[i].Alert:
+		hits[i] = merged(hits[i], h)
+	case h.Alert, h.Alert == hits[i].Alert && h.Score > hits[i].Score:
 		hits[i] = h
 	}
 	return hits
@@ -263,16 +271,18 @@ func (r *Result) MergeLater(later ...Hit) *Result {
 			r.Hits = append(r.Hits, h)
 		case r.Hits[i].Sum != h.Sum || !r.Hits[i].Alert:
 			r.Hits[i] = h
+		default:
+			r.Hits[i] = merged(r.Hits[i], h)
 		}
 		slices.SortStableFunc(r.Hits, byScore)
 	}
 	return r
 }
 
-// MergeEarlier adds the alerts of an earlier screening, for entries that have no alert in r. r may be nil.
+// MergeEarlier adds the alerts of an earlier screening, unless r has one on another form of the entry. r may be nil.
 func (r *Result) MergeEarlier(earlier ...Hit) *Result {
 	for _, h := range earlier {
-		if r == nil || !slices.ContainsFunc(r.Hits, func(o Hit) bool { return o.Alert && h.sameEntry(o) }) {
+		if r == nil || !slices.ContainsFunc(r.Hits, func(o Hit) bool { return o.Alert && h.sameEntry(o) && o.Sum != h.Sum }) {
 			r = r.MergeLater(h)
 		}
 	}
@@ -282,7 +292,9 @@ func (r *Result) MergeEarlier(earlier ...Hit) *Result {
 // HasAlert reports whether r already has an alert for the entry of h, as that entry is now. r may
 // be nil.
 func (r *Result) HasAlert(h Hit) bool {
-	return r != nil && slices.ContainsFunc(r.Hits, func(o Hit) bool { return o.Alert && h.sameEntry(o) && o.Sum == h.Sum })
+	return r != nil && slices.ContainsFunc(r.Hits, func(o Hit) bool {
+		return o.Alert && h.sameEntry(o) && o.Sum == h.Sum && isCovered(h.facts(), o.facts())
+	})
 }
 
 // Versions returns the versions of the lists that were searched. r may be nil.
@@ -298,7 +310,7 @@ func (r *Result) Versions() *command.Screened {
 
 func newHit(h match.Hit, e *list.Entry, alert bool) Hit {
 	out := Hit{List: h.List, Version: h.Version, Matcher: h.Matcher, Entry: h.Entry, Sum: hex.EncodeToString(e.Sum[:]), Score: h.Score, Certain: h.Certain,
-		Alert: alert, EntrySummary: summariseEntry(e, h.Alias), Parts: []Part{}}
+		Alert: alert, EntrySummary: summariseEntry(e, h.Alias), Parts: []Part{}, formerIDs: e.FormerIDs}
 	for _, p := range h.Parts {
 		p.Listed = clip(p.Listed, maxValue)
 		if p.How == match.Fits && !alert && !h.Weak {
@@ -307,6 +319,14 @@ func newHit(h match.Hit, e *list.Entry, alert bool) Hit {
 		out.Parts = append(out.Parts, Part(p))
 	}
 	return out
+}
+
+// of returns the hit with the facts of a party who has these dates of birth.
+func (h Hit) of(births []list.Date) Hit {
+	if h.Alert {
+		h.Facts = []Facts{factsOf(h.Parts, births)}
+	}
+	return h
 }
 
 // Summarise returns an entry's data for display.

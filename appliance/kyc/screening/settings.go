@@ -25,9 +25,9 @@ type Settings struct {
 // DefaultDeadline is the time to decide an alert from monitoring. Lists are published daily, and no customer waits at a counter.
 const DefaultDeadline = 24 * time.Hour
 
-// monitoringTriage returns the triage of an alert about a customer on file. Its deadline is that of monitoring, unless
+// MonitoringTriage returns the triage of an alert about a customer on file. Its deadline is that of monitoring, unless
 // its priority allows even longer.
-func (s *Service) monitoringTriage(tenant, reason string) (*command.Triage, error) {
+func (s *Service) MonitoringTriage(tenant, reason string) (*command.Triage, error) {
 	settings, err := s.Policies.Screening(tenant)
 	if err != nil {
 		return nil, err

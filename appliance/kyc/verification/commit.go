@@ -3,11 +3,9 @@ package verification
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
-	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
@@ -37,12 +35,6 @@ func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
 	return p.galleries.Sync(v.session.Tenant)
 }
 
-// isSearchStale reports whether the state refused a decision because its search is out of date.
-func isSearchStale(err error) bool {
-	var r proposal.RefusalError
-	return errors.As(err, &r) && r.Refusal == state.SearchAgain
-}
-
 // complete proposes the decision with all its supporting data.
 func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	c, row, r, by, found := v.caller, v.session, v.result, v.policy, cmp.Or(v.found, &faces.Result{})
@@ -62,19 +54,6 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	if state.AwaitsRetake(row) { // the reviewer who requested the pictures decides
 		came = state.InReview
 	}
-	delisted, held, err := p.checkClearance(ctx, row, came, found.SameAs)
-	if err != nil {
-		return err
-	}
-	var listedFace string
-	if came != state.Rejected {
-		if listedFace, err = p.findListedFace(v); err != nil {
-			return err
-		}
-	}
-	if held || listedFace != "" {
-		came, d.Outcome, d.Nearest = state.InReview, state.InReview, nil
-	}
 	cmd := &command.Complete{Session: row.Id, Attempt: row.Attempt, Outcome: came, Searched: found.Searched, SearchedApplicants: found.SearchedApplicants,
 		Pack: v.pack.Ref.Name, KeepNs: int64(p.attempts.Keep), Result: &command.Result{Session: row.Id, Rules: r.Rules},
 		Observed: statistics.Observe(r.Signals, r.Score, time.Since(v.started)), CloneSuspected: r.Chip.SuspectsClone()}
@@ -87,12 +66,19 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 			Class: reason.Class, Text: reason.Text, Customer: reason.Customer})
 		cmd.Reasons = append(cmd.Reasons, reason.Code)
 	}
-	if held {
-		d.Reasons, cmd.Reasons = append(d.Reasons, heldReason()), append(cmd.Reasons, screening.HitReason)
+	if came == state.InReview {
+		cmd.Triage = policy.EncodeTriage(r.Triage)
 	}
-	if cmd.SameFaceAs = listedFace; listedFace != "" {
-		d.Reasons, cmd.Reasons = append(d.Reasons, listedFaceReason()), append(cmd.Reasons, state.ReasonSameFace)
+	if len(r.Template.Vector) > 0 && state.VerifiesPerson(row) {
+		if cmd.Template, err = faces.SealTemplates(u, row.Id, r.Template, v.probe.Second()); err != nil {
+			return err
+		}
+		cmd.Template.Document = v.document
 	}
+	if err := p.standing.Apply(ctx, v.assessed, u, &d, cmd); err != nil {
+		return err
+	}
+	came = cmd.Outcome
 	if cmd.Alerts, err = r.Screening.AlertRecords(u, row.Id); err != nil {
 		return err
 	}
@@ -122,23 +108,6 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	}
 	if cmd.Identity != nil || came == state.Approved && !state.IsReauthentication(row) { // which has no name to screen
 		cmd.Screened = r.Screening.Versions()
-	}
-	switch {
-	case came == state.Approved:
-		cmd.SameAs, cmd.Delisted = found.SameAs, delisted
-	case held, listedFace != "":
-		if cmd.Triage, err = p.policies.HitTriage(row.Tenant, screening.HitReason); err != nil {
-			return err
-		}
-		cmd.Triage.Second = cmd.Triage.Second || policy.EncodeTriage(r.Triage).GetSecond()
-	case came == state.InReview:
-		cmd.Triage = policy.EncodeTriage(r.Triage)
-	}
-	if len(r.Template.Vector) > 0 && state.VerifiesPerson(row) {
-		if cmd.Template, err = faces.SealTemplates(u, row.Id, r.Template, v.probe.Second()); err != nil {
-			return err
-		}
-		cmd.Template.Document = v.document
 	}
 	events, err := p.auditEvents(v, u, came, cmd.Reasons)
 	if err != nil {

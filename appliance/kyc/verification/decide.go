@@ -2,16 +2,14 @@ package verification
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
 	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
-	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -30,25 +28,22 @@ func (p *Pipeline) decide(ctx context.Context, v *verification) error {
 
 // applyPolicy decides with the search result as it is.
 func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error) {
-	tenant, subject, m := v.session.Tenant, v.session.Subject, v.measured
-	var searchResult *measurement.SearchResult
-	if v.found != nil {
-		searchResult, subject = inScope(v.session, v.found.SearchResult), cmp.Or(v.found.SameAs, subject)
-	}
-	if v.policy, err = p.policies.For(tenant, v.pack.Calibration()); err != nil {
+	if v.policy, err = p.policies.For(v.session.Tenant, v.pack.Calibration()); err != nil {
 		return err
 	}
-	if v.caller.Test == "" && state.NeedsDocument(v.session.Kind) { // tests send invented holders under one reference
-		known, err := p.knownIdentity(tenant, subject)
-		if err != nil {
-			return err
-		}
-		face, err := p.knownFace(ctx, v, subject)
-		if err != nil {
-			return err
-		}
-		m = m.WithKnownIdentity(known).WithKnownFace(face)
+	if err := p.assess(ctx, v); err != nil {
+		return err
 	}
+	var searchResult *measurement.SearchResult
+	if v.found != nil {
+		found := v.assessed.WithoutJudged(v.found.SearchResult)
+		p.attempts.countDocuments(&found, v.document)
+		if err := p.standing.LegacyLimit(v.assessed, &found, v.document); err != nil {
+			return err
+		}
+		searchResult = inScope(v.session, found)
+	}
+	m := v.measured.WithKnownIdentity(v.assessed.KnownIdentity).WithKnownFace(v.assessed.KnownFace)
 	tries, err := p.store.ChallengeTries(v.session)
 	if err != nil {
 		return err
@@ -58,8 +53,28 @@ func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error)
 	return err
 }
 
-// updateSearch adds the faces that were enrolled since the search, recognises a returning
-// customer who has no reference, and counts the documents that the face has come with.
+// assess asks what the bank knows about whoever has come.
+func (p *Pipeline) assess(ctx context.Context, v *verification) (err error) {
+	if v.applicant == nil {
+		d := v.measured.Document()
+		v.applicant = &standing.Applicant{Session: v.session, Identities: [][]measurement.Identity{measurement.IdentityOf(d)}}
+		if v.applicant.Documents, err = p.standing.DocumentIndex(v.session.Tenant, d); err != nil {
+			return err
+		}
+		if portrait := v.measured.PortraitTemplate(); v.probe.Vector != nil {
+			v.applicant.Face = &v.probe
+		} else if portrait.Vector != nil && !state.NeedsSelfie(v.session.Kind) {
+			v.applicant.Face = &faces.Probe{Template: portrait}
+		}
+	}
+	if v.found != nil {
+		v.applicant.Found, v.applicant.SameAs = &v.found.SearchResult, v.found.SameAs
+	}
+	v.assessed, err = p.standing.Assess(ctx, v.applicant)
+	return err
+}
+
+// updateSearch adds the faces that were enrolled since the search, and recognises a returning customer who has no reference.
 func (p *Pipeline) updateSearch(ctx context.Context, v *verification) (err error) {
 	row := v.session
 	if v.document, err = p.documentIndex(row.Tenant, v.measured.Document()); err != nil {
@@ -78,7 +93,7 @@ func (p *Pipeline) updateSearch(ctx context.Context, v *verification) (err error
 		}
 	}
 	v.found.Ambiguous = row.Ambiguous
-	return p.countDocuments(row, v.found, v.document)
+	return nil
 }
 
 // AttemptLimits configures the limit on the documents that one face may try.
@@ -108,11 +123,11 @@ func (p *Pipeline) isAnonymous(row *command.Session) (is bool, err error) {
 	return is, err
 }
 
-// documentIndex returns a document's blind index. It returns nil if an MRZ is hidden or not trusted, so that a
-// misread number is not counted as another document, and for a masked number, which many people share.
+// documentIndex returns the blind index that a face's template keeps of its document, or nil if the number is not certain. It
+// lacks the type, as those of earlier releases do.
 func (p *Pipeline) documentIndex(tenant string, d *document.Document) ([]byte, error) {
-	f := d.UsableIdentity()
-	if f == nil || f.Number == "" || aadhaar.IsMasked(f.Number) || d.MRZ != nil && !d.Trusted && !d.MRZ.Trusted || d.MRZ == nil && d.ShouldHaveMRZ() {
+	f := standing.CertainIdentity(d)
+	if f == nil {
 		return nil, nil
 	}
 	t, err := p.store.TenantKey(tenant)
@@ -123,7 +138,7 @@ func (p *Pipeline) documentIndex(tenant string, d *document.Document) ([]byte, e
 }
 
 // countDocuments counts the documents presented with a face, including the current document.
-func (a AttemptLimits) countDocuments(f *faces.Result, own []byte) {
+func (a AttemptLimits) countDocuments(f *measurement.SearchResult, own []byte) {
 	if f.Applicants == nil {
 		return
 	}
@@ -137,29 +152,4 @@ func (a AttemptLimits) countDocuments(f *faces.Result, own []byte) {
 		}
 	}
 	f.Documents, f.MaxDocuments = len(all), a.Documents
-}
-
-// countDocuments is like AttemptLimits.countDocuments, but allows no second document for a face whose earlier
-// case went to compliance or was reopened. A screening hit turns a customer into an applicant, so a listed
-// person could otherwise pass under another name.
-func (p *Pipeline) countDocuments(row *command.Session, f *faces.Result, own []byte) error {
-	p.attempts.countDocuments(f, own)
-	if f.Applicants == nil {
-		return nil
-	}
-	return p.store.State.View(func(v *state.View) error {
-		for _, other := range f.Applicants.Candidates {
-			if other.ID == row.Id || len(own) > 0 && bytes.Equal(other.Document, own) {
-				continue
-			}
-			c, err := v.Case(row.Tenant, other.ID)
-			if err != nil && !errors.Is(err, state.ErrNotFound) {
-				return err
-			}
-			if c.GetDesk() == state.QueueCompliance || slices.ContainsFunc(c.GetSteps(), func(s *command.Step) bool { return s.Action == state.StepReopen }) {
-				f.Documents, f.MaxDocuments = max(f.Documents, 2), 2
-			}
-		}
-		return nil
-	})
 }

@@ -18,6 +18,7 @@ import (
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/kyc/verification/measurement"
@@ -54,6 +55,7 @@ type Config struct {
 	Policies   *policy.Manager
 	Galleries  *faces.Manager
 	Screening  *screening.Service
+	Standing   *standing.Service
 	Connectors *connector.Service
 	Trust      *trust.Service
 	Jobs       *jobs.Pool
@@ -73,6 +75,7 @@ type Pipeline struct {
 	policies   *policy.Manager
 	galleries  *faces.Manager
 	screening  *screening.Service
+	standing   *standing.Service
 	connectors *connector.Service
 	trust      *trust.Service
 	jobs       *jobs.Pool
@@ -87,7 +90,7 @@ type Pipeline struct {
 func NewPipeline(c Config) *Pipeline {
 	return &Pipeline{store: c.Store, models: c.Models, verifier: c.Verifier, policies: c.Policies, galleries: c.Galleries, screening: c.Screening,
 		connectors: c.Connectors, jobs: c.Jobs, rollout: c.Rollout, nodes: c.Nodes, metrics: c.Metrics, attempts: c.Attempts.orDefault(), fatal: c.Fatal,
-		trust: c.Trust}
+		trust: c.Trust, standing: c.Standing}
 }
 
 // verification is one attempt at a session. The steps fill in its fields in this order.
@@ -101,15 +104,17 @@ type verification struct {
 	// onMeasured, if set, is called before the decision.
 	onMeasured func()
 
-	evidence *measurement.Evidence // nil for a specimen tenant
-	reserved int64                 // bytes reserved from Store.Memory
-	probe    faces.Probe           // the selfie's face
-	found    *faces.Result         // nil if the selfie has no face
-	measured *measurement.Measurements
-	answers  []engine.Signal // from the connectors
-	document []byte          // blind index of the document; nil without a face or a reliable MRZ
-	policy   *policy.Policy
-	result   *measurement.Result
+	evidence  *measurement.Evidence // nil for a specimen tenant
+	reserved  int64                 // bytes reserved from Store.Memory
+	probe     faces.Probe           // the selfie's face
+	found     *faces.Result         // nil if the selfie has no face
+	measured  *measurement.Measurements
+	answers   []engine.Signal // from the connectors
+	document  []byte          // blind index of the document; nil without a face or a reliable MRZ
+	applicant *standing.Applicant
+	assessed  *standing.Assessment
+	policy    *policy.Policy
+	result    *measurement.Result
 }
 
 // verify takes a session from its stored evidence to a committed decision.
@@ -159,8 +164,8 @@ func (p *Pipeline) verify(ctx context.Context, v *verification) error {
 		if err := p.decide(ctx, v); err != nil {
 			return err
 		}
-		// The state refuses the decision if another node has enrolled a face since the last search.
-		if err := p.commit(ctx, v); !isSearchStale(err) || v.found == nil || ctx.Err() != nil {
+		// The state refuses the decision if another node has enrolled a face since the last search, or a standing has changed.
+		if err := p.commit(ctx, v); !standing.IsStale(err) || ctx.Err() != nil {
 			return err
 		}
 	}

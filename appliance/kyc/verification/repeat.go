@@ -2,7 +2,6 @@ package verification
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -107,7 +106,7 @@ func (p *Pipeline) searchAgain(ctx context.Context, v *verification, r *repetiti
 	if err := p.updateSearch(ctx, v); err != nil {
 		return err
 	}
-	err = p.store.State.View(func(s *state.View) error {
+	return p.store.State.View(func(s *state.View) error {
 		for _, l := range []*measurement.ListResult{&v.found.Subjects, &v.found.Blocklist} {
 			l.Candidates = slices.DeleteFunc(l.Candidates, func(c measurement.Candidate) bool {
 				t, err := s.Template(r.Tenant, c.ID)
@@ -122,7 +121,6 @@ func (p *Pipeline) searchAgain(ctx context.Context, v *verification, r *repetiti
 		}
 		return nil
 	})
-	return errors.Join(err, p.countDocuments(r.row, v.found, v.document))
 }
 
 // verdict summarises a decided verification.

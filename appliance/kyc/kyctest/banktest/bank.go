@@ -83,10 +83,10 @@ func New(t testing.TB) *Bank {
 		Jobs:            pool,
 		Nodes:           nodes{},
 		Metrics:         noMetrics{},
+		Embedder:        reader,
 		PrecheckTimeout: time.Hour,
 		Fatal:           b.failOnDiskError,
 	})
-	b.Faces = faces.New(store, galleries, reader.packs, reader)
 	t.Cleanup(b.Subjects.Directory.Drop)
 	t.Cleanup(b.Screening.Drop)
 	return b

@@ -31,6 +31,7 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 	}
 	held = r.adaptWithoutMRZ(r.addUnexcused(ctx, held, signals), f)
 	held = r.downgradeMinor(ctx, r.downgradePresence(ctx, dropFollowingRetakes(held, f), signals), signals)
+	held = r.downgradeLookAlike(ctx, held, signals)
 	if held, err = r.applySupplied(ctx, r.downgradePassive(ctx, held, signals), variables); err != nil {
 		return Decision{}, err
 	}

@@ -42,6 +42,20 @@ func (r *Rules) downgradeMinor(ctx context.Context, held []Reason, signals []eng
 	return r.downgrade(ctx, held, matching, func(Reason) explanation { return minorsPortraitReason() })
 }
 
+// downgradeLookAlike turns into a review each rejection that rests on a search for the face, which also finds look-alikes.
+func (r *Rules) downgradeLookAlike(ctx context.Context, held []Reason, signals []engine.Signal) []Reason {
+	alone, none, found := slices.Clone(signals), 0.0, false
+	for i, s := range alone {
+		if s.Status == engine.Failed && (s.Name == Unique || s.Name == NotListed || s.Name == Attempts) {
+			alone[i].Status, alone[i].Value, found = engine.Passed, &none, true
+		}
+	}
+	if !found {
+		return held
+	}
+	return r.downgrade(ctx, held, alone, func(was Reason) explanation { return explanation{Reason: was.Code, Text: was.Text} })
+}
+
 // downgrade turns into a review each rejection whose rule does not hold for the better signals.
 func (r *Rules) downgrade(ctx context.Context, held []Reason, better []engine.Signal, explain func(Reason) explanation) []Reason {
 	for i, reason := range held {

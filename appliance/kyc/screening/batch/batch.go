@@ -20,6 +20,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -38,14 +39,16 @@ const (
 type Service struct {
 	store     *records.Store
 	screening *screening.Service
+	standing  *standing.Service
 	runs      *semaphore.Weighted
 	// cores is shared by all runs, so that together they leave half of the cores to verifications.
 	cores *semaphore.Weighted
 }
 
 // New returns a service.
-func New(store *records.Store, lists *screening.Service) *Service {
-	return &Service{store: store, screening: lists, runs: semaphore.NewWeighted(maxRuns), cores: semaphore.NewWeighted(int64(workers()))}
+func New(people *standing.Service) *Service {
+	return &Service{store: people.Store, screening: people.Screening, standing: people,
+		runs: semaphore.NewWeighted(maxRuns), cores: semaphore.NewWeighted(int64(workers()))}
 }
 
 // Read reads a file into memory. The caller must close the run.

@@ -2,6 +2,7 @@ package batch_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -16,10 +17,12 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/batch"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -50,7 +53,7 @@ func newBank(t *testing.T, version uint32) *bank {
 	s := b.Store
 	b.lists = screening.New(screening.Config{Backend: s.Backend, Blobs: s.Blobs, Copies: s.Copies,
 		Policies: b.policies, Results: s})
-	b.batch = batch.New(s, b.lists)
+	b.batch = batch.New(b.people())
 	t.Cleanup(b.lists.Drop)
 	return b
 }
@@ -266,7 +269,7 @@ func TestRetentionWaitsForTheEnd(t *testing.T) {
 func (b *bank) judge(row map[string]string) {
 	b.t.Helper()
 	session := id.WithKind(id.Session, row["case"])
-	reviews := review.New(b.Store, b.lists, nil, nil)
+	reviews := review.New(b.people())
 	_, err := reviews.Claim(b.t.Context(), b.officer, row["case"], nil)
 	b.must(err)
 	found, err := reviews.ScreeningResult(b.t.Context(), kyctest.Bank, session)
@@ -320,7 +323,7 @@ func TestVerifiedAndMonitoredShareOneCase(t *testing.T) {
 	b.want(rows, "result", "alert")
 	b.want(rows, "case", state.CaseID(session))
 	rows = b.screen("reference,name,birth_date\nc-1,Viktor Drazenovic Kolobanov,1961-03-14\n", true)
-	queue, err := review.New(b.Store, b.lists, nil, nil).Queue(t.Context(), b.officer, review.Query{All: true, Limit: 9})
+	queue, err := review.New(b.people()).Queue(t.Context(), b.officer, review.Query{All: true, Limit: 9})
 	if b.must(err); len(queue.Cases) != 1 {
 		t.Fatalf("%d cases", len(queue.Cases))
 	}
@@ -335,7 +338,7 @@ func TestTrueMatchOutlastsItsName(t *testing.T) {
 	b.screen("reference,name\nc-1,Otto Lindqvist\n", true)
 	row := b.screen(customers, true)[0]
 	b.judge(row)
-	reviews := review.New(b.Store, b.lists, nil, nil)
+	reviews := review.New(b.people())
 	_, err := reviews.Decide(t.Context(), b.officer, row["case"], review.Decision{Outcome: state.Approved, Reason: "same_person"}, nil)
 	kyctest.WantProblem(t, err, problem.BadValue)
 	_, err = reviews.Decide(t.Context(), b.officer, row["case"], review.Decision{Outcome: state.Rejected, Reason: "listed"}, nil)
@@ -369,7 +372,7 @@ func TestAcceptedMatchSaysSo(t *testing.T) {
 	b.Advance(48 * time.Hour) // the cooling-off period of the credentials
 	row := b.screen(customers, true)[0]
 	b.judge(row)
-	reviews := review.New(b.Store, b.lists, nil, nil)
+	reviews := review.New(b.people())
 	for _, who := range []access.Caller{b.officer, kyctest.Caller(kyctest.Bank, kyctest.Bank, access.Compliance)} {
 		_, err = reviews.Claim(t.Context(), who, row["case"], nil)
 		b.must(err)
@@ -448,3 +451,12 @@ func TestNearHitIsShown(t *testing.T) {
 	b.want(rows, "result", "clear", "clear")
 	b.want(rows, "near_entry", "w-1", "")
 }
+
+func (b *bank) people() *standing.Service {
+	return &standing.Service{Store: b.Store, Screening: b.lists, Faces: noSelfies{}}
+}
+
+// noSelfies stands in for the pictures, which these sessions lack.
+type noSelfies struct{}
+
+func (noSelfies) SelfieOf(context.Context, *command.Session) (*faces.Probe, error) { return nil, nil }

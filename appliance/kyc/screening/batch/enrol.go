@@ -122,13 +122,13 @@ func (e *enrolment) sealIdentity(u *keys.Subject, c *row) (err error) {
 	case c.record.MonitoringEndedNs != 0:
 		c.change = started
 	default:
-		if slices.EqualFunc(c.kept, c.queries, sameQuery) {
+		if slices.EqualFunc(c.kept, c.stored(), sameQuery) {
 			c.change = unchanged
 			return nil
 		}
 		c.change = updated
 	}
-	c.sealed, err = screening.SealIdentities(u, c.record.Id, c.queries...)
+	c.sealed, err = screening.SealIdentities(u, c.record.Id, c.stored()...)
 	return err
 }
 

@@ -68,7 +68,7 @@ func (s *Summary) add(c *row) {
 	default:
 		s.Alerts++
 	}
-	if c.renamed || c.unlikeVerified {
+	if c.renamed || c.keepsIdentity || c.unlikeVerified {
 		s.NameDiffers++
 	}
 	if alerts := c.result.OpenAlerts(); len(alerts) > 0 && len(s.Findings) < maxFindings {
@@ -133,7 +133,7 @@ func (c *row) cells() []string {
 		near = c.result.Hits[i]
 	}
 	differs := ""
-	if c.renamed || c.unlikeVerified {
+	if c.renamed || c.keepsIdentity || c.unlikeVerified {
 		differs = "yes"
 	}
 	return []string{strconv.Itoa(c.Line), c.Reference, c.Names[0], strings.Join(births(c.Customer), " | "), c.verdict(), strconv.Itoa(len(alerts)),
@@ -159,6 +159,8 @@ func (c *row) note() string {
 	add(c.result.Missing != "", c.result.Missing)
 	add(c.listedIn != "", fmt.Sprintf("the ignored column %q may have a listed name: call it related party, and send the file again", c.listedIn))
 	add(c.renamed, "the name is wholly different from the one that an earlier file had for this reference")
+	add(c.keepsIdentity, "the customer keeps the identity on file; if that is wrong, end their monitoring and send the row again")
+	add(c.hasFinding && c.result.Alerts() == 0, "a finding stands against this customer")
 	add(c.unlikeVerified, "the name is wholly different from the one in this customer's verification")
 	add(c.PlaceholderBirth, "the date of birth is a placeholder, and was treated as unknown")
 	add(c.UnknownNationality, "a nationality is not a known country and was ignored")

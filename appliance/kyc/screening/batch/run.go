@@ -82,6 +82,8 @@ type row struct {
 	openIn     string          // a session that has some of them
 	onlyOnFile int             // how many of them the queries did not find
 
+	keepsIdentity  bool // the row has a wholly different identity, which does not replace the record's
+	hasFinding     bool
 	renamed        bool // the name shares no word with the record's
 	unlikeVerified bool // or with that of the customer's verifications
 	// listedIn is the header of an ignored column in which the row seems to name somebody who is listed.
@@ -194,6 +196,9 @@ func (r *Run) processPage(ctx context.Context, customers []list.Customer) ([]row
 	}
 	for i := range page {
 		page[i].mergeStanding()
+		if r.options.Monitor && page[i].hasFinding {
+			r.s.standing.FollowUp(ctx, r.caller.Tenant, page[i].subject.Id)
+		}
 	}
 	return page, r.findCases(page)
 }

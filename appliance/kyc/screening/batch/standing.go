@@ -2,8 +2,13 @@ package batch
 
 import (
 	"context"
+	"slices"
 
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -27,7 +32,27 @@ func (r *Run) openIdentities(c *row) error {
 	own := rowQueries(c.Customer)
 	c.queries, c.lostName = keepEarlier(own, c.kept)
 	c.ownQueries = len(own)
-	return nil
+	if len(c.kept) == 0 || c.record.MonitoringEndedNs != 0 || !isOtherPerson(own[0], c.kept[0]) {
+		return nil
+	}
+	return r.s.store.State.View(func(v *state.View) error {
+		c.keepsIdentity = v.SupportsFindings()
+		return nil
+	})
+}
+
+// isOtherPerson reports whether a row would replace a person's whole identity, which takes two people. A company may be renamed.
+func isOtherPerson(row, kept match.Query) bool {
+	return kept.Kind != list.Organisation && !sameQuery(row, kept) &&
+		measurement.Differ(measurement.IdentitiesOf(row), measurement.IdentitiesOf(kept)) == measurement.OtherIdentity
+}
+
+// stored returns the identities that a row leaves on file. The first one names the customer.
+func (c *row) stored() []match.Query {
+	if c.keepsIdentity {
+		return addQueries([]match.Query{c.kept[0]}, c.queries...)
+	}
+	return c.queries
 }
 
 // findStanding sets the alerts that stand against a customer on file, whatever name the row has: true matches
@@ -44,16 +69,13 @@ func (r *Run) findStanding(ctx context.Context, c *row) error {
 		return err
 	}
 	c.standing = matches.OpenAlerts()
-	sessions, err := r.s.store.SessionsOfPerson(r.caller.Tenant, c.subject.Id)
+	person, err := r.s.standing.Of(r.caller.Tenant, c.subject.Id)
 	if err != nil {
 		return err
 	}
 	var verified []string
-	for _, one := range sessions {
-		s, err := r.s.store.Session(r.caller.Tenant, one)
-		if err != nil {
-			return err
-		}
+	c.hasFinding = person.MinRisk != ruleset.LowRisk
+	for _, s := range slices.Backward(person.Sessions) {
 		names, err := r.inspectSession(ctx, c, s)
 		if isTransient(ctx, err) {
 			return err

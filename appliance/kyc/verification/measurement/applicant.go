@@ -3,7 +3,6 @@ package measurement
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -47,16 +46,12 @@ func CheckExpectedBirth(date string, today time.Time) error {
 	return nil
 }
 
-// KnownIdentity is the identity with which a returning customer was last approved.
+// KnownIdentity is the comparison of a returning customer's document with their identities on file.
 type KnownIdentity struct {
-	Session string
-	// Read is nil if no identity could be read from that session's document.
-	Read *mrz.Fields
-	// Entered holds the identities that reviewers typed from that document.
-	Entered []ExpectedIdentity
+	Session string // that has another identity; empty if all agree
 }
 
-// WithKnownIdentity returns a copy of m for a returning customer whose identity on file is k. k may be nil.
+// WithKnownIdentity returns a copy of m for a returning customer. k may be nil.
 func (m *Measurements) WithKnownIdentity(k *KnownIdentity) *Measurements {
 	returning := *m
 	returning.known = k
@@ -133,7 +128,7 @@ func (m *Measurements) addApplicantSignals(l *signalList) {
 		compare(ruleset.ExpectedBirth, expected.sameBirth)
 	}
 	if m.known != nil {
-		compare(ruleset.SameIdentity, m.known.matches)
+		compare(ruleset.SameIdentity, func(*mrz.Fields) bool { return m.known.Session == "" })
 	}
 }
 
@@ -149,13 +144,6 @@ func (e ExpectedIdentity) sameBirth(f *mrz.Fields) bool {
 	return f.Birth.ISO != "" && datesAgree(e.Birth, f.Birth.ISO)
 }
 
-func (k *KnownIdentity) matches(f *mrz.Fields) bool {
-	if k.Read != nil && IsSameName(nameOf(k.Read), nameOf(f)) && datesAgree(k.Read.Birth.ISO, f.Birth.ISO) {
-		return true
-	}
-	return slices.ContainsFunc(k.Entered, func(e ExpectedIdentity) bool { return e.sameName(f) && e.sameBirth(f) })
-}
-
 func nameOf(f *mrz.Fields) PersonName {
 	return PersonName{Surname: f.Surname, GivenNames: f.GivenNames, Truncated: f.NameTruncated}
 }
@@ -163,3 +151,12 @@ func nameOf(f *mrz.Fields) PersonName {
 // datesAgree reports whether two ISO dates agree in the parts that both have. Some documents give only a year
 // of birth.
 func datesAgree(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) }
+
+// PortraitTemplate returns the template of the document's portrait. It has no vector unless that is good enough to tell two
+// people apart.
+func (m *Measurements) PortraitTemplate() face.Template {
+	if p := m.work.matchedPortrait(); p != nil && p.defect == "" {
+		return p.template
+	}
+	return face.Template{}
+}

@@ -48,6 +48,9 @@ func (s *Store) Hits(ctx context.Context, lists *screening.Service, row *command
 			return nil, err
 		}
 	}
+	if all, err = s.addAbandonedAlerts(lists, row, all); err != nil {
+		return nil, err
+	}
 	if all, err = s.addFollowersHits(ctx, lists, row, all); err != nil {
 		return nil, err
 	}
@@ -92,6 +95,51 @@ func (s *Store) addFollowersHits(ctx context.Context, lists *screening.Service, 
 	return all, nil
 }
 
+// addAbandonedAlerts adds to the hits of a session in review the person's alerts that were rejected without a judgement, and
+// what their other sessions know about the same entries. A judgement in this case settles those too.
+func (s *Store) addAbandonedAlerts(lists *screening.Service, row *command.Session, all *screening.Result) (*screening.Result, error) {
+	if row.State != state.InReview {
+		return all, nil
+	}
+	alerts, err := state.Read(s.State, func(v *state.View) (state.Alerts, error) { return v.Alerts(row.Tenant, row.Subject) })
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range alerts.Standing {
+		isIt := func(h screening.Hit) bool { return h.Alert && h.List == a.List && h.Entry == a.Entry }
+		for _, id := range a.OpenIn {
+			other, err := s.Session(row.Tenant, id)
+			if err != nil {
+				return nil, err
+			}
+			if id == row.Id || other.State != state.Rejected && (all == nil || !slices.ContainsFunc(all.Hits, isIt)) {
+				continue
+			}
+			stored, err := s.StoredHits(lists, other)
+			if err != nil {
+				return nil, err
+			}
+			if i := slices.IndexFunc(stored.Hits, isIt); i >= 0 {
+				all = all.MergeEarlier(stored.Hits[i])
+			}
+		}
+	}
+	return all, nil
+}
+
+// StoredHits returns the hits that were stored for a session, with the judgements of that time.
+func (s *Store) StoredHits(lists *screening.Service, row *command.Session) (*screening.Result, error) {
+	u, err := s.SubjectKey(row.Tenant, row.Subject)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := s.Screened(u, row.Tenant, row.Id)
+	if err != nil {
+		return nil, err
+	}
+	return lists.AddRescreeningHits(row.Tenant, row.Id, u, cmp.Or(stored, &screening.Result{}))
+}
+
 // Followers returns the other sessions of a person that a session's case decides, or has decided.
 func (s *Store) Followers(tenant, session string) (ids []string, err error) {
 	return state.Read(s.State, func(v *state.View) ([]string, error) { return v.Followers(tenant, session) })
@@ -106,6 +154,9 @@ func IsListsChanged(err error) bool {
 
 // HeldRule is the rule of the reason with which a customer's screening history holds back an approval.
 const HeldRule = "screening.history"
+
+// StandingRule is the rule of the reasons with which another finding, or a conflict with what is on file, holds back an approval.
+const StandingRule = "standing"
 
 // ListedFaceText is the text of the reason state.ReasonSameFace.
 const ListedFaceText = "somebody with this face is a true match of a screening list"

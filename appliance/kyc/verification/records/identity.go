@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -39,6 +40,12 @@ type EnteredIdentity struct {
 	Hits []screening.Hit `json:"hits,omitempty"`
 	By   string          `json:"-"`
 	At   time.Time       `json:"-"`
+	// Unapproved means that it was typed after the session's last approval, and Replaces that it would also replace the whole
+	// identity, which counts only once two people have approved it. Only Store.History sets them.
+	Unapproved bool `json:"-"`
+	Replaces   bool `json:"-"`
+
+	step int
 }
 
 // Seal encrypts e for a step of the session's case.
@@ -49,11 +56,11 @@ func (e EnteredIdentity) Seal(u *keys.Subject, session string) ([]byte, error) {
 // OpenIdentities decrypts the identities that were typed into a case, oldest first. c may be nil.
 func OpenIdentities(u *keys.Subject, c *command.Case) ([]EnteredIdentity, error) {
 	var all []EnteredIdentity
-	for _, step := range c.GetSteps() {
+	for i, step := range c.GetSteps() {
 		if step.Action != state.StepIdentify {
 			continue
 		}
-		e := EnteredIdentity{By: step.By.GetId(), At: time.Unix(0, step.AtNs).UTC()}
+		e := EnteredIdentity{By: step.By.GetId(), At: time.Unix(0, step.AtNs).UTC(), step: i}
 		if err := OpenJSON(u, Place("cases", "identity", c.Session), step.Note, &e); err != nil {
 			return nil, DamagedError(err, "an identity in the case of session "+c.Session)
 		}
@@ -70,6 +77,8 @@ type History struct {
 	Entered []EnteredIdentity
 	// Screening is the latest stored result, with the alerts of all others. It may be nil.
 	Screening *screening.Result
+	// Document is the latest that was read, or nil.
+	Document *document.Document
 	// Reasons holds the reasons of the session's case.
 	Reasons []string
 }
@@ -78,9 +87,13 @@ type History struct {
 func (s *Store) History(u *keys.Subject, tenant, session string) (*History, error) {
 	var results []*command.Result
 	var c *command.Case
+	var past *command.Past
 	err := s.State.View(func(v *state.View) (err error) {
 		if results, err = v.PreviousResults(tenant, session); err != nil {
 			return err
+		}
+		if row, err := v.Session(tenant, session); err == nil {
+			past = row.Past
 		}
 		latest, err := v.Result(tenant, session)
 		if err == nil {
@@ -113,6 +126,7 @@ func (s *Store) History(u *keys.Subject, tenant, session string) (*History, erro
 		if err := OpenJSON(u, Place("results", "detail", session), r.Detail, &kept); err != nil {
 			return nil, DamagedError(err, "the result of session "+session)
 		}
+		h.Document = cmp.Or(h.Document, kept.Document)
 		h.Queries = screening.AddQuery(h.Queries, measurement.HolderQuery(kept.Document))
 		for _, q := range measurement.OtherHolderQueries(kept.Document) {
 			h.Queries = screening.AddQuery(h.Queries, q)
@@ -133,5 +147,31 @@ func (s *Store) History(u *keys.Subject, tenant, session string) (*History, erro
 		h.Queries = screening.AddQuery(h.Queries, e.Query())
 		h.Screening = h.Screening.MergeEarlier(e.Hits...)
 	}
+	if past.GetApproved() {
+		h.markUnapproved(int(past.Steps))
+	}
 	return h, nil
 }
+
+// markUnapproved marks the identities that were typed from a step on. It compares each with all approved ones since the last
+// replacement, so that two small corrections cannot add up to another person.
+func (h *History) markUnapproved(from int) {
+	approved := measurement.IdentityOf(h.Document)
+	for i := range h.Entered {
+		e := &h.Entered[i]
+		isOther := slices.ContainsFunc(approved, func(a measurement.Identity) bool {
+			return measurement.Differ(e.Forms(), []measurement.Identity{a}) == measurement.OtherIdentity
+		})
+		switch {
+		case e.step >= from:
+			e.Unapproved, e.Replaces = true, isOther
+		case isOther:
+			approved = e.Forms()
+		default:
+			approved = append(approved, e.Forms()...)
+		}
+	}
+}
+
+// Forms returns the identity in the form in which it is compared.
+func (i Identity) Forms() []measurement.Identity { return measurement.IdentitiesOf(i.Query()) }

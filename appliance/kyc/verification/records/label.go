@@ -29,8 +29,10 @@ type Label struct {
 // Current returns the identity to show for a session: the latest that a reviewer entered, or else the latest that
 // was read. Its name is empty if there is none.
 func (h *History) Current() Identity {
-	if n := len(h.Entered); n > 0 {
-		return h.Entered[n-1].Identity
+	for _, e := range slices.Backward(h.Entered) {
+		if !e.Replaces {
+			return e.Identity
+		}
 	}
 	if len(h.Queries) == 0 {
 		return Identity{}
@@ -111,26 +113,33 @@ func (s *Store) identify(l *Label, u *keys.Subject, tenant string, sessions []st
 	return nil
 }
 
-// sessionsByTrust returns a subject's approved identity verifications, its approved document checks and then its other
-// sessions that can have a name, each newest first.
-func (s *Store) sessionsByTrust(tenant, subject string) ([]string, error) {
-	var approved, documents, others []string
-	err := s.State.View(func(v *state.View) error {
+// sessionsByTrust returns the IDs of a subject's sessions in the order of ByTrust.
+func (s *Store) sessionsByTrust(tenant, subject string) (ids []string, err error) {
+	var all []*command.Session
+	err = s.State.View(func(v *state.View) error {
 		for _, session := range slices.Backward(v.SubjectSessionIDs(tenant, subject, MaxSessionsRead)) {
-			switch row, err := v.Session(tenant, session); {
-			case errors.Is(err, state.ErrNotFound):
-			case err != nil:
+			if row, err := v.Session(tenant, session); err == nil {
+				all = append(all, row)
+			} else if !errors.Is(err, state.ErrNotFound) {
 				return err
-			case state.IsReauthentication(row):
-			case row.State == state.Approved && !state.VerifiesPerson(row):
-				documents = append(documents, session)
-			case row.State == state.Approved:
-				approved = append(approved, session)
-			default:
-				others = append(others, session)
 			}
 		}
 		return nil
 	})
-	return slices.Concat(approved, documents, others), err
+	for _, row := range ByTrust(all) {
+		ids = append(ids, row.Id)
+	}
+	return ids, err
+}
+
+// ByTrust returns those of a person's sessions that can name them, the best source first, so that an attempt with somebody
+// else's document renames nobody. It keeps the order of equal sources.
+func ByTrust(all []*command.Session) []*command.Session {
+	rank := func(x *command.Session) int {
+		approved, onFile := x.State == state.Approved, state.IsOnFile(x)
+		return slices.Index([]bool{approved && state.VerifiesPerson(x), approved || state.IsMonitoring(x), onFile, true}, true)
+	}
+	named := slices.DeleteFunc(slices.Clone(all), state.IsReauthentication)
+	slices.SortStableFunc(named, func(a, b *command.Session) int { return rank(a) - rank(b) })
+	return named
 }

@@ -206,7 +206,7 @@ func FormatMilliseconds(d time.Duration) string {
 	return strconv.FormatInt(max(0, d.Milliseconds()), 10)
 }
 
-// IsScreeningFinding reports whether a reason tells of a screening alert or a true match.
+// IsScreeningFinding reports whether a reason tells of a screening alert, a true match or another finding.
 func (r Reason) IsScreeningFinding() bool {
-	return r.Signal == ruleset.NoHit || ruleset.IsCategorySignal(r.Signal) || r.Rule == HeldRule
+	return r.Signal == ruleset.NoHit || ruleset.IsCategorySignal(r.Signal) || r.Rule == HeldRule || r.Rule == StandingRule
 }

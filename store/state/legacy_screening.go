@@ -4,12 +4,14 @@ import (
 	"errors"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 )
 
-// ReasonSameFace is the reason of a case whose applicant has the face of another applicant who is a true match.
-const ReasonSameFace = "screening.same_face"
+// This file holds the guards of command versions 5 and 6 that findings have replaced. They apply until a tenant's sessions
+// are filed, and when an old log is replayed.
 
 // sinceSameFace is the version from which a true match reaches other people with its face.
 const sinceSameFace = 6
@@ -72,19 +74,6 @@ func (a *applier) addSameFace(c, match *command.Case, triage *command.Triage) er
 	return a.addReason(c.Session, ReasonSameFace, triage)
 }
 
-// noteSameFace records in a new case the session of the true match whose face its applicant has, if there is one.
-func (a *applier) noteSameFace(session, match string) error {
-	if match == "" {
-		return nil
-	}
-	c, err := load[command.Case](a, cases, key(a.Tenant, session))
-	if err != nil {
-		return err
-	}
-	c.SameFaceAs = match
-	return a.saveCase(c)
-}
-
 // FirstTrueMatch returns the first of the sessions that belongs to a person other than subject with a true match that
 // stands, or "".
 func (v *View) FirstTrueMatch(tenant, subject string, found []string) (string, error) {
@@ -109,4 +98,65 @@ func (v *View) FirstTrueMatch(tenant, subject string, found []string) (string, e
 		}
 	}
 	return "", nil
+}
+
+// holdApprovedSessions takes the other approved sessions of c's person into c, because the person has become a
+// true match that is not accepted. Their own names need not match the entry. The caller saves c.
+func (a *applier) holdApprovedSessions(c *command.Case, category string) error {
+	t, err := a.loadTenant()
+	if err != nil {
+		return err
+	}
+	followers, err := loadFollowers(a, c)
+	if err != nil {
+		return err
+	}
+	held := 0
+	for _, id := range sessionsOfPerson(a, c.Tenant, c.Subject) {
+		s, err := load[command.Session](a, sessions, key(c.Tenant, id))
+		if err != nil {
+			return corruptRowError(sessions, key(c.Tenant, id), err)
+		}
+		if id == c.Session || !IsCleared(s) || IsReauthentication(s) {
+			continue
+		}
+		if held++; held > maxFollowers { // the next rescreening finds the others
+			return nil
+		}
+		f, err := a.revokeApproval(s, c.Triage, hitReason(category))
+		if err != nil {
+			return err
+		}
+		if t.Test == "" && len(followers)+held <= maxFollowers {
+			err = a.follow(c, []*command.Case{f})
+		} else {
+			err = a.startReview(f)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// scanMatchesOfOthers returns the true matches on the given entries of all subjects but those of person. It reads
+// the keys of the tenant's judgements, which only an approval with an unconfirmed alert has to pay for.
+func scanMatchesOfOthers(r scanner, tenant string, person []string, entries map[entryKey]bool) (found []EarlierMatch, err error) {
+	if len(entries) == 0 {
+		return nil, nil
+	}
+	r.scan(judgements, tenantPrefix(tenant), nil, func(k, v []byte) bool {
+		parts := splitKey(k, 4)
+		if !entries[entryKey{parts[2], parts[3]}] || slices.Contains(person, parts[1]) {
+			return true
+		}
+		j := Judged{&command.Judgement{}, parts[1], parts[2], parts[3]}
+		if err = proto.Unmarshal(v, j.Judgement); err != nil {
+			err = corruptRowError(judgements, k, err)
+		} else if j.Same {
+			found = append(found, EarlierMatch{Judged: j, OfOther: true})
+		}
+		return err == nil
+	})
+	return found, err
 }

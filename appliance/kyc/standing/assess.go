@@ -1,0 +1,287 @@
+package standing
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Objection is something that stands against the approval of a session: a finding that it shares, or a conflict with what is
+// on file.
+type Objection struct {
+	Reason  string // a reason code
+	Text    string // for staff
+	Session string // the one to compare with; may be empty
+	// Finding is nil for a conflict.
+	Finding *Finding
+	Ways    []Way
+	// Victim means that the finding is about somebody who has used this person's reference, document or picture.
+	Victim bool
+	// Second means that an approval takes two people, and Compliance that they must be from compliance.
+	Second, Compliance bool
+
+	keys []string // for Past.weighed
+}
+
+// Assessment says whether a session may be approved: by the rules if it has no objections, and otherwise by people.
+type Assessment struct {
+	Objections []Objection
+	// KnownIdentity and KnownFace compare a returning customer with what is on file. They are nil for a new one.
+	KnownIdentity *measurement.KnownIdentity
+	KnownFace     *measurement.KnownFace
+	// Basis and Delisted go into the decision's command. Basis is nil before command version 7.
+	Basis    *command.Basis
+	Delisted []*command.EntryRef
+
+	applicant       *Applicant
+	own             []*Standing // of the session's subject, and of the one that it would be linked to
+	others          []*Standing // of those who have a similar face, or have presented the document
+	matching        []measurement.Candidate
+	isTest, isFiled bool
+}
+
+// Assess returns what stands against the approval of a session. It reads the rows of its person and of those who share its
+// face or document, and no others.
+func (s *Service) Assess(ctx context.Context, a *Applicant) (_ *Assessment, err error) {
+	out := &Assessment{applicant: a}
+	if out.matching, err = s.matching(a.Found); err != nil {
+		return nil, err
+	}
+	if err := s.Store.State.View(out.read); err != nil {
+		return nil, err
+	}
+	for _, step := range []func(context.Context, *Assessment) error{s.checkClearance, s.checkFindings, s.checkFile, s.checkLegacy} {
+		if err := step(ctx, out); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// read loads the standings in one view, together with their revisions.
+func (r *Assessment) read(v *state.View) error {
+	a, tenant := r.applicant, r.applicant.Session.Tenant
+	t, err := v.Tenant(tenant)
+	if err != nil {
+		return err
+	}
+	_, r.isFiled = v.Filing(tenant)
+	r.isTest = t.Test != ""
+	subjects := []string{a.Session.Subject}
+	if a.SameAs != "" {
+		subjects = append(subjects, a.SameAs)
+	}
+	own := len(subjects)
+	if v.SupportsFindings() {
+		for _, c := range r.matching {
+			subjects = append(subjects, c.Subject)
+		}
+		r.Basis = v.Basis(tenant, slices.Clone(subjects), a.Documents)
+		for _, d := range a.Documents {
+			subjects = append(subjects, v.Sharers(tenant, d)...)
+		}
+	}
+	seen := map[string]bool{}
+	for i, subject := range subjects {
+		if seen[subject] {
+			continue
+		}
+		p, err := Of(v, tenant, subject)
+		switch {
+		case i > 0 && errors.Is(err, state.ErrNotFound): // a load test's, deleted since the search
+			continue
+		case err != nil:
+			return err
+		case i < own:
+			r.own = append(r.own, p)
+		default:
+			r.others = append(r.others, p)
+		}
+		for _, linked := range p.Subjects {
+			seen[linked] = true
+		}
+	}
+	return nil
+}
+
+// isWeighed reports whether people have approved this person in view of something.
+func (r *Assessment) isWeighed(key string) bool {
+	return slices.ContainsFunc(r.own, func(p *Standing) bool { return p.weighed[key] })
+}
+
+// Has reports whether there is an objection with a reason.
+func (r *Assessment) Has(reason string) bool {
+	return slices.ContainsFunc(r.Objections, func(o Objection) bool { return o.Reason == reason })
+}
+
+// checkClearance objects while the judgements on a person's alerts wait for a second approver.
+func (s *Service) checkClearance(ctx context.Context, r *Assessment) error {
+	x := r.applicant.Session
+	c, delisted, err := s.Screening.Clearance(ctx, x.Tenant, x.Subject, r.applicant.SameAs)
+	if err != nil {
+		return err
+	}
+	r.Delisted = delisted
+	waits := len(c.Unconfirmed) > 0 || slices.ContainsFunc(c.Earlier, func(m state.EarlierMatch) bool { return m.OfOther && c.OpenIn == "" })
+	if waits && r.Basis != nil || r.Basis == nil && !c.IsClear() {
+		r.Objections = append(r.Objections, Objection{Reason: screening.HitReason, Text: ownAlertText, Compliance: r.Basis != nil})
+	}
+	return nil
+}
+
+const ownAlertText = "this customer has an open screening alert or a true match from another verification, or shares an entry with a true match"
+
+// checkFindings objects to each finding that the session shares, unless people have weighed it for this person.
+func (s *Service) checkFindings(ctx context.Context, r *Assessment) error {
+	for i, p := range slices.Concat(r.own, r.others) {
+		for _, f := range p.Findings {
+			o, err := s.objectTo(ctx, r, f, i < len(r.own))
+			if err != nil {
+				return err
+			}
+			if len(o.keys) > 0 && !(o.Victim && state.IsReauthentication(r.applicant.Session)) {
+				r.Objections = append(r.Objections, o)
+			}
+		}
+	}
+	if found := r.applicant.Found; r.Basis != nil && !r.isTest && found != nil && found.Applicants != nil &&
+		len(found.Applicants.Candidates) >= faces.MaxAttempts && !state.IsReauthentication(r.applicant.Session) {
+		r.Objections = append(r.Objections, Objection{Reason: "duplicate.not_searched", Text: "this face has made too many attempts to look at them all"})
+	}
+	return nil
+}
+
+// objectTo returns the objection that a finding gives. It has no keys if the finding does not hold the session.
+func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn bool) (o Objection, err error) {
+	o = Objection{Reason: state.ReasonSharedFinding, Finding: f, Session: f.session.GetId(), Second: f.Confirmed, Compliance: f.compliance}
+	hasDocument := slices.ContainsFunc(f.documents, func(d []byte) bool {
+		return slices.ContainsFunc(r.applicant.Documents, func(own []byte) bool { return bytes.Equal(d, own) })
+	})
+	sameFace, err := s.sharedFace(ctx, r, f, isOwn || hasDocument)
+	if err != nil {
+		return o, err
+	}
+	// Only a judgement ends a person's own alert, unless no list has its entry any more.
+	isFinal := f.Kind == Alert && isOwn && !r.isDelisted(f) || f.Kind == Fraud && f.Source == r.applicant.Session.Id
+	for i, way := range []Way{ByReference, ByFace, ByDocument} {
+		if []bool{isOwn, sameFace != "", hasDocument}[i] {
+			if o.Ways = append(o.Ways, way); isFinal || !r.isWeighed(f.keyOf(way)) {
+				o.keys = append(o.keys, f.keyOf(way))
+			}
+		}
+	}
+	if len(o.keys) > 0 && sameFace == "" {
+		o.Victim, err = s.isVictim(ctx, r, f, hasDocument)
+	}
+	switch o.Text = describe(f, o.Ways); {
+	case f.Kind == Alert && isOwn: // the state knows what its judgements demand
+		o.Reason, o.Text, o.Second = screening.HitReason, ownAlertText, false
+	case f.Kind == Alert && sameFace != "":
+		o.Reason, o.Session = state.ReasonSameFace, sameFace
+	}
+	return o, err
+}
+
+func (r *Assessment) isDelisted(f *Finding) bool {
+	return slices.ContainsFunc(r.Delisted, func(e *command.EntryRef) bool { return e.List == f.List && e.Entry == f.Entry })
+}
+
+// sharedFace returns the session or blocklist entry through which a finding has the applicant's selfie, or "". If they are
+// related in another way, it also compares them directly, which misses fewer faces than a search.
+func (s *Service) sharedFace(ctx context.Context, r *Assessment, f *Finding, isRelated bool) (string, error) {
+	for _, x := range f.faces {
+		if slices.ContainsFunc(r.matching, func(c measurement.Candidate) bool { return c.ID == x.Id }) {
+			return x.Id, nil
+		}
+		if isRelated && state.NeedsSelfie(r.applicant.Session.Kind) {
+			if k, err := s.compare(ctx, r.applicant, x, false); err != nil || k != nil && k.Comparison.Match {
+				return x.Id, err
+			}
+		}
+	}
+	return "", nil
+}
+
+// isVictim reports whether a finding that has only the applicant's reference or document is about somebody else.
+func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, hasDocument bool) (bool, error) {
+	a := r.applicant
+	if f.Kind == Alert { // whoever holds a listed document is listed
+		return f.OfStranger && !hasDocument, nil
+	}
+	if f.Source == a.Session.Id {
+		return false, nil
+	}
+	if f.isReplay() { // an approval that came later may be the replay that has worked
+		return state.IsReauthentication(a.Session) || slices.ContainsFunc(r.own[0].OnFile, func(x *command.Session) bool { return x.Id < f.row.Origin }), nil
+	}
+	if i := slices.IndexFunc(r.own[0].OnFile, state.VerifiesPerson); a.Face == nil && i >= 0 {
+		onFile, err := s.Faces.SelfieOf(ctx, r.own[0].OnFile[i])
+		if err != nil {
+			return false, err
+		}
+		a = &Applicant{Session: a.Session, Face: onFile}
+	}
+	if state.ShowsPresenter(f.session, f.row) {
+		if k, err := s.compare(ctx, a, f.session, false); k != nil || err != nil {
+			return err == nil && !k.Comparison.Match, err
+		}
+	}
+	return f.OfStranger || hasDocument && f.session.Marks.GetOtherHolder(), nil
+}
+
+// describe says in a clause what a session shares with a finding.
+func describe(f *Finding, ways []Way) string {
+	var shared string
+	for i, way := range ways {
+		switch {
+		case i == 0:
+		case i == len(ways)-1:
+			shared += " and "
+		default:
+			shared += ", "
+		}
+		shared += string(way)
+	}
+	switch {
+	case f.Kind == Blocklist:
+		return "this face is on the blocklist"
+	case f.Kind == Alert && f.Confirmed:
+		return "somebody with this " + shared + " is a true match of a screening list"
+	case f.Kind == Alert:
+		return "somebody with this " + shared + " has an open screening alert"
+	case f.Confirmed:
+		return "a session with this " + shared + " was rejected for fraud"
+	}
+	return "a session with this " + shared + " is under suspicion"
+}
+
+// WithoutJudged returns a search result without the faces that must not hold this person: look-alikes and blocklist entries
+// that people have told apart from them, and replays of their own face.
+func (r *Assessment) WithoutJudged(found measurement.SearchResult) measurement.SearchResult {
+	isJudged := func(c measurement.Candidate) bool {
+		if r.isWeighed(state.LookAlikeKey(c.Subject)) || r.isWeighed((&Finding{key: c.ID}).keyOf(ByFace)) {
+			return true
+		}
+		return slices.ContainsFunc(slices.Concat(r.own, r.others), func(p *Standing) bool {
+			isLookAlike := slices.ContainsFunc(r.own[0].Subjects, func(own string) bool { return p.weighed[state.LookAlikeKey(own)] })
+			isReplay := slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Source == c.ID && f.isReplay() })
+			return slices.Contains(p.Subjects, c.Subject) && (isLookAlike || isReplay)
+		})
+	}
+	lists := []*measurement.ListResult{&found.Subjects, &found.Blocklist}
+	if found.Applicants != nil {
+		found.Applicants = new(*found.Applicants)
+		lists = append(lists, found.Applicants)
+	}
+	for _, l := range lists {
+		l.Candidates = slices.DeleteFunc(slices.Clone(l.Candidates), isJudged)
+	}
+	return found
+}

@@ -1,0 +1,196 @@
+package standing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// Reasons of the conflicts with what is on file.
+const (
+	ReasonOtherIdentity = "subject.changed"
+	ReasonOtherFace     = "subject.other_face"
+	ReasonOtherHolder   = "document.other_face"
+)
+
+// checkFile enforces that one reference has one identity and one face, and one document one face.
+func (s *Service) checkFile(ctx context.Context, r *Assessment) error {
+	x := r.applicant.Session
+	if r.isTest || state.IsReauthentication(x) || state.IsMonitoring(x) { // tests send invented holders under one reference
+		return nil
+	}
+	var onFile []*command.Session
+	for _, p := range r.own {
+		onFile = append(onFile, p.OnFile...)
+	}
+	// What came after a session's own approval was compared with it then.
+	onFile = slices.DeleteFunc(append(onFile, r.applicant.with...), func(o *command.Session) bool { return o.Id == x.Id || state.IsOnFile(x) && o.Id > x.Id })
+	return errors.Join(s.checkIdentity(r, onFile), s.checkFace(ctx, r, onFile), s.checkHolder(ctx, r))
+}
+
+// conflict adds an objection, unless people have weighed its first key. It reports whether it did.
+func (r *Assessment) conflict(o Objection) bool {
+	if len(o.keys) > 0 && r.isWeighed(o.keys[0]) {
+		return false
+	}
+	if r.Basis != nil { // before version 7, only the rules act on a conflict
+		r.Objections = append(r.Objections, o)
+	}
+	return true
+}
+
+// identityKeys returns the keys that say that people have replaced the identity of a session. Having changed a part of it does
+// not allow changing the rest.
+func identityKeys(session string, d measurement.Difference) []string {
+	if d == measurement.OtherIdentity {
+		return []string{"replaced/" + session, "changed/" + session}
+	}
+	return []string{"changed/" + session}
+}
+
+func (s *Service) checkIdentity(r *Assessment, onFile []*command.Session) error {
+	if r.applicant.replaces {
+		r.conflict(Objection{Reason: ReasonOtherIdentity, Text: "the entered identity replaces both the name and the date of birth", Second: true})
+	}
+	if r.Basis == nil {
+		onFile = legacyIdentities(onFile)
+	}
+	for _, x := range onFile {
+		d, isNamed, err := s.difference(r.applicant, x)
+		if err != nil {
+			return err
+		}
+		if isNamed && r.KnownIdentity == nil {
+			r.KnownIdentity = &measurement.KnownIdentity{}
+		}
+		o := Objection{Reason: ReasonOtherIdentity, Text: "this reference is on file with another name or date of birth", Session: x.Id, keys: identityKeys(x.Id, d)}
+		if d == measurement.OtherIdentity {
+			o.Text, o.Second = "this reference is on file with a wholly different identity", true
+		}
+		if d != measurement.SameIdentity && r.conflict(o) {
+			r.KnownIdentity.Session = cmp.Or(r.KnownIdentity.Session, x.Id)
+		}
+	}
+	return nil
+}
+
+// difference returns how far the applicant's identity is from that of a session on file, and whether that has one.
+func (s *Service) difference(a *Applicant, x *command.Session) (worst measurement.Difference, isNamed bool, err error) {
+	h, err := s.history(x)
+	if errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, keys.ErrErased) {
+		return worst, false, nil
+	}
+	if err != nil {
+		return worst, false, err
+	}
+	forms := measurement.IdentityOf(h.Document)
+	for _, e := range h.Entered {
+		if !e.Unapproved {
+			forms = append(forms, e.Forms()...)
+		}
+	}
+	var otherRows []match.Query
+	if state.IsMonitoring(x) && len(h.Queries) > 0 {
+		forms, otherRows = measurement.IdentitiesOf(h.Queries[0]), h.Queries[1:]
+	}
+	for _, own := range a.Identities {
+		worst = max(worst, measurement.Differ(own, forms))
+		for _, q := range otherRows { // a later file may have corrected a part of them; related parties have no date of birth
+			if len(q.Births) > 0 && measurement.Differ(own, measurement.IdentitiesOf(q)) == measurement.OtherIdentity {
+				worst = measurement.OtherIdentity
+			}
+		}
+	}
+	return worst, len(forms) > 0, nil
+}
+
+// checkFace compares the selfie with the best face on file that is still kept.
+func (s *Service) checkFace(ctx context.Context, r *Assessment, onFile []*command.Session) error {
+	a := r.applicant
+	if a.Face == nil || !state.VerifiesPerson(a.Session) {
+		return nil
+	}
+	for _, x := range onFile {
+		if !state.VerifiesPerson(x) {
+			continue
+		}
+		k, err := s.compareOnFile(ctx, a, x)
+		if err != nil {
+			return err
+		}
+		if k == nil {
+			r.KnownFace = cmp.Or(r.KnownFace, &measurement.KnownFace{Session: x.Id})
+			continue
+		}
+		if r.KnownFace = k; k.Unreadable || !k.Comparison.Match {
+			r.conflict(Objection{Reason: ReasonOtherFace, Text: "the selfie does not match the customer's face on file", Session: x.Id, Second: true,
+				keys: []string{faceKey(a.Session, x.Id)}})
+		}
+		break
+	}
+	return nil
+}
+
+// faceKey returns the key which says that two people have approved the selfie of x although it is not that of another session.
+// It holds for no other selfie.
+func faceKey(x *command.Session, other string) string {
+	return fmt.Sprintf("face/%s/%d/%s", x.Id, x.Attempt, other)
+}
+
+// compareOnFile is compare for a session on file. A picture that cannot be read now is no error, because a reviewer can wait for
+// it, and the customer should not.
+func (s *Service) compareOnFile(ctx context.Context, a *Applicant, x *command.Session) (*measurement.KnownFace, error) {
+	k, err := s.compare(ctx, a, x, true)
+	if err == nil || ctx.Err() != nil || errors.Is(err, keys.ErrSealed) || errors.Is(err, keys.ErrLocked) {
+		return k, cmp.Or(ctx.Err(), err)
+	}
+	s.Store.Log.Warn("the face on file cannot be compared", "session", a.Session.Id, "on_file", x.Id, "error", err)
+	set, err := s.Models.Current()
+	if err != nil {
+		return nil, err
+	}
+	return &measurement.KnownFace{Session: x.Id, Threshold: set.Active.Calibration().Match.Match, Unreadable: true}, nil
+}
+
+// maxHolders limits the sessions with one document whose faces are compared. Each was compared with those before it.
+const maxHolders = 3
+
+// checkHolder compares the applicant with those who were approved with the same document.
+func (s *Service) checkHolder(ctx context.Context, r *Assessment) error {
+	a := r.applicant
+	var holders []*command.Session
+	for i, p := range slices.Concat(r.own, r.others) {
+		at := slices.IndexFunc(p.OnFile, func(x *command.Session) bool {
+			return x.Id != a.Session.Id && slices.ContainsFunc(a.Documents, func(d []byte) bool { return state.HasDocument(x, d) })
+		})
+		if at >= 0 && (i >= len(r.own) || r.KnownFace == nil) { // checkFace has seen to the person's own
+			holders = append(holders, p.OnFile[at])
+		}
+	}
+	for _, x := range records.ByTrust(holders)[:min(len(holders), maxHolders)] {
+		k, err := s.compareOnFile(ctx, a, x)
+		if err != nil {
+			return err
+		}
+		differs := k == nil && a.Face == nil && a.Session.Marks.GetOtherHolder() // a document check keeps no template
+		if !differs && (k == nil || !k.Unreadable && k.Comparison.Match) {
+			continue
+		}
+		o := Objection{Reason: ReasonOtherHolder, Text: "this document is on file with another face", Session: x.Id, Second: true, keys: []string{"holder/" + x.Id}}
+		if !state.VerifiesPerson(a.Session) { // nothing else would stop a third face
+			o.keys = []string{faceKey(a.Session, x.Id)}
+		}
+		r.conflict(o)
+	}
+	return nil
+}

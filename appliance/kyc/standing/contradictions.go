@@ -1,0 +1,106 @@
+package standing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Contradiction is an approval with something that stands against it.
+type Contradiction struct {
+	Approval *command.Session
+	Objection
+}
+
+// subjectBatch is the number of subjects read per view. An open view blocks writes to the state.
+const subjectBatch = 512
+
+// Contradictions returns the approvals that a confirmed finding or a conflict stands against, which earlier versions have allowed.
+// The most serious come first, and then the oldest. It changes nothing. Its time grows with the number of customers.
+func (s *Service) Contradictions(ctx context.Context, tenant string) (all []Contradiction, err error) {
+	if _, isFiled, err := s.filing(tenant); err != nil || !isFiled {
+		return nil, cmp.Or(err, ErrNotFiled)
+	}
+	add := func(some []Contradiction) error {
+		all = append(all, slices.DeleteFunc(some, func(c Contradiction) bool { return !state.IsCleared(c.Approval) })...)
+		return nil
+	}
+	for after := ""; ; {
+		page, err := state.Read(s.Store.State, func(v *state.View) ([]*command.Subject, error) { return v.Subjects(tenant, after, subjectBatch) })
+		if err = cmp.Or(err, ctx.Err()); err != nil || len(page) == 0 {
+			slices.SortStableFunc(all, func(a, b Contradiction) int {
+				return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Approval.Id, b.Approval.Id))
+			})
+			return all, err
+		}
+		for _, u := range page {
+			if after = u.Id; u.Person != "" || u.ErasedNs != 0 {
+				continue
+			}
+			if err := s.contradictionsOf(ctx, u, add); err != nil && !records.IsUnreadable(err) {
+				return nil, err
+			}
+		}
+	}
+}
+
+// ErrNotFiled means that the upgrade is not finalised, or that the leader is still turning earlier decisions into findings.
+var ErrNotFiled = errors.New("the earlier sessions have not been filed yet")
+
+func (c Contradiction) rank() int {
+	return slices.Index([]bool{c.Finding != nil, state.IsHitReason(c.Reason), c.Reason == ReasonOtherFace, c.Reason == ReasonOtherHolder, c.Second, true}, true)
+}
+
+// contradictionsOf calls add with the conflicts of a person's approvals, and with whoever shares that person's findings.
+func (s *Service) contradictionsOf(ctx context.Context, u *command.Subject, add func([]Contradiction) error) error {
+	p, err := s.Of(u.Tenant, u.Id)
+	if err != nil {
+		return err
+	}
+	var own []Contradiction
+	for _, x := range p.OnFile {
+		hidden, err := s.hiddenAlerts(ctx, x)
+		if err != nil {
+			return err
+		}
+		for _, h := range hidden {
+			own = append(own, Contradiction{x, Objection{Reason: h.Category.Reason(), Text: "an alert has stronger facts than those of its false positive"}})
+		}
+		conflicts, err := s.conflictsOf(ctx, p, x)
+		if err != nil {
+			return err
+		}
+		own = append(own, conflicts...)
+	}
+	reaching := slices.DeleteFunc(slices.Clone(p.Findings), func(f *Finding) bool { return !p.reaches(f) })
+	return cmp.Or(add(own), s.eachSharer(ctx, u.Tenant, p, reaching, add))
+}
+
+// conflictsOf returns the conflicts of an approval with what was on file before it.
+func (s *Service) conflictsOf(ctx context.Context, p *Standing, x *command.Session) (all []Contradiction, err error) {
+	isShared, err := state.Read(s.Store.State, func(v *state.View) (bool, error) {
+		return slices.ContainsFunc(x.Marks.GetDocuments(), func(d []byte) bool { return len(v.Sharers(x.Tenant, d)) > 1 }), nil
+	})
+	if !isShared && len(p.OnFile) == 1 { // most customers need no key
+		return nil, err
+	}
+	a, err := s.applicantOf(ctx, x)
+	if err != nil {
+		return nil, err
+	}
+	r, err := s.Assess(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range r.Objections {
+		if o.Finding == nil && o.Session != "" && o.Session < x.Id {
+			all = append(all, Contradiction{x, o})
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,260 @@
+package standing
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/gallery"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// workEvery is how often the leader looks for follow-ups that no request has done.
+const workEvery = time.Second
+
+// Run does Work on the leader until ctx is done.
+func (s *Service) Run(ctx context.Context, leading func() bool) {
+	task.Job{When: task.UnsealedLeader(leading, s.Store.Keys), Every: workEvery, Trouble: "some findings have not reached the customers yet", Log: s.Store.Log,
+		Step: func(ctx context.Context) (bool, error) { return false, s.Work(ctx) }}.Run(ctx)
+}
+
+// Work files the sessions of earlier versions, and does all follow-ups. One that fails stays due, and delays no other.
+func (s *Service) Work(ctx context.Context) error {
+	tenants, err := state.Read(s.Store.State, func(v *state.View) ([]*command.Tenant, error) {
+		if !v.SupportsFindings() {
+			return nil, nil
+		}
+		return v.Tenants()
+	})
+	for _, t := range tenants {
+		if !s.Store.IsLocked(t.Id) {
+			err = cmp.Or(err, s.workOn(ctx, t.Id))
+		}
+	}
+	return err
+}
+
+func (s *Service) workOn(ctx context.Context, tenant string) (failed error) {
+	if err := s.fileAll(ctx, tenant); err != nil {
+		return err
+	}
+	for from := ""; ctx.Err() == nil; {
+		due, err := s.nextFollowUp(tenant, from)
+		if due.Subject == "" {
+			return cmp.Or(failed, err)
+		}
+		failed, from = cmp.Or(failed, s.followUp(ctx, tenant, due)), due.Subject+"\x00"
+	}
+	return ctx.Err()
+}
+
+// nextFollowUp returns the first follow-up from a subject on. It has no subject if there is none, or if the documents of
+// earlier sessions are not indexed yet.
+func (s *Service) nextFollowUp(tenant, from string) (state.FollowUp, error) {
+	return state.Read(s.Store.State, func(v *state.View) (state.FollowUp, error) {
+		if _, isFiled := v.Filing(tenant); !isFiled {
+			return state.FollowUp{}, nil
+		}
+		return append(v.FollowUps(tenant, from, 1), state.FollowUp{})[0], nil
+	})
+}
+
+// FollowUp does a subject's follow-up now, if one is due, so that whoever has confirmed a finding sees its cases. If that fails,
+// Work does it.
+func (s *Service) FollowUp(ctx context.Context, tenant, subject string) {
+	due, err := s.nextFollowUp(tenant, subject)
+	if due.Subject == subject {
+		err = s.followUp(ctx, tenant, due)
+	}
+	if err != nil {
+		s.Store.Log.Warn("a finding will reach the customers later", "subject", subject, "error", err)
+	}
+}
+
+// followUp stores the faces that a person's findings need, and opens a case for each customer who shares one. A session that is
+// decided meanwhile sees the finding itself, so none is missed.
+func (s *Service) followUp(ctx context.Context, tenant string, due state.FollowUp) error {
+	p, err := s.Of(tenant, due.Subject)
+	if err != nil {
+		return err
+	}
+	unfiled := slices.DeleteFunc(slices.Clone(p.Sessions), func(x *command.Session) bool { return !isUnfiled(x) || state.IsMonitoring(x) })
+	if len(unfiled) > 0 {
+		if err := s.file(ctx, tenant, unfiled, &command.FileSessions{}); err != nil {
+			return err
+		}
+		if p, err = s.Of(tenant, due.Subject); err != nil {
+			return err
+		}
+	}
+	if err := s.enrolFaces(ctx, p); err != nil {
+		return err
+	}
+	reaching := slices.DeleteFunc(slices.Clone(p.Findings), func(f *Finding) bool {
+		isSanctions := f.Kind == Alert && (!f.Confirmed || f.alert.Match.IsSanctioned())
+		return !p.reaches(f) || due.Revision == 0 && !isSanctions // the migration only reports the others
+	})
+	err = s.eachSharer(ctx, tenant, p, reaching, func(shares []Contradiction) error { return s.openCase(ctx, tenant, shares) })
+	if err != nil {
+		return err
+	}
+	return s.propose(ctx, tenant, command.Type_FOLLOW_UP, &command.FollowUp{Finished: due.Subject, Revision: due.Revision})
+}
+
+// reaches reports whether a finding calls for cases: it is confirmed, or it is an alert that no case shows.
+func (p *Standing) reaches(f *Finding) bool {
+	return f.Confirmed || f.Kind == Alert && !slices.ContainsFunc(f.alert.OpenIn, func(id string) bool { return p.session(id).GetState() != state.Rejected })
+}
+
+func (s *Service) propose(ctx context.Context, tenant string, t command.Type, payload proto.Message) error {
+	_, err := s.Store.Propose(ctx, access.Caller{Tenant: tenant}, t, payload, nil)
+	return err
+}
+
+// enrolFaces stores the templates that findings are attached to, if they are missing: a re-authentication has none, and an
+// applicant's may have expired before its finding arose.
+func (s *Service) enrolFaces(ctx context.Context, p *Standing) error {
+	for _, x := range p.Sessions {
+		if !p.marksFace(x.Id) || s.hasTemplate(x) {
+			continue
+		}
+		u, err := s.Store.SubjectKey(x.Tenant, x.Subject)
+		if err != nil {
+			return err
+		}
+		t, err := s.sealFace(ctx, x, u, x.Id)
+		if t != nil {
+			err = s.propose(ctx, x.Tenant, command.Type_FOLLOW_UP, &command.FollowUp{Template: t})
+		}
+		if err != nil && !records.IsUnreadable(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// similar returns the other people's sessions that have the selfie of one of some sessions or blocklist entries.
+func (s *Service) similar(ctx context.Context, sources []*command.Session) (all []measurement.Candidate, err error) {
+	for _, x := range sources {
+		selfie, err := s.Faces.SelfieOf(ctx, x)
+		if err != nil && !records.IsUnreadable(err) {
+			return nil, err
+		}
+		if selfie == nil || err != nil {
+			continue
+		}
+		found, err := s.Galleries.Search(ctx, x.Tenant, *selfie, faces.Query{K: gallery.MaxK, Subject: x.Subject})
+		if err != nil {
+			return nil, err
+		}
+		found.Blocklist.Candidates = nil
+		some, err := s.matching(&found.SearchResult)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, some...)
+	}
+	return all, nil
+}
+
+// eachSharer calls do once for each person who shares one of some findings of p, with their approved and undecided sessions that do.
+func (s *Service) eachSharer(ctx context.Context, tenant string, p *Standing, findings []*Finding, do func([]Contradiction) error) error {
+	if len(findings) == 0 {
+		return nil
+	}
+	subjects := slices.Clone(p.Subjects)
+	for _, f := range findings {
+		if !f.Confirmed {
+			continue
+		}
+		found, err := s.similar(ctx, f.faces)
+		for _, c := range found {
+			subjects = append(subjects, c.Subject)
+		}
+		err = cmp.Or(err, s.Store.State.View(func(v *state.View) error {
+			for _, d := range f.documents {
+				subjects = append(subjects, v.Sharers(tenant, d)...)
+			}
+			return nil
+		}))
+		if err != nil {
+			return err
+		}
+	}
+	var failed error
+	for len(subjects) > 0 {
+		sharer, err := s.Of(tenant, subjects[0])
+		if err != nil {
+			return err
+		}
+		subjects = slices.DeleteFunc(subjects, func(id string) bool { return slices.Contains(sharer.Subjects, id) })
+		shares, err := s.sharesOf(ctx, sharer, findings)
+		if len(shares) > 0 {
+			err = do(shares)
+		}
+		failed = cmp.Or(failed, err)
+	}
+	return failed
+}
+
+// sharesOf returns the approved and undecided sessions of a person that one of some findings stands against.
+func (s *Service) sharesOf(ctx context.Context, p *Standing, findings []*Finding) (all []Contradiction, err error) {
+	for _, x := range p.Sessions {
+		if !isUndecided(x) && (!state.IsCleared(x) || state.IsReauthentication(x)) {
+			continue
+		}
+		a, err := s.applicantOf(ctx, x)
+		if err != nil {
+			return nil, err
+		}
+		if err := s.search(ctx, a); err != nil {
+			return nil, err
+		}
+		r, err := s.Assess(ctx, a)
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range r.Objections {
+			f := o.Finding
+			if f == nil || o.Victim || !slices.ContainsFunc(findings, func(one *Finding) bool { return one.key == f.key }) {
+				continue
+			}
+			isOwnAlert := o.Reason == screening.HitReason
+			if isOwnAlert && !isUndecided(x) && !r.isDelisted(f) || !isOwnAlert && f.Confirmed && f.Source != x.Id {
+				all = append(all, Contradiction{x, o})
+				break
+			}
+		}
+	}
+	return all, nil
+}
+
+// openCase takes sessions of one person to compliance.
+func (s *Service) openCase(ctx context.Context, tenant string, shares []Contradiction) (err error) {
+	for some := range slices.Chunk(shares, state.MaxHeld) {
+		p := &command.FollowUp{Reason: some[0].Reason}
+		if p.Reason == state.ReasonSameFace {
+			p.SameFaceAs = some[0].Session
+		}
+		for _, c := range some {
+			p.Sessions = append(p.Sessions, c.Approval.Id)
+		}
+		if p.Triage, err = s.Screening.MonitoringTriage(tenant, triageReason(p.Reason)); err != nil {
+			return err
+		}
+		if err := s.propose(ctx, tenant, command.Type_FOLLOW_UP, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,153 @@
+// Package standing decides about people rather than sessions. Of computes a person's standing from their findings and their
+// history. Service.Assess adds the standing of everybody who shares a face or a document with a session, and says what stands
+// against its approval. Every way to an approval asks it. DESIGN.md has the reasons.
+//
+// It checks no permissions, and records no access.
+package standing
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Statuses of a customer.
+const (
+	Verified    = "verified"
+	UnderReview = "review"
+	Monitored   = "monitored" // from the bank's file
+	Rejected    = "rejected"
+	Former      = "former"
+	Unverified  = "unverified"
+)
+
+// Standing is what the bank knows of a person, under all their subjects. It is derived, and needs no key.
+type Standing struct {
+	Status   string
+	Subjects []string
+	Sessions []*command.Session // the newest first
+	// OnFile holds the sessions that say who the person is, the best source of their identity and face first.
+	OnFile []*command.Session
+	// Findings holds all that stand under the person's references, also those of somebody who has abused one.
+	Findings []*Finding
+	// MinRisk is the lowest rating that the person's own findings allow.
+	MinRisk string
+	// LastFinding is when the newest of those arose, even if it has ended. It is zero if there was none.
+	LastFinding time.Time
+
+	weighed map[string]bool // the keys in Past.weighed
+}
+
+// Of returns the standing of the person to whom a subject belongs. It reads only that person's rows.
+func Of(v *state.View, tenant, subject string) (*Standing, error) {
+	u, err := v.Subject(tenant, subject)
+	if err != nil {
+		return nil, err
+	}
+	first, err := v.Subject(tenant, cmp.Or(u.Person, u.Id))
+	if err != nil {
+		return nil, err
+	}
+	p := &Standing{Subjects: append(v.LinkedSubjects(tenant, subject), subject), MinRisk: ruleset.LowRisk, weighed: map[string]bool{}}
+	if p.Sessions, err = v.SessionsOfPerson(tenant, subject); err != nil {
+		return nil, err
+	}
+	p.Status = statusOf(first, p.Sessions)
+	for _, x := range p.Sessions {
+		for _, k := range x.Past.GetWeighed() {
+			p.weighed[k] = true
+		}
+	}
+	for _, x := range records.ByTrust(p.Sessions) {
+		is, err := isOnFile(v, x)
+		if err != nil {
+			return nil, err
+		}
+		if is {
+			p.OnFile = append(p.OnFile, x)
+		}
+	}
+	if u.ErasedNs != 0 || first.ErasedNs != 0 || !v.SupportsFindings() {
+		return p, nil
+	}
+	return p, errors.Join(p.addAlerts(v, u), p.addFraud(v), p.addBlocked(v, u))
+}
+
+func statusOf(first *command.Subject, sessions []*command.Session) string {
+	has := map[string]bool{Unverified: true, Former: first.Relationship == state.RelationshipEnded}
+	for _, x := range sessions {
+		switch {
+		case state.IsReauthentication(x):
+		case isUndecided(x):
+			has[UnderReview] = true
+		case x.State == state.Rejected:
+			has[Rejected] = true
+		case x.State == state.Monitored:
+			has[Monitored] = true
+		case x.State == state.Approved && state.VerifiesPerson(x):
+			has[Verified] = true
+		}
+	}
+	order := []string{UnderReview, Former, Verified, Monitored, Rejected, Unverified}
+	status := order[slices.IndexFunc(order, func(status string) bool { return has[status] })]
+	if status == Unverified && len(sessions) > 0 && sessions[0].State == state.Unmonitored && sessions[0].AlertsOf == "" {
+		return Former
+	}
+	return status
+}
+
+func isUndecided(x *command.Session) bool { return x.State == state.InReview || state.AwaitsRetake(x) }
+
+// session returns one of the person's sessions, or nil.
+func (p *Standing) session(id string) *command.Session {
+	if i := slices.IndexFunc(p.Sessions, func(x *command.Session) bool { return x.Id == id }); i >= 0 {
+		return p.Sessions[i]
+	}
+	return nil
+}
+
+// HasConfirmed reports whether a confirmed finding would be lost with the person's data.
+func (p *Standing) HasConfirmed() bool {
+	return slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Confirmed })
+}
+
+// LastScreened returns when the person was last compared with the lists, or zero if no list applies or they never were.
+func (p *Standing) LastScreened(v *state.View, tenant string) (time.Time, error) {
+	lists, err := v.Lists(tenant)
+	if err != nil {
+		return time.Time{}, err
+	}
+	lists = slices.DeleteFunc(lists, func(l *command.List) bool { return !state.ListApplies(l) })
+	var ns int64
+	for _, x := range p.Sessions {
+		if _, err := v.Identity(tenant, x.Id); err != nil && x.State != state.Approved || state.IsReauthentication(x) { // it has no name
+			continue
+		}
+		through, err := v.ScreenedThrough(x)
+		if err != nil {
+			return time.Time{}, err
+		}
+		for _, l := range lists {
+			if arrived := cmp.Or(x.SubmittedNs, x.CreatedNs); state.IsMonitoring(x) || arrived >= cmp.Or(l.Before, l.Active).ActivatedNs {
+				ns = max(ns, arrived)
+			}
+			if finished := l.Repeat.GetFinishedNs(); through != nil || finished < x.MonitoringEndedNs {
+				ns = max(ns, finished)
+			}
+		}
+	}
+	return timeOf(ns), nil
+}
+
+func timeOf(ns int64) time.Time {
+	if ns == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, ns).UTC()
+}

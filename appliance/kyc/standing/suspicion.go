@@ -1,0 +1,105 @@
+package standing
+
+import (
+	"slices"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// suspicion is a check whose failure is a finding. docs/compliance/findings.md lists them.
+type suspicion struct {
+	signal, reason string
+	// ofFace means that the finding is attached to the selfie. A search's result is not, or it would pass to every look-alike.
+	ofFace bool
+}
+
+func suspicions() []suspicion {
+	return []suspicion{
+		{ruleset.PossibleFace, "match.other_person", true},
+		{ruleset.SamePerson, "selfie.other_person", true},
+		{ruleset.ChallengePerson, "presence.other_person", true},
+		{ruleset.NoAttack, "liveness.attack", true},
+		{ruleset.SameFace, ReasonOtherFace, true},
+		{ruleset.Print, "document.print", true},
+		{ruleset.Ghost, "document.ghost", true},
+		{ruleset.Dates, "document.impossible_date", true},
+		{ruleset.ChipAuthentic, "chip.invalid", true},
+		{ruleset.ChipOriginal, "chip.copy", true},
+		{ruleset.ChipData, "chip.other_document", true},
+		{ruleset.ChipPortrait, "chip.other_person", true},
+		{ruleset.NotListed, "blocklist.face", false},
+		{ruleset.Unique, "duplicate.face", false},
+		{ruleset.Attempts, "duplicate.attempts", false},
+	}
+}
+
+// checks reads the signals of a decision. Findings rest on them, because a tenant's rules may give any reason code.
+type checks struct {
+	*records.Decision
+	session *command.Session
+	// otherHolder means that the document is on file with another face, and sameHolder that it is with this one.
+	otherHolder, sameHolder bool
+}
+
+func (c checks) signal(name string) engine.Signal {
+	if i := slices.IndexFunc(c.Signals, func(s engine.Signal) bool { return s.Name == name }); i >= 0 {
+		return c.Signals[i]
+	}
+	return engine.Signal{}
+}
+
+func (c checks) failed(name string) bool { return c.signal(name).Status == engine.Failed }
+func (c checks) passed(name string) bool { return c.signal(name).Status == engine.Passed }
+
+func (c checks) marks(documents [][]byte) *command.Marks {
+	m := &command.Marks{Documents: documents, OtherIdentity: c.failed(ruleset.SameIdentity), OtherHolder: c.otherHolder}
+	m.Replayed = slices.ContainsFunc([]string{ruleset.NoAttack, ruleset.NotDocument, ruleset.SamePerson, ruleset.ChallengePerson}, c.failed)
+	m.Live = !m.Replayed && (c.passed(ruleset.Liveness) || c.passed(ruleset.ChallengePerson))
+	m.OtherFace = c.failed(ruleset.SameFace) && c.signal(ruleset.SameFace).FMR != nil || state.IsReauthentication(c.session) && c.failed(ruleset.Match)
+	return m
+}
+
+// isExcused reports whether a failed check has an innocent explanation.
+func (c checks) isExcused(signal string) bool {
+	switch signal {
+	case ruleset.PossibleFace:
+		return c.failed(ruleset.AdultPortrait)
+	case ruleset.SameFace: // a mistyped reference, or a picture on file that cannot be read
+		return c.failed(ruleset.SameIdentity) || c.signal(signal).FMR == nil
+	case ruleset.Unique: // a customer under a second reference
+		return c.sameHolder
+	case ruleset.Print, ruleset.Dates: // it may be misread
+		return !slices.ContainsFunc(c.Reasons, func(r records.Reason) bool { return r.Signal == signal && r.Class != ruleset.Retake }) &&
+			(!c.passed(ruleset.MRZTrusted) || c.failed(ruleset.PrintLegible))
+	}
+	return false
+}
+
+// suspicion returns the finding that the checks give, or nil. Anybody can fail a re-authentication under a customer's
+// reference, so its rejection gives none.
+func (c checks) suspicion(u *keys.Subject) (f *command.Finding, err error) {
+	if c.Outcome == state.Approved || c.Outcome == state.Rejected && state.IsReauthentication(c.session) {
+		return nil, nil
+	}
+	var codes []string
+	ofFace := c.otherHolder && (c.passed(ruleset.Match) || !state.NeedsSelfie(c.session.Kind))
+	if ofFace {
+		codes = append(codes, ReasonOtherHolder)
+	}
+	for _, one := range suspicions() {
+		if c.failed(one.signal) && !c.isExcused(one.signal) {
+			codes, ofFace = append(codes, one.reason), ofFace || one.ofFace
+		}
+	}
+	if len(codes) == 0 {
+		return nil, nil
+	}
+	f = &command.Finding{Face: ofFace}
+	f.Sealed, err = records.SealJSON(u, reasonsPlace(c.session.Id), slices.Compact(codes))
+	return f, err
+}

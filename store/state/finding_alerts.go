@@ -1,0 +1,169 @@
+package state
+
+import (
+	"bytes"
+	"errors"
+	"math"
+	"slices"
+
+	"gatehouse/store/command"
+)
+
+// Alert is a list entry that stands against a person: nobody has judged it, or it is a true match that was not accepted.
+type Alert struct {
+	List, Entry string
+	Match       Judged   // its Judgement is nil unless it is a true match
+	Sessions    []string // in which it came up
+	OpenIn      []string // those of them in which it waits for a judgement
+	SinceNs     int64
+	// OfStranger means that it came up only for somebody else who used the person's reference.
+	OfStranger bool
+}
+
+// IsAbout reports whether an alert is attached to the face and the documents of one of the person's sessions.
+func (a *Alert) IsAbout(s *command.Session) bool {
+	return slices.Contains(a.Sessions, s.Id) || IsOnFile(s) && !a.OfStranger
+}
+
+// Alerts is what screening has found about a person.
+type Alerts struct {
+	Standing []*Alert
+	LatestNs int64 // of the person's newest alert or true match, whether or not it stands
+}
+
+// HasMatch reports whether a true match stands.
+func (all Alerts) HasMatch() bool {
+	return slices.ContainsFunc(all.Standing, func(a *Alert) bool { return a.Match.GetSame() })
+}
+
+// AreOfStrangers reports whether there are alerts, and none of them is the customer's own.
+func (all Alerts) AreOfStrangers() bool {
+	return len(all.Standing) > 0 && !slices.ContainsFunc(all.Standing, func(a *Alert) bool { return !a.OfStranger })
+}
+
+// Alerts returns the alerts of a person, under all of their subjects.
+func (v *View) Alerts(tenant, subject string) (Alerts, error) { return loadAlerts(v, tenant, subject) }
+
+func loadAlerts(r scanner, tenant, subject string) (all Alerts, err error) {
+	person := linkedSubjects(r, tenant, subject)
+	judged, err1 := loadJudgements(r, tenant, person)
+	history, err2 := loadScreeningHistory(r, tenant, person)
+	open, err3 := openAlerts(r, tenant, judged, history)
+	if err := errors.Join(err1, err2, err3); err != nil {
+		return all, err
+	}
+	byEntry := map[entryKey]*Alert{}
+	on := func(list, entry string) *Alert {
+		k := entryKey{list, entry}
+		if byEntry[k] == nil {
+			byEntry[k] = &Alert{List: list, Entry: entry}
+			all.Standing = append(all.Standing, byEntry[k])
+		}
+		return byEntry[k]
+	}
+	for _, h := range open {
+		a := on(h.List, h.Entry)
+		a.OpenIn, a.SinceNs = append(a.OpenIn, h.Session), h.AtNs
+	}
+	for _, j := range judged {
+		if j.Same && j.AcceptedIn == "" {
+			a := on(j.List, j.Entry)
+			a.Match, a.SinceNs = j, j.AtNs
+		}
+	}
+	for _, h := range history {
+		a := byEntry[entryKey{h.List, h.Entry}]
+		if !isAlertRecord(h) && h.Kind != RecordTrueMatch {
+			continue
+		}
+		s, err := loadOptional[command.Session](r, sessions, key(tenant, h.Session))
+		if err != nil {
+			return all, err
+		}
+		if !IsStranger(s) {
+			all.LatestNs = max(all.LatestNs, h.AtNs)
+		}
+		// A true match may have been judged in another case than the one that has raised it.
+		if a != nil && (slices.Contains(open, h) || a.Match.GetSame() && (isAlertRecord(h) || len(a.Sessions) == 0)) {
+			a.OfStranger = IsStranger(s) && (a.OfStranger || len(a.Sessions) == 0)
+			a.Sessions = append(a.Sessions, h.Session)
+		}
+	}
+	return all, nil
+}
+
+func isAlertRecord(h *command.ScreeningRecord) bool {
+	return h.Kind == RecordAlert || h.Kind == RecordMonitoringAlert
+}
+
+// openAlerts returns the alerts of a history that wait for a judgement. Before version 7, a rejection ends them.
+func openAlerts(r reader, tenant string, judged []Judged, history []*command.ScreeningRecord) (open []*command.ScreeningRecord, err error) {
+	current := currentAlerts(r, history)
+	for _, h := range history {
+		// A later judgement settles an alert too: a case shows only the newest form of an entry.
+		j := prevailing(judged, h.List, h.Entry)
+		covers := bytes.Equal(j.GetSum(), h.Sum) && (j.GetSame() || !h.Beyond)
+		if current[alertKey{h.Session, h.List, h.Entry}] != h || covers || j.GetIndex() > h.Index {
+			continue
+		}
+		s, err := loadOptional[command.Session](r, sessions, key(tenant, h.Session)) // a load test's session may be gone
+		if err != nil {
+			return nil, err
+		}
+		if s != nil && (hasUndecidedCase(s) || s.State == Rejected && metaUint64(r, metaVersion) >= sinceFindings) {
+			open = append(open, h)
+		}
+	}
+	return open, nil
+}
+
+// isOpenIn reports whether a session has an alert on an entry that waits for a judgement.
+func (a *applier) isOpenIn(s *command.Session, list, entry string) (bool, error) {
+	alerts, err := loadAlerts(a, s.Tenant, s.Subject)
+	return slices.ContainsFunc(alerts.Standing, func(o *Alert) bool { return o.List == list && o.Entry == entry && slices.Contains(o.OpenIn, s.Id) }), err
+}
+
+// isAboutStranger reports whether a case and all alerts under its reference concern somebody else than the customer.
+func (a *applier) isAboutStranger(c *command.Case) (bool, error) {
+	if !a.isVersionActive(sinceFindings) {
+		return false, nil
+	}
+	s, err1 := loadOptional[command.Session](a, sessions, key(c.Tenant, c.Session))
+	alerts, err2 := loadAlerts(a, c.Tenant, c.Subject)
+	return IsStranger(s) && (len(alerts.Standing) == 0 || alerts.AreOfStrangers()), errors.Join(err1, err2)
+}
+
+// ScreenedThrough returns the session whose case gets the alerts that rescreening finds for s, or nil if s is not rescreened.
+// A rejection does not end the screening of a customer, but it is reopened only if they have nothing else on file.
+func (v *View) ScreenedThrough(s *command.Session) (*command.Session, error) {
+	if IsRescreened(s) {
+		return s, nil
+	}
+	if is, err := isRejectedCustomer(v, s); !is {
+		return nil, err
+	}
+	newest := s
+	for _, id := range v.SubjectSessionIDs(s.Tenant, s.Subject, math.MaxInt) {
+		other, err := v.Session(s.Tenant, id)
+		switch {
+		case err != nil:
+			return nil, err
+		case IsRescreened(other) && IsOnFile(other) && !IsOnFile(s): // s was somebody else's, or only an attempt
+			return nil, nil
+		case IsRescreened(other) && (IsOnFile(other) || other.Past.GetRejected()):
+			return other, nil
+		case other.State == Rejected && !IsReauthentication(other) && !IsMonitoring(other) && (other.Past.GetApproved() || !newest.Past.GetApproved()):
+			newest = other
+		}
+	}
+	return newest, nil
+}
+
+// isRejectedCustomer reports whether s is a rejected session of somebody whose relationship with the bank goes on.
+func isRejectedCustomer(r reader, s *command.Session) (bool, error) {
+	if s.State != Rejected || IsReauthentication(s) || IsMonitoring(s) || metaUint64(r, metaVersion) < sinceFindings {
+		return false, nil
+	}
+	u, err := loadFirstSubject(r, s.Tenant, s.Subject)
+	return err == nil && (u.Relationship == RelationshipActive || u.Relationship == "" && s.Past.GetApproved()), err
+}

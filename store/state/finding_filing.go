@@ -1,0 +1,82 @@
+package state
+
+import (
+	"cmp"
+	"errors"
+
+	"gatehouse/store/command"
+)
+
+// filingKey is the key in meta of the last session that a tenant's migration to findings has filed. Its value is empty once
+// all are.
+func filingKey(tenant string) []byte { return key("filed", tenant) }
+
+// Filing returns the progress of a tenant's migration to findings.
+func (v *View) Filing(tenant string) (after string, finished bool) {
+	return string(v.get(meta, filingKey(tenant))), isBackfillDone(v, filingKey(tenant))
+}
+
+// MaxFilings limits the sessions of one FILE_SESSIONS.
+const MaxFilings = maxPerTick
+
+// fileSessions is the rule of FILE_SESSIONS.
+func (a *applier) fileSessions(p *command.FileSessions) error {
+	if _, err := a.loadTenant(); err != nil {
+		return err
+	}
+	if len(p.Filings) > MaxFilings || len(p.After) > maxName {
+		return refuse(Malformed)
+	}
+	for _, f := range p.Filings {
+		if err := a.fileSession(f); err != nil {
+			return err
+		}
+	}
+	switch k := filingKey(a.Tenant); {
+	case p.Finished:
+		a.put(meta, k, nil)
+	case !isBackfillDone(a, k) && p.After > string(a.get(meta, k)):
+		a.put(meta, k, []byte(p.After))
+	}
+	return nil
+}
+
+func (a *applier) fileSession(f *command.Filing) error {
+	s, err := a.loadLiveSession(f.Session)
+	switch {
+	case s == nil || s.Marks != nil:
+		return err
+	case f.Marks == nil || f.Past == nil || s.Outcome == "":
+		return refuse(Malformed)
+	case s.Revision != f.Revision:
+		return refuse(SearchAgain)
+	}
+	err = a.rule(s, func(r *Ruling) {
+		f.Past.Rejected = r.Past.Rejected
+		if r.Past = f.Past; f.Finding != nil {
+			r.Finding = f.Finding
+		}
+	})
+	if err := cmp.Or(err, a.mark(s, f.Marks)); err != nil {
+		return err
+	}
+	a.revise(s.Tenant, s.Subject)
+	if err := cmp.Or(a.store(sessions, key(s.Tenant, s.Id), s), a.recordAlerts(s.Subject, s.Id, f.Alerts), a.fileAlerts(s)); err != nil {
+		return err
+	}
+	return a.raiseAll(s.Id, f.Raised)
+}
+
+// fileAlerts indexes the true matches of a session's subject, and asks for a follow-up if an alert stands.
+func (a *applier) fileAlerts(s *command.Session) error {
+	judged, err1 := loadJudgements(a, s.Tenant, []string{s.Subject})
+	alerts, err2 := loadAlerts(a, s.Tenant, s.Subject)
+	if len(alerts.Standing) > 0 {
+		a.requestFollowUp(s.Tenant, s.Subject)
+	}
+	err := errors.Join(err1, err2)
+	for _, j := range Judgements(judged).TrueMatches() {
+		err = errors.Join(err, a.storeJudgement(j))
+	}
+	return err
+}

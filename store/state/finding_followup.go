@@ -1,0 +1,113 @@
+package state
+
+import (
+	"errors"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// FollowUp says that a subject's findings have yet to be compared with the customers. That takes keys and a gallery, so
+// a node does it and proposes the result.
+type FollowUp struct {
+	Subject  string
+	Revision uint64 // 0 if only the migration has asked for it
+}
+
+// FollowUps returns up to limit follow-ups of a tenant, beginning with the subject from.
+func (v *View) FollowUps(tenant, from string, limit int) (all []FollowUp) {
+	v.scan(followUps, tenantPrefix(tenant), key(tenant, from), func(k, row []byte) bool {
+		all = append(all, FollowUp{splitKey(k, 2)[1], revisionIn(row)})
+		return len(all) < limit
+	})
+	return all
+}
+
+func (a *applier) requestFollowUp(tenant, subject string) {
+	k := key(tenant, subject)
+	switch n := a.revise(tenant, subject); {
+	case n == 0:
+	case a.Type != command.Type_FILE_SESSIONS:
+		a.put(followUps, k, []byte(uint64Key(n)))
+	case a.get(followUps, k) == nil:
+		a.put(followUps, k, []byte(uint64Key(0)))
+	}
+}
+
+// followUpOnImport lets the findings under a reference reach the customer whom a file has just put there.
+func (a *applier) followUpOnImport(s *command.Session) {
+	if _, hasOthers := a.keySuffixes(sessionsBySubject, append(key(s.Tenant, s.Subject), 0), "", 1); !hasOthers {
+		return
+	}
+	for _, subject := range linkedSubjects(a, s.Tenant, s.Subject) {
+		for _, t := range []table{findings, screeningRecords} {
+			if _, has := a.keySuffixes(t, append(key(s.Tenant, subject), 0), "", 0); has {
+				a.requestFollowUp(s.Tenant, s.Subject)
+				return
+			}
+		}
+	}
+}
+
+// followUp is the rule of FOLLOW_UP. Several nodes may propose the same step, so each has its effect only once.
+func (a *applier) followUp(p *command.FollowUp) error {
+	if _, err := a.loadTenant(); err != nil {
+		return err
+	}
+	if k := key(a.Tenant, p.Finished); p.Finished != "" && revisionIn(a.get(followUps, k)) == p.Revision {
+		a.delIfStored(followUps, k)
+	}
+	if p.Template != nil {
+		if err := a.enrolForFinding(p.Template); err != nil {
+			return err
+		}
+	}
+	if len(p.Sessions) == 0 {
+		return nil
+	}
+	t := p.Triage
+	if len(p.Sessions) > MaxHeld || !isSharedReason(p.Reason) || t.GetPriority() == 0 || t.Priority > lowestPriority || t.WithinNs <= 0 {
+		return refuse(Malformed)
+	}
+	return a.holdSessions(p)
+}
+
+// enrolForFinding stores the face of a session that has none, unless the period for templates has ended.
+func (a *applier) enrolForFinding(t *command.Template) error {
+	if !isValidTemplate(t, t.Session) {
+		return refuse(Malformed)
+	}
+	if err := a.checkTemplateModels(t); err != nil {
+		return err
+	}
+	s, err := a.loadLiveSession(t.Session)
+	if s == nil || s.State == Approved || s.Outcome == "" && !IsMonitoring(s) || a.get(templates, key(s.Tenant, s.Id)) != nil {
+		return err
+	}
+	u, err1 := load[command.Subject](a, subjects, key(s.Tenant, s.Subject))
+	r, err2 := loadRetention(a, s.Tenant)
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	if r.Periods != nil {
+		if g, err := deletionDates(a, u, r.Periods, a.ProposedAtNs); err != nil || g.EndedNs != 0 && g.TemplatesNs <= a.ProposedAtNs {
+			return err
+		}
+	}
+	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(audit.TemplateEnrol), ObjectType: "session", ObjectId: s.Id,
+		Subject: s.Subject, Result: string(audit.OK), Models: []string{t.Model}, Facts: map[string]string{"list": FaceListApplicants}})
+	return a.enrolApplicant(s.Tenant, s.Subject, t, a.ProposedAtNs+int64(ApplicantRetention), 0)
+}
+
+// loadLiveSession returns a session of the command's tenant, or nil if it is missing or its erasure has begun.
+func (a *applier) loadLiveSession(id string) (*command.Session, error) {
+	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, id))
+	if s == nil || s.State == Erased {
+		return nil, err
+	}
+	u, err := loadOptional[command.Subject](a, subjects, key(a.Tenant, s.Subject))
+	if u == nil || a.isErased(u) {
+		return nil, err
+	}
+	return s, nil
+}

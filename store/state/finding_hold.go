@@ -1,0 +1,206 @@
+package state
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// Reasons of a case whose session shares a finding.
+const (
+	ReasonSharedFinding = "finding.shared"
+	ReasonSameFace      = "screening.same_face" // the finding is another applicant's alert or true match
+)
+
+// StepReasonFinding is the reason of the step with which a finding reopens an approval.
+const StepReasonFinding = "finding"
+
+// MaxHeld limits the sessions that one command holds, which bounds the work of its entry.
+const MaxHeld = maxFollowers
+
+// isSharedReason reports whether a reason is about the person, so that one case can decide it for all their sessions.
+func isSharedReason(code string) bool { return IsHitReason(code) || code == ReasonSharedFinding }
+
+// holdSessions takes some sessions of one person to compliance. The approved ones get one case between them: the first
+// undecided one, if there is one.
+func (a *applier) holdSessions(p *command.FollowUp) error {
+	defer func(id string) { a.answer.Id = id }(a.answer.Id)
+	p.Triage.Desk = QueueCompliance
+	var approved []*command.Session
+	var person []string
+	var leading string
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(p.Sessions))) {
+		s, err := a.loadLiveSession(id)
+		if s != nil && person == nil {
+			person = linkedSubjects(a, s.Tenant, s.Subject)
+		}
+		switch {
+		case s == nil:
+		case !slices.Contains(person, s.Subject): // a link was undone meanwhile
+			err = refuse(SearchAgain)
+		case IsCleared(s) && !IsReauthentication(s):
+			approved = append(approved, s)
+		case hasUndecidedCase(s):
+			var c *command.Case
+			if c, err = a.holdUndecided(s, p); c != nil && !standsAlone(s) {
+				leading = cmp.Or(leading, c.Follows, c.Session)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	leader, err := loadOptional[command.Case](a, cases, key(a.Tenant, leading))
+	if err != nil {
+		return err
+	}
+	return a.holdApproved(approved, leader, p)
+}
+
+// holdUndecided gives a session's case the reason and the urgency of p.
+func (a *applier) holdUndecided(s *command.Session, p *command.FollowUp) (*command.Case, error) {
+	c, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	if c == nil || slices.Contains(c.Reasons, p.Reason) && c.Desk == QueueCompliance {
+		return c, err
+	}
+	a.revise(s.Tenant, s.Subject)
+	if len(Votes(c)) > 0 { // they did not consider the finding
+		a.revealVotes(c)
+		a.addStep(c, &command.Step{Action: StepRevote})
+	}
+	c.SameFaceAs = cmp.Or(p.SameFaceAs, c.SameFaceAs)
+	a.Events = append(a.Events, &command.Event{Id: a.deriveEventID(0), Action: string(audit.ReviewEscalate), ObjectType: "case", ObjectId: CaseID(s.Id),
+		Subject: s.Subject, Result: string(audit.OK), Reason: StepReasonFinding, Facts: map[string]string{"session": s.Id}})
+	return c, errors.Join(a.saveCase(c), a.addReason(s.Id, p.Reason, p.Triage))
+}
+
+// holdApproved returns approved sessions to review. They follow leader or, if that is nil, the newest of them.
+func (a *applier) holdApproved(approved []*command.Session, leader *command.Case, p *command.FollowUp) error {
+	isTest, err := a.isTestLog(a.Tenant)
+	if err != nil {
+		return err
+	}
+	for _, s := range slices.Backward(approved) {
+		c, err := a.revokeApproval(s, p.Triage, p.Reason)
+		if err != nil {
+			return err
+		}
+		if c.SameFaceAs = p.SameFaceAs; leader != nil && !isTest { // test tenants delete single sessions
+			err = a.follow(leader, []*command.Case{c})
+		} else {
+			leader, err = c, a.startReview(c)
+		}
+		if err == nil && (p.Reason == ReasonSharedFinding || p.Reason == ReasonSameFace) { // an alert of their own holds the reference already
+			err = a.doubt(c, false)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// clearedSessions returns as many of a person's approved and monitored sessions as one entry may hold.
+func (a *applier) clearedSessions(subject string, keep func(*command.Session) bool) (all []*command.Session, err error) {
+	for _, id := range sessionsOfPerson(a, a.Tenant, subject) {
+		s, err := a.loadLiveSession(id)
+		if err != nil {
+			return nil, err
+		}
+		if s != nil && IsCleared(s) && !IsReauthentication(s) && len(all) < MaxHeld && keep(s) {
+			all = append(all, s)
+		}
+	}
+	return all, nil
+}
+
+// holdForMatch takes the other approved sessions of c's person into c, because the person has become a true match that is
+// not accepted. The caller saves c.
+func (a *applier) holdForMatch(c *command.Case, category string) error {
+	if !a.isVersionActive(sinceFindings) {
+		return a.holdApprovedSessions(c, category)
+	}
+	a.requestFollowUp(c.Tenant, c.Subject)
+	if is, err := a.isAboutStranger(c); is || err != nil {
+		return err
+	}
+	approved, err := a.clearedSessions(c.Subject, func(s *command.Session) bool { return s.Id != c.Session })
+	if err != nil {
+		return err
+	}
+	return a.holdApproved(approved, c, &command.FollowUp{Reason: hitReason(category), Triage: c.Triage})
+}
+
+// holdLaterApprovals returns to review the verifications that were compared with the face of s, a stranger who was approved
+// by mistake. Otherwise one of them would stay the face on file.
+func (a *applier) holdLaterApprovals(s *command.Session) error {
+	if !s.Marks.GetOtherFace() || !s.Past.GetApproved() || !VerifiesPerson(s) {
+		return nil
+	}
+	replaced := false
+	later, err := a.clearedSessions(s.Subject, func(o *command.Session) bool {
+		replaced = replaced || o.Id > s.Id && o.Marks.GetOtherFace()
+		return o.Id > s.Id && VerifiesPerson(o) && !replaced
+	})
+	if err != nil {
+		return err
+	}
+	return a.holdApproved(later, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime)}})
+}
+
+// standsAlone reports whether the case of a session must neither lead nor follow others. A re-authentication has no alerts of
+// its own to decide, and clearing a rejected customer's alert must not approve them.
+func standsAlone(s *command.Session) bool { return IsReauthentication(s) || s.Past.GetRejected() }
+
+// revokeApproval returns an approved session to review because of a finding. Its case is not stored yet.
+func (a *applier) revokeApproval(s *command.Session, t *command.Triage, reason string) (*command.Case, error) {
+	had, err := loadOptional[command.Case](a, cases, key(s.Tenant, s.Id))
+	if err != nil {
+		return nil, err
+	}
+	now := a.monotonicTime()
+	c := &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, Triage: proto.CloneOf(t), Desk: QueueCompliance, Reasons: []string{reason},
+		Steps: had.GetSteps(), Earlier: had.GetEarlier(), Comments: had.GetComments(), OpenedNs: now, DueNs: now + t.WithinNs}
+	c.Triage.Desk = QueueCompliance
+	why := RecordTrueMatch
+	if reason == ReasonSharedFinding || a.Type == command.Type_FOLLOW_UP && reason != ReasonSameFace {
+		why = StepReasonFinding
+	}
+	a.addStep(c, &command.Step{Action: StepReopen, Reason: why})
+	a.Events = append(a.Events, caseOpenedEvent(c, a.deriveEventID(0), why))
+	if err := a.demoteToApplicant(s); err != nil {
+		return nil, err
+	}
+	if !slices.Contains(s.Reasons, reason) {
+		s.Reasons = append(s.Reasons, reason)
+	}
+	s.State, s.Outcome, s.FinishedNs = InReview, InReview, a.ProposedAtNs
+	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	return c, a.saveAndNotify(s)
+}
+
+// hitReason returns the reason code of a case about a hit of a category.
+func hitReason(category string) string {
+	if category == CategoryPEP || category == CategoryAdverseMedia {
+		return "screening." + category
+	}
+	return "screening.hit"
+}
+
+// noteSameFace records in a new case the session of the true match whose face its applicant has, if there is one.
+func (a *applier) noteSameFace(session, match string) error {
+	if match == "" {
+		return nil
+	}
+	c, err := load[command.Case](a, cases, key(a.Tenant, session))
+	if err != nil {
+		return err
+	}
+	c.SameFaceAs = match
+	return a.saveCase(c)
+}

@@ -1,0 +1,125 @@
+package state
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"math"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/command"
+)
+
+// sharerKey returns the key which says that a subject has presented a document, or is a true match of an entry.
+func sharerKey(tenant string, index []byte, subject string) []byte {
+	return key(tenant, string(index)+subject)
+}
+
+func entryIndex(list, entry string) []byte {
+	sum := sha256.Sum256(key(list, entry))
+	return sum[:]
+}
+
+// Sharers returns the subjects that have presented a document.
+func (v *View) Sharers(tenant string, document []byte) []string {
+	return loadSharers(v, tenant, document)
+}
+
+func loadSharers(r scanner, tenant string, index []byte) (subjects []string) {
+	prefix := sharerKey(tenant, index, "")
+	r.scan(sharers, prefix, nil, func(k, _ []byte) bool {
+		subjects = append(subjects, string(k[len(prefix):]))
+		return true
+	})
+	return subjects
+}
+
+// HasDocument reports whether a document was presented in a session.
+func HasDocument(s *command.Session, document []byte) bool {
+	return slices.ContainsFunc(s.Marks.GetDocuments(), func(d []byte) bool { return bytes.Equal(d, document) })
+}
+
+// mark sets a session's marks, and indexes its documents. New pictures do not make an earlier document forgotten.
+func (a *applier) mark(s *command.Session, m *command.Marks) error {
+	documents := slices.Concat(s.Marks.GetDocuments(), m.Documents)
+	s.Marks = proto.CloneOf(m)
+	s.Marks.Documents = nil
+	for _, d := range documents {
+		if len(d) != sha256.Size {
+			return refuse(Malformed)
+		}
+		if !HasDocument(s, d) {
+			s.Marks.Documents = append(s.Marks.Documents, d)
+			a.put(sharers, sharerKey(s.Tenant, d, s.Subject), nil)
+		}
+	}
+	return nil
+}
+
+// unmark deletes a session's marks, past and finding. It removes the subject from the sharers of those documents.
+func (a *applier) unmark(s *command.Session) {
+	for _, d := range s.Marks.GetDocuments() {
+		a.del(sharers, sharerKey(s.Tenant, d, s.Subject))
+	}
+	a.delIfStored(findings, findingKey(s))
+	s.Marks, s.Past = nil, nil
+}
+
+// indexDocuments makes a subject a sharer of the documents in all its sessions.
+func (a *applier) indexDocuments(tenant, subject string) error {
+	ids, _ := a.keySuffixes(sessionsBySubject, append(key(tenant, subject), 0), "", math.MaxInt)
+	for _, id := range ids {
+		s, err := loadOptional[command.Session](a, sessions, key(tenant, id))
+		if err != nil {
+			return err
+		}
+		for _, d := range s.GetMarks().GetDocuments() {
+			a.put(sharers, sharerKey(tenant, d, subject), nil)
+		}
+	}
+	return nil
+}
+
+// delIfStored deletes a row that only newer versions write, without changing the hash of older ones.
+func (a *applier) delIfStored(t table, k []byte) {
+	if a.get(t, k) != nil {
+		a.del(t, k)
+	}
+}
+
+// storeJudgement stores a new judgement, and indexes it if it is a true match.
+func (a *applier) storeJudgement(j Judged) error {
+	if a.revise(a.Tenant, j.Subject); j.Same && a.isVersionActive(sinceFindings) {
+		a.put(sharers, sharerKey(a.Tenant, entryIndex(j.List, j.Entry), j.Subject), nil)
+		a.requestFollowUp(a.Tenant, j.Subject)
+	}
+	return a.store(judgements, j.key(a.Tenant), j.Judgement)
+}
+
+// deleteJudgement deletes the judgement with the key k.
+func (a *applier) deleteJudgement(k []byte) {
+	parts := splitKey(k, 4)
+	a.del(judgements, k)
+	a.delIfStored(sharers, sharerKey(parts[0], entryIndex(parts[2], parts[3]), parts[1]))
+}
+
+// matchesOfOthers returns the true matches on the given entries of all subjects but those of person.
+func matchesOfOthers(r scanner, tenant string, person []string, entries map[entryKey]bool) (found []EarlierMatch, err error) {
+	if !isBackfillDone(r, filingKey(tenant)) {
+		return scanMatchesOfOthers(r, tenant, person, entries)
+	}
+	for e := range entries {
+		for _, subject := range loadSharers(r, tenant, entryIndex(e.list, e.entry)) {
+			j, err := loadOptional[command.Judgement](r, judgements, key(tenant, subject, e.list, e.entry))
+			if err != nil {
+				return nil, err
+			}
+			if j.GetSame() && !slices.Contains(person, subject) {
+				found = append(found, EarlierMatch{Judged: Judged{j, subject, e.list, e.entry}, OfOther: true})
+			}
+		}
+	}
+	slices.SortFunc(found, func(a, b EarlierMatch) int { return bytes.Compare(a.key(tenant), b.key(tenant)) })
+	return found, nil
+}
