@@ -121,6 +121,8 @@ func TestVersionOfATypeThatIsNew(t *testing.T) {
 	for _, typ := range types() {
 		want := uint32(1)
 		switch {
+		case typ >= command.Type_FILE_SESSIONS:
+			want = 7
 		case typ >= command.Type_PERMIT_BACKUP:
 			want = 6
 		case typ == command.Type_ENTER_IDENTITY, typ >= command.Type_IMPORT_PACK:

@@ -19,6 +19,7 @@ const (
 	Version3 = "5f62412" // the first release, 0.2.0
 	Version4 = "c3a82fd" // 0.3.0
 	Version5 = "a92ac2e" // 0.4.0
+	Version6 = "88991ed" // 0.5.0
 )
 
 // Previous is the commit of the release before this one, from which upgrades are tried.

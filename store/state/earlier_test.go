@@ -147,12 +147,22 @@ func TestTheReleaseAppliesTheSame(t *testing.T) {
 func TestStateOfVersion5(t *testing.T) {
 	testtier.Sequential(t)
 	testtier.Full(t)
-	release := buildRelease(t, earlier.Version5, 5)
+	compareGenerated(t, buildRelease(t, earlier.Version5, 5))
+}
+
+// So do this build and 0.5.0.
+func TestStateOfVersion6(t *testing.T) {
+	testtier.Sequential(t)
+	testtier.Full(t)
+	compareGenerated(t, buildRelease(t, earlier.Version6, 6))
+}
+
+func compareGenerated(t *testing.T, release *oldRelease) {
 	for seed := range uint64(40) {
 		g := newGenerator(t, seed)
 		g.s.SetBudget(4096) // the release's fixed budget
 		g.noRestore = true
-		must(t, play(func() { g.found(5); g.moves(2 * movesPerRun) }))
+		must(t, play(func() { g.found(release.version); g.moves(2 * movesPerRun) }))
 		must(t, g.s.Close())
 		release.compare(t, fmt.Sprint("generated ", seed), g.log)
 	}

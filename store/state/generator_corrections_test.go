@@ -38,7 +38,8 @@ func (g *generator) detachMove() {
 		p.Records, _ = v.SessionRecords(s)
 		raised, _ = v.RaisedHits("ten_a", s.Id)
 	})
-	if id := g.name("ses"); len(p.Records) > 0 && !g.oneIn(8) {
+	if id := g.name("ses"); (len(p.Records) > 0 || s.Marks != nil) && !g.oneIn(8) {
+		p.Finding, p.Template = []byte("sealed"), g.templateOf(id)
 		p.Successor = &command.MonitoredCustomer{Session: id, Identity: []byte("a"), Subject: &command.Subject{Id: "sub_" + id, Key: g.subjectKey("sub_" + id)}}
 		for _, h := range raised {
 			p.Successor.Raised = append(p.Successor.Raised, &command.Raised{List: h.List, Entry: h.Entry, Sum: h.Sum, Sealed: h.Sealed, Reason: "screening.hit",

@@ -58,6 +58,7 @@ func (g *generator) moves(n int) {
 		{2, g.monitoringMove},
 		{2, g.recordMove}, {2, g.detachMove}, {1, g.unlinkMove}, {1, g.userDeletionMove},
 		{2, g.authorityMove},
+		{3, g.followUpMove}, {2, g.filingMove},
 	} {
 		for range m.weight * oneOf(g, 1, 1, 1, 3) {
 			deck = append(deck, m.move)
@@ -180,6 +181,7 @@ func (g *generator) decideSession(s *command.Session) {
 	case outcome == state.Approved && g.oneIn(3):
 		p.SameAs = g.pick(state.Approved).Subject
 	}
+	g.addStanding(s, p)
 	if g.usePacks(p.Template); g.oneIn(10) {
 		p.Template = nil
 	}
@@ -275,7 +277,10 @@ func (g *generator) caseMove() {
 		if p.Screened = g.screened(); p.Outcome == state.Approved && g.oneIn(3) {
 			p.SameAs, p.Reason = g.pick(state.Approved).Subject, state.ReasonSameOnFile
 		} else if g.oneIn(4) {
-			p.Reason = "other_person"
+			p.Reason = oneOf(g, state.ReasonOtherPerson, state.ReasonOtherPerson, state.ReasonNotLive, state.ReasonNotValid)
+		}
+		if p.Second = g.oneIn(6); p.Second {
+			p.Weighed, p.Compliance = []string{oneOf(g, "a", "a", "b")}, g.oneIn(2)
 		}
 		if p.Outcome == state.Rejected && g.oneIn(2) {
 			p.Reason = state.ReasonListed

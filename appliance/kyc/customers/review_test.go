@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/command"
 )
 
@@ -24,7 +25,7 @@ func period(t *testing.T, since time.Time, section string) policy.RiskPeriod {
 }
 
 func verifiedIn(year, n int) *Record {
-	r := &Record{first: &command.Subject{}, onboarded: day(year), verified: day(year)}
+	r := &Record{Standing: &standing.Standing{}, first: &command.Subject{}, onboarded: day(year), verified: day(year)}
 	r.Subject = fmt.Sprint("sub_", n)
 	return r
 }

@@ -77,9 +77,9 @@ func TestHitOfAnotherSession(t *testing.T) {
 	listed := b.OpenCase("K-1", ingrid)
 	b.EnterIdentity(b.Reviewer, listed, "Emeka Żółtowska", emeka.Birth)
 	other := b.OpenCase("K-1", rafael)
-	kyctest.WantProblem(t, b.Vote(b.Reviewer, other, state.Approved, "confirmed"), problem.CaseClosed)
+	kyctest.WantProblem(t, b.Vote(b.Officer, other, state.Approved, "confirmed"), problem.CaseClosed)
 	b.Judge(b.Officer, listed, "w-1", "false_positive")
-	b.Approve(b.Reviewer, other, "confirmed")
+	b.Approve(b.Officer, other, "confirmed")
 }
 
 // A customer who verifies twice while listed as a PEP has one case, whose approval covers both sessions.

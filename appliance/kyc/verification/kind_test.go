@@ -55,9 +55,7 @@ func TestReauthenticationAndTheBlocklist(t *testing.T) {
 	assert.Len(t, found.Blocklist.Candidates, 1, "entries with the impostor's face")
 
 	b.Block(faces.Sample{Session: first.Id})
-	blocked := b.Reauthenticate("K-1", emeka.Selfie())
-	require.Equal(t, state.InReview, blocked.State, "state of a blocked customer")
-	assert.Contains(t, b.Case(blocked).Reasons, "blocklist.face", "reasons of a blocked customer")
-	_, err := b.Sessions.Cancel(t.Context(), b.Operator, blocked.Id)
-	kyctest.WantProblem(t, err, problem.SessionClosed)
+	_, err := b.TryCreate(session.Request{Kind: state.KindReauthentication, Reference: "K-1"})
+	kyctest.WantProblem(t, err, problem.NoFaceOnFile)
+	assert.Equal(t, state.InReview, b.State(first), "state of a blocked customer")
 }

@@ -30,6 +30,8 @@ func TestAnotherFaceUnderTheSameReference(t *testing.T) {
 	assert.Zero(t, changes.Compared, "faces compared before the approval")
 
 	b.Approve(b.Officer, stranger, "confirmed")
+	assert.Equal(t, state.InReview, b.State(stranger), "state after one approval")
+	b.Approve(b.Reviewer, stranger, "confirmed")
 	assert.Equal(t, state.Approved, b.Reauthenticate("K-1", rafael.Selfie()).State, "re-authentication after the approval")
 	changes, err = b.Faces.FindChanges(t.Context(), b.Officer)
 	require.NoError(t, err)
@@ -54,6 +56,8 @@ func TestChangeOfIdentityIsReviewedOnce(t *testing.T) {
 	renamed := b.Onboard("K-1", ingrid.WithFaceOf(emeka))
 	require.Equal(t, state.InReview, renamed.State, "state with another identity")
 	b.Approve(b.Officer, renamed, "confirmed")
+	assert.Equal(t, state.InReview, b.State(renamed), "state after one approval")
+	b.Approve(b.Reviewer, renamed, "confirmed")
 	assert.Equal(t, state.Approved, b.Onboard("K-1", ingrid.WithFaceOf(emeka)).State, "state with the approved identity")
 }
 

@@ -43,7 +43,7 @@ func TestThirdDocumentOfAFaceIsReviewed(t *testing.T) {
 	for want, borrowed := range map[string][]banktest.Person{state.Approved: {ingrid, ingrid}, state.InReview: {ingrid, rafael}} {
 		b := banktest.New(t)
 		for i, holder := range borrowed {
-			b.Verify(fmt.Sprint("K-", i), holder.Passport(), emeka.Selfie())
+			b.Verify(fmt.Sprint("K-", i), holder.WithFaceOf(emeka).Passport().With("document.expired"), emeka.Selfie())
 		}
 		assert.Equal(t, want, b.Onboard("K-9", emeka).State, "state after trying the passports of %v", borrowed)
 	}
@@ -58,7 +58,7 @@ func TestListedFaceWithAnotherPassport(t *testing.T) {
 		t.Helper()
 		s := b.Onboard(reference, ingrid.WithFaceOf(emeka))
 		require.Equal(t, state.InReview, s.State, "state of %q", reference)
-		assert.Contains(t, b.Case(s).Reasons, "duplicate.attempts", "reasons of %q", reference)
+		assert.Equal(t, state.QueueCompliance, b.Case(s).Desk, "queue of %q", reference)
 	}
 	wantReview("while the case is open")
 	b.Reject(b.Officer, listed, "listed")
@@ -80,7 +80,7 @@ func TestBlockedFaceIsReviewedUntilItIsRemoved(t *testing.T) {
 	assert.Zero(t, found.Blocklist.Compared, "entries compared after the removal")
 	assert.Empty(t, found.Blocklist.Candidates, "entries found after the removal")
 	assert.Empty(t, found.Subjects.Candidates, "customers found after the removal")
-	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "state after the removal")
+	assert.NotContains(t, b.Onboard("K-1", emeka).Reasons, "blocklist.face", "reasons after the removal")
 }
 
 // An entry from a session has the session's face, and outlives its person.

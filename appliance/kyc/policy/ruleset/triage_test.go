@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -64,8 +65,9 @@ func TestTriageKnowsReasons(t *testing.T) {
 	if err := errors.Join(err1, err2); err != nil {
 		t.Fatal(err)
 	}
+	withoutRule := []string{ruleset.PEPReason, ruleset.AdverseMediaReason, "finding.shared", "document.other_face"}
 	for code, r := range data.Reasons {
-		if !strings.Contains(string(rules)+string(mandatory), `"reason": "`+code) && code != ruleset.PEPReason && code != ruleset.AdverseMediaReason {
+		if !strings.Contains(string(rules)+string(mandatory), `"reason": "`+code) && !slices.Contains(withoutRule, code) {
 			t.Errorf("no rule has the reason %s", code)
 		}
 		if r.Priority < 1 || r.Priority > len(data.Minutes) {

@@ -1,0 +1,167 @@
+package standing_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/customers"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/standing"
+	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+var emeka, ingrid, rafael = banktest.Emeka, banktest.Ingrid, banktest.Rafael
+
+func revoke(b *banktest.Bank, s *session.Session, reason string) {
+	b.Reopen(s)
+	b.Reject(b.Officer, s, reason)
+}
+
+// approveByTwo checks that one approval is not enough.
+func approveByTwo(t *testing.T, b *banktest.Bank, s *session.Session, reason string) {
+	t.Helper()
+	b.Approve(b.Officer, s, reason)
+	require.Equal(t, state.InReview, b.State(s), "state after one approval")
+	b.Approve(b.SecondOfficer, s, reason)
+	require.Equal(t, state.Approved, b.State(s), "state after two approvals")
+}
+
+func record(t *testing.T, b *banktest.Bank, s *session.Session) *customers.Record {
+	t.Helper()
+	r, err := b.Subjects.Record(t.Context(), b.Officer, s.Subject)
+	require.NoError(t, err)
+	return r
+}
+
+func TestForgeryFollowsReferenceFaceAndDocument(t *testing.T) {
+	b := banktest.New(t)
+	forged := b.Onboard("K-1", emeka)
+	revoke(b, forged, state.ReasonForged)
+	assert.Equal(t, "high", record(t, b, forged).Risk, "risk of the forger")
+	b.Cluster.Advance(2 * state.ApplicantRetention)
+	b.Cluster.Do(command.Type_TICK, "", &command.Tick{})
+	for way, s := range map[standing.Way]*session.Session{
+		standing.ByReference: b.Onboard("K-1", banktest.Yuki),
+		standing.ByFace:      b.Onboard("K-2", ingrid.WithFaceOf(emeka)),
+		standing.ByDocument:  b.Submit(b.Create(state.KindDocument, "K-3"), emeka.Passport()),
+	} {
+		require.Equal(t, []string{state.ReasonSharedFinding}, s.Reasons, "reasons with the same %s", way)
+		v, err := b.Reviews.Verdict(t.Context(), b.Case(s))
+		require.NoError(t, err)
+		require.Len(t, v.Objections, 1, "objections with the same %s", way)
+		assert.Equal(t, []standing.Way{way}, v.Objections[0].Ways, "what is shared")
+		approveByTwo(t, b, s, "confirmed")
+	}
+}
+
+func TestAppealEndsTheFinding(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Onboard("K-1", emeka)
+	revoke(b, s, state.ReasonForged)
+	b.Reopen(s)
+	approveByTwo(t, b, s, "same_person")
+	assert.Equal(t, "low", record(t, b, s).Risk, "risk after the appeal")
+	assert.Equal(t, state.Approved, b.Onboard("K-1", emeka).State, "state of the next verification")
+}
+
+func TestRevokedStrangerGivesTheFaceBack(t *testing.T) {
+	for _, reason := range []string{state.ReasonOtherPerson, "not_established"} {
+		b := banktest.New(t)
+		b.Onboard("K-1", emeka)
+		stranger := b.Onboard("K-1", emeka.WithFaceOf(rafael))
+		approveByTwo(t, b, stranger, "confirmed")
+		again := b.Onboard("K-1", emeka.WithFaceOf(rafael))
+		revoke(b, stranger, reason)
+		assert.Equal(t, state.InReview, b.State(again), "the stranger's second approval after %s", reason)
+		assert.Equal(t, state.Rejected, b.Reauthenticate("K-1", rafael.Selfie()).State, "the stranger's re-authentication after %s", reason)
+		assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "the customer's re-authentication after %s", reason)
+	}
+}
+
+func TestTwoWaitingCasesCannotGiveAReferenceTwoFaces(t *testing.T) {
+	b := banktest.New(t)
+	first, second := b.OpenCase("K-1", emeka), b.OpenCase("K-1", emeka.WithFaceOf(rafael))
+	b.Approve(b.Reviewer, second, "confirmed")
+	approveByTwo(t, b, first, "confirmed")
+}
+
+func TestLookAlikeIsReviewedOnce(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Onboard("K-1", emeka)
+	b.Block(faces.Sample{Picture: b.File(emeka.Selfie())})
+	approveByTwo(t, b, s, state.ReasonOtherOnFile)
+	assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "re-authentication after the review")
+
+	b.Onboard("K-2", ingrid)
+	twin := rafael.WithFaceOf(ingrid)
+	b.Approve(b.Reviewer, b.Onboard("K-3", twin), state.ReasonOtherOnFile)
+	assert.Equal(t, state.Approved, b.Onboard("K-3", twin).State, "the look-alike's next verification")
+	assert.Equal(t, state.Approved, b.Onboard("K-2", ingrid).State, "the first customer's next verification")
+}
+
+func TestTypingCannotReplaceAnIdentity(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Onboard("K-1", emeka)
+	b.Reopen(s)
+	b.EnterIdentity(b.Officer, s, "Ingrid Halvorsen", emeka.Birth)
+	b.Approve(b.Officer, s, "confirmed")
+	require.Equal(t, state.Approved, b.State(s), "state after a corrected name")
+	b.Reopen(s)
+	b.EnterIdentity(b.Officer, s, "Ingrid Halvorsen", ingrid.Birth)
+	assert.Equal(t, emeka.Birth, record(t, b, s).Birth, "date of birth before the approvals")
+	approveByTwo(t, b, s, "confirmed")
+	assert.Equal(t, ingrid.Birth, record(t, b, s).Birth, "date of birth after the approvals")
+}
+
+func TestWithdrawnAlertGetsACase(t *testing.T) {
+	b := banktest.New(t)
+	b.ActivateList(banktest.Entry("w-1", ingrid, "sanctions"))
+	first := b.Onboard("K-1", emeka)
+	b.Reject(b.Officer, b.Onboard("K-1", ingrid.WithFaceOf(emeka)), "withdrawn")
+	require.Equal(t, state.InReview, b.State(first), "state of the customer")
+	kyctest.WantProblem(t, b.Vote(b.Officer, first, state.Approved, "not_listed"), problem.CaseClosed)
+	b.Judge(b.Officer, first, "w-1", "false_positive")
+	b.Approve(b.Officer, first, "not_listed")
+	assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "re-authentication after the judgement")
+}
+
+func TestRevokedCustomerIsStillScreened(t *testing.T) {
+	b := banktest.New(t)
+	s := b.Onboard("K-1", emeka)
+	revoke(b, s, state.ReasonNotValid)
+	b.ActivateList(banktest.Entry("w-1", emeka, "sanctions"))
+	require.Equal(t, state.InReview, b.State(s), "state after the listing")
+	assert.Equal(t, b.Cluster.Now(), record(t, b, s).LastScreened, "last screening")
+	b.Judge(b.Officer, s, "w-1", "false_positive")
+	approveByTwo(t, b, s, "not_listed")
+}
+
+func TestFalsePositiveCoversOnlyItsParty(t *testing.T) {
+	b := banktest.New(t)
+	b.ActivateList("w-1,person,Emeka Zoltowska,,sanctions")
+	s := b.Onboard("K-1", emeka)
+	b.Judge(b.Officer, s, "w-1", "false_positive")
+	b.Approve(b.Officer, s, "not_listed")
+	renewed, father := emeka, emeka
+	renewed.Number, father.Birth = "R1234567", "1950-02-03"
+	assert.Equal(t, state.Approved, b.Onboard("K-1", renewed).State, "state with a renewed passport")
+	assert.Contains(t, b.Onboard("K-1", father).Reasons, "screening.hit", "reasons of a namesake")
+}
+
+func TestStaleDecisionIsRefused(t *testing.T) {
+	b := banktest.New(t)
+	forged, retry := b.OpenCase("K-1", emeka), b.OpenCase("K-2", emeka)
+	vote := &command.DecideCase{Session: retry.Id, Outcome: state.Approved, Reason: "confirmed"}
+	require.NoError(t, b.Standing.Weigh(t.Context(), b.Officer, vote))
+	b.Reject(b.Reviewer, forged, state.ReasonForged)
+	b.Claim(b.Officer, retry)
+	_, err := b.Cluster.Store.Propose(t.Context(), b.Officer, command.Type_DECIDE_CASE, vote, nil, &command.Event{Action: "review.decide", Result: "ok"})
+	assert.True(t, standing.IsStale(err), "the vote must be refused as stale: %v", err)
+}
