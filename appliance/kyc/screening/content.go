@@ -104,10 +104,7 @@ func (s *Service) hashStored(ctx context.Context, tenant string, v *command.List
 		return nil
 	}
 	var sums [][sha256.Size]byte
-	for _, f := range files {
-		if f.Name == mappingFile { // an auditor has only the bank's file
-			continue
-		}
+	for _, f := range uploadedFiles(files) { // an auditor has no others
 		r, err := f.Open(ctx)
 		if err != nil {
 			return err

@@ -134,10 +134,10 @@ func (s *Service) Warnings(ctx context.Context, tenant string, v *command.ListVe
 	return all
 }
 
-// checkFileSet returns the gaps in a set of OFAC's CSV files. They are found in the stored files rather than
-// recorded at the import, so that the versions of earlier releases have them too.
+// checkFileSet returns what the import ignored, and the gaps in a set of OFAC's CSV files. Those are found in the stored
+// files rather than recorded at the import, so that the versions of earlier releases have them too.
 func (s *Service) checkFileSet(ctx context.Context, tenant string, v *command.ListVersion) ([]string, error) {
-	if v.Format != string(list.OFAC) {
+	if v.Format == string(list.Own) {
 		return nil, nil
 	}
 	if known, ok := s.fileGaps.Load(v.Id); ok {
@@ -147,11 +147,21 @@ func (s *Service) checkFileSet(ctx context.Context, tenant string, v *command.Li
 	if err != nil {
 		return nil, err
 	}
-	gaps, err := list.CheckOFACSet(ctx, files...)
-	if err == nil {
-		s.fileGaps.Store(v.Id, slices.Clone(gaps))
+	var gaps []string
+	if v.Format == string(list.OFAC) {
+		if gaps, err = list.CheckOFACSet(ctx, uploadedFiles(files)...); err != nil {
+			return nil, err
+		}
 	}
-	return gaps, err
+	_, ignored, err := readMapping(ctx, files)
+	if err != nil {
+		return nil, err
+	}
+	if len(ignored) > 0 {
+		gaps = append(gaps, "the import ignored "+strings.Join(ignored, ", "))
+	}
+	s.fileGaps.Store(v.Id, slices.Clone(gaps))
+	return gaps, nil
 }
 
 func isOFAC(f list.Format) bool {

@@ -165,11 +165,11 @@ func (s *Service) readVersion(ctx context.Context, tenant string, v *command.Lis
 	if err := s.hashStored(ctx, tenant, v, files); err != nil {
 		return nil, err
 	}
-	switch m, err := readMapping(ctx, files); {
+	switch m, _, err := readMapping(ctx, files); {
 	case err != nil:
 		return nil, err
 	case m != nil:
-		return list.ReadMapped(ctx, s.cache.longest(tenant), m, files[0])
+		return list.ReadMapped(ctx, s.cache.longest(tenant), m, uploadedFiles(files)...)
 	case !v.Tidied:
 		return list.ReadVerbatim(ctx, s.cache.longest(tenant), files...)
 	}

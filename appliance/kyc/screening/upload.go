@@ -29,9 +29,9 @@ import (
 )
 
 const (
-	// MaxFile is the size limit of a list file in bytes. The largest public one, SDN_ADVANCED.XML, has 120
-	// MB, and commercial lists of millions of people have about 500 MB.
-	MaxFile = 1 << 30
+	// MaxFile is the size limit of a list file in bytes. The largest public one, OpenSanctions' default collection,
+	// has about 3 GB.
+	MaxFile = 8 << 30
 	// MaxFiles is the maximum number of files in one list.
 	MaxFiles = 8
 	// maxFileName is the character limit of a file name.
@@ -263,8 +263,8 @@ func (u *Upload) importEvent(name string, before *loadedVersion) *command.Event 
 	}
 	u.s.addContent(e, "content", v.Id)
 	if v.Format != string(list.Own) { // a short own list could be guessed from its hash
-		for i, f := range v.Files {
-			e.Facts["file_"+strconv.Itoa(i+1)] = f.Name + " sha256:" + hex.EncodeToString(u.sums[i][:])
+		for i, name := range FileNames(v) {
+			e.Facts["file_"+strconv.Itoa(i+1)] = name + " sha256:" + hex.EncodeToString(u.sums[i][:])
 		}
 	}
 	return e

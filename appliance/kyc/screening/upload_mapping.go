@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
@@ -15,14 +16,23 @@ import (
 )
 
 const (
-	// mappingFile names the second file of a version that is list.List.Mapped: its list.Mapping as JSON. No uploaded
+	// mappingFile names the last file of a version that is list.List.Mapped: its storedMapping as JSON. No uploaded
 	// file's name has a slash.
 	mappingFile = "gatehouse/mapping.json"
 	// sinceMappedLists is the command version from which all nodes know that file.
 	sinceMappedLists = 6
+	// sinceListExtras is the command version from which all nodes know list.Mapping.Extras.
+	sinceListExtras = 7
 	// maxMistakeBytes limits the mistakes in a problem as JSON, because clients read 64 KiB of a problem.
 	maxMistakeBytes = 40 << 10
 )
+
+// storedMapping says how a version was read.
+type storedMapping struct {
+	list.Mapping
+	// Ignored is list.List.Ignored, so that a node can warn without parsing the list.
+	Ignored []string `json:"ignored,omitempty"`
+}
 
 // FileNames returns the names of the files that were uploaded for a version.
 func FileNames(v *command.ListVersion) []string {
@@ -57,6 +67,11 @@ func (u *Upload) read(ctx context.Context) (l *list.List, err error) {
 		return nil, err
 	}
 	s := u.s
+	version, err := state.Read(s.State, func(v *state.View) (uint64, error) { return v.Version(), nil })
+	if err != nil {
+		return nil, err
+	}
+	u.mapping.Extras = version >= sinceListExtras
 	earlier, files := s.cache.longest(u.caller.Tenant), s.files(u.caller.Tenant, u.version, u.key)
 	if l, err = list.ReadMapped(ctx, earlier, &u.mapping, files...); err == nil {
 		err = l.Check(s.Now())
@@ -69,12 +84,8 @@ func (u *Upload) read(ctx context.Context) (l *list.List, err error) {
 	case !l.Mapped:
 		return l, nil
 	}
-	version, err := state.Read(s.State, func(v *state.View) (uint64, error) { return v.Version(), nil })
-	if err != nil {
-		return nil, err
-	}
 	if version >= sinceMappedLists {
-		b, err := json.Marshal(u.mapping)
+		b, err := json.Marshal(storedMapping{u.mapping, l.Ignored})
 		if err != nil {
 			return nil, err
 		}
@@ -87,20 +98,27 @@ func (u *Upload) read(ctx context.Context) (l *list.List, err error) {
 	return l, nil
 }
 
-// readMapping returns the mapping among the files of a stored version, or nil.
-func readMapping(ctx context.Context, files []list.File) (m *list.Mapping, err error) {
-	if len(files) != 2 || files[1].Name != mappingFile {
-		return nil, nil
+// uploadedFiles returns the files of a stored version without its mapping.
+func uploadedFiles(files []list.File) []list.File {
+	return slices.DeleteFunc(slices.Clone(files), func(f list.File) bool { return f.Name == mappingFile })
+}
+
+// readMapping returns the mapping among the files of a stored version, or nil, and what the import ignored.
+func readMapping(ctx context.Context, files []list.File) (_ *list.Mapping, ignored []string, err error) {
+	last := files[len(files)-1]
+	if last.Name != mappingFile {
+		return nil, nil, nil
 	}
-	r, err := files[1].Open(ctx)
+	r, err := last.Open(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer r.Close()
+	var m storedMapping
 	if err := json.NewDecoder(r).Decode(&m); err != nil {
-		return nil, fmt.Errorf("read the mapping of a list's columns: %w", err)
+		return nil, nil, fmt.Errorf("read the mapping of a list's columns: %w", err)
 	}
-	return m, nil
+	return &m.Mapping, m.Ignored, nil
 }
 
 // FileProblem converts a *list.Error to a problem of the given kind, which lists the bad rows. It returns other errors

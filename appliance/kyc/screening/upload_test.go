@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/store/command"
 )
 
 // OFAC's two lists must not replace each other because a file was renamed.
@@ -139,4 +140,22 @@ func TestFormerIDsAreStored(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, []string{"NK-1", "ofac-7"}, merged.FormerIDs, "former IDs on another node")
 	assert.Equal(t, plain.Sum, merged.Sum, "the hash that judgements refer to")
+}
+
+// All nodes must find the same hits, so the further fields are read only once none runs the earlier release.
+func TestExtrasBeginAtFinalisation(t *testing.T) {
+	files := map[string][]byte{"a": []byte(`{"id":"1","schema":"Company","properties":{"name":["Utopia"],"abbreviation":["ZORVEX"],"brand":["Q"]}}`)}
+	for _, version := range []uint32{6, command.Version} {
+		w := foundedAt(t, version)
+		l, node := w.activated(bank, "", files), w.service()
+		found, err := node.Search(t.Context(), bank, "", match.Query{Names: []string{"Zorvex"}, Kind: list.Organisation})
+		require.NoError(t, err)
+		if version == 6 {
+			assert.Empty(t, found.Hits, "hits before the finalisation")
+			assert.Len(t, l.Active.Files, 1, "files that the earlier release must read")
+			continue
+		}
+		assert.Equal(t, 1, found.Alerts(), "alerts on another node")
+		assert.Equal(t, []string{`the import ignored the field "brand" (1)`}, node.Warnings(t.Context(), bank, l.Active), "warnings on another node")
+	}
 }

@@ -62,7 +62,7 @@ func (s *Service) table(ctx context.Context, l *command.List) (list.Table, error
 	if err != nil {
 		return nil, err
 	}
-	m, err := readMapping(ctx, files)
+	m, _, err := readMapping(ctx, files)
 	if err != nil {
 		return nil, err
 	}

@@ -181,6 +181,9 @@ func (v *requestContext) undoList() error {
 
 func (v *requestContext) switchListVersion(do func(context.Context, access.Caller, string, string, *proposal.Idempotency) (*command.List, error),
 	done string) error {
+	if err := http.NewResponseController(v.w).SetWriteDeadline(time.Now().Add(screening.PreviewTimeout)); err != nil {
+		return err
+	}
 	l, err := do(v.ctx(), v.who, v.r.PathValue("list"), v.r.PostForm.Get("version"), v.idem)
 	if errors.Is(err, screening.ErrUndoProposed) {
 		return v.redirect("/console/lists/"+v.r.PathValue("list"), "done", "waits")

@@ -72,6 +72,11 @@ func (s *Server) listResult(r *request, l *command.List, err error) (*api.Screen
 	return new(s.listResponse(r.ctx, l)), nil
 }
 
+// allowListParsing extends the deadline of a request for which this node may have to read a long list first.
+func allowListParsing(r *request) error {
+	return http.NewResponseController(r.w).SetWriteDeadline(time.Now().Add(screening.PreviewTimeout))
+}
+
 func (s *Server) getLists(r *request) (*api.ScreeningLists, error) {
 	all, err := s.Screening.Lists(r.ctx, r.who)
 	if err != nil {
@@ -107,7 +112,7 @@ func (s *Server) getList(r *request, name string) (*api.ScreeningList, error) {
 	if l.Waiting == nil {
 		return &out, nil
 	}
-	if err := http.NewResponseController(r.w).SetWriteDeadline(time.Now().Add(screening.PreviewTimeout)); err != nil {
+	if err := allowListParsing(r); err != nil {
 		return nil, err
 	}
 	all, reading, err := s.Screening.Changes(r.ctx, r.who, name, maxListChanges)
@@ -262,11 +267,17 @@ func (s *Server) removeList(r *request, name string) (*api.ScreeningList, error)
 }
 
 func (s *Server) activateList(r *request, name string, in api.ListChoice) (*api.ScreeningList, error) {
+	if err := allowListParsing(r); err != nil {
+		return nil, err
+	}
 	l, err := s.Screening.Activate(r.ctx, r.who, name, in.Version, r.idem)
 	return s.listResult(r, l, err)
 }
 
 func (s *Server) undoList(r *request, name string, in api.ListChoice) (*api.ScreeningList, error) {
+	if err := allowListParsing(r); err != nil {
+		return nil, err
+	}
 	l, err := s.Screening.Undo(r.ctx, r.who, name, in.Version, r.idem)
 	return s.listResult(r, l, err)
 }

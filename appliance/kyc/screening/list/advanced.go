@@ -218,7 +218,7 @@ func (a *advancedParser) addProfile(d *xmlReader, p *profile) error {
 		}
 		delete(a.documents, i.ID)
 	}
-	e.addRemark(a.comment) // it is not hashed, because that would change the hashes that judgements refer to
+	a.addProse(e, a.comment) // it is not hashed, because that would change the hashes that judgements refer to
 	for _, f := range p.Features {
 		label := clean(a.values["FeatureType"][f.Type].Text)
 		what := strings.ToLower(label)
@@ -235,6 +235,9 @@ func (a *advancedParser) addProfile(d *xmlReader, p *profile) error {
 			case (label == bankCode || strings.HasPrefix(label, walletLabel)) && len(e.Documents) < maxParts:
 				e.addDocument(label, v.Detail.Text, "")
 			default:
+				if isOFACNumber(label, v.Detail.Text) {
+					a.addExtraNumber(e, label, v.Detail.Text)
+				}
 				e.addRemark(labelled(label, cmp.Or(clean(v.Detail.Text), a.values["DetailReference"][v.Detail.Reference].Text)))
 			}
 		}

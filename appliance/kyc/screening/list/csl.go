@@ -18,6 +18,7 @@ type cslParty struct {
 	Name          string        `json:"name"`
 	Title         string        `json:"title"`
 	Remarks       string        `json:"remarks"`
+	CallSign      any           `json:"call_sign"` // any, because stored files were accepted with every type
 	End           string        `json:"end_date"`
 	Programs      []string      `json:"programs"`
 	Aliases       []string      `json:"alt_names"`
@@ -38,7 +39,11 @@ func (b *builder) addCSLParty(at position, p *cslParty) error {
 	r := record{id: p.ID, kind: partyKind(p.Type), names: []Name{{Text: p.Name}}, births: b.parseBirths(at, parseAnyDate, p.Births...),
 		countries: slices.Concat(p.Nationalities, p.Citizenships), programs: append([]string{p.Source}, p.Programs...),
 		remarks: []string{p.Title, p.Remarks, labelled("End date", p.End)}}
+	r.untyped = clean(p.Type) == ""
 	r.addNames(false, p.Aliases...)
+	if text, ok := p.CallSign.(string); ok {
+		r.addExtraNumbers(callSign, text)
+	}
 	for _, id := range p.IDs {
 		r.addOFACDetail(id.Type, id.Number, id.Country)
 	}
@@ -49,11 +54,11 @@ func (b *builder) addCSLParty(at position, p *cslParty) error {
 // readCSLTable reads the list's consolidated.csv.
 func readCSLTable(ctx context.Context, g *builder, f *detectedFile) error {
 	g.list.Format, g.list.Extended = CSL, true
-	err := eachRow(ctx, f, func(t *csvTable) error {
+	err := g.readRows(ctx, f, func(t *csvTable) error {
 		values := func(column string) []string { return splitValues(t.get(column)) }
 		p := cslParty{ID: t.get("_id"), Source: t.get("source"), Type: t.get("type"), Name: t.get("name"), Title: t.get("title"),
 			Remarks: t.get("remarks"), End: t.get("end_date"), Programs: values("programs"), Aliases: values("alt_names"),
-			Births: values("dates_of_birth"), Nationalities: values("nationalities"), Citizenships: values("citizenships")}
+			Births: values("dates_of_birth"), Nationalities: values("nationalities"), Citizenships: values("citizenships"), CallSign: t.get("call_sign")}
 		for _, text := range values("ids") {
 			p.IDs = append(p.IDs, parseCSLDocument(text))
 		}
@@ -135,8 +140,14 @@ func (b *builder) readCSLResults(r *jsonReader) (found int, err error) {
 	}
 	for ; r.More(); found++ {
 		var p cslParty
-		if err := r.next(&p); err != nil {
+		var fields map[string]json.RawMessage
+		if err := r.next(&p, &fields); err != nil {
 			return 0, err
+		}
+		for name, value := range fields {
+			if hasJSONValue(value) && !slices.Contains([]string{"name", "alt_names", "ids", "call_sign"}, name) {
+				b.ignored.addField(name, 1)
+			}
 		}
 		if err := b.addCSLParty(r, &p); err != nil {
 			return 0, err

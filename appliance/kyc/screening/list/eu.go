@@ -1,6 +1,7 @@
 package list
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"strings"
@@ -12,7 +13,7 @@ import (
 func readEU(ctx context.Context, g *builder, f *detectedFile) error {
 	g.list.Format = EU
 	const generated = "filegenerationdate" // the same in every row, but changes daily
-	return eachRow(ctx, f, func(t *csvTable) error {
+	return g.readRows(ctx, f, func(t *csvTable) error {
 		e, fresh, err := g.getOrAddEntry(t.get("entity_logicalid"))
 		if err != nil {
 			return err
@@ -27,16 +28,20 @@ func readEU(ctx context.Context, g *builder, f *detectedFile) error {
 				e.Kind = Person
 			}
 			e.addRemark(t.get("entity_eu_referencenumber"))
-			e.addRemark(removeBreaks(t.get("entity_remark")))
+			g.addProse(e, removeBreaks(t.get("entity_remark")))
 		}
 		e.Sum = t.hashRow(e.Sum, generated)
 		e.addName(removeBreaks(t.get("namealias_wholename")), false)
+		parts := t.get("namealias_firstname") + " " + t.get("namealias_middlename") + " " + t.get("namealias_lastname")
+		g.addExtraName(e, removeBreaks(cmp.Or(t.get("namealias_wholename"), parts)), false)
+		g.addExtraName(e, removeBreaks(t.get("identification_nameondocument")), false)
 		e.preferLatinName()
 		e.addRemark(removeBreaks(t.get("namealias_function")))
 		e.addProgram(t.get("entity_regulation_programme"))
-		e.addNationality(g.countries.Alpha2(t.get("citizenship_countryiso2code")))
+		g.addCountry(e, t.get("citizenship_countryiso2code"))
 		e.addDocument(t.get("identification_typedescription"), removeBreaks(t.get("identification_number")),
 			g.countries.Alpha2(t.get("identification_countryiso2code")))
+		g.addExtraNumber(e, t.get("identification_typedescription"), removeBreaks(t.get("identification_latinnumber")))
 		b := euBirth{Date: t.get("birthdate_birthdate"), Year: t.get("birthdate_year"), Month: t.get("birthdate_month"), Day: t.get("birthdate_day"),
 			From: t.get("birthdate_yearrangefrom"), To: t.get("birthdate_yearrangeto"), Circa: t.get("birthdate_circa"),
 			Calendar: t.get("birthdate_calendartype")}

@@ -36,6 +36,8 @@ type euEntity struct {
 		euCountry
 		Type   string `xml:"identificationTypeDescription,attr"`
 		Number string `xml:"number,attr"`
+		Latin  string `xml:"latinNumber,attr"`
+		Name   string `xml:"nameOnDocument,attr"`
 	} `xml:"identification"`
 }
 
@@ -68,6 +70,8 @@ func (b *builder) addEUEntity(d *xmlReader, s *euEntity) error {
 	}
 	for _, id := range s.Documents {
 		r.documents = append(r.documents, Document{id.Type, id.Number, id.Code})
+		r.extraNames = append(r.extraNames, id.Name)
+		r.addExtraNumbers(id.Type, id.Latin)
 	}
 	for _, birth := range s.Births {
 		if born, ok := birth.date(); ok {

@@ -51,6 +51,7 @@ type ftmParser struct {
 	file       string
 	line       int
 	documents  map[string][]Document // keyed by the holder's ID
+	names      map[string][]string   // in documents, keyed likewise
 	sanctioned map[string]bool       // parties with a sanction that has no end
 }
 
@@ -68,7 +69,7 @@ func readFTM(ctx context.Context, g *builder, f *detectedFile) error {
 		return err
 	}
 	defer s.Close()
-	p := &ftmParser{builder: g, file: f.file.Name, documents: map[string][]Document{}, sanctioned: map[string]bool{}}
+	p := &ftmParser{builder: g, file: f.file.Name, documents: map[string][]Document{}, names: map[string][]string{}, sanctioned: map[string]bool{}}
 	for last := false; !last; {
 		p.line++
 		s.limiter.reset()
@@ -101,40 +102,61 @@ func (p *ftmParser) addLine(line []byte) error {
 	case "":
 		return formatErrorf("the line is no entity, because it has no schema: use entities.ftm.json")
 	case "Passport", "Identification", "CryptoWallet":
-		return p.addDocuments(&e)
+		return p.addDocuments(&e, line)
 	case "Sanction":
 		for _, id := range v.Entity {
 			p.sanctioned[CleanID(id)] = p.sanctioned[CleanID(id)] || len(v.EndDate) == 0
 		}
 		return nil
 	}
-	return p.addParty(&e)
+	return p.addParty(&e, line)
 }
 
-func (p *ftmParser) addDocuments(e *ftmEntity) error {
+func (p *ftmParser) addDocuments(e *ftmEntity, line []byte) error {
 	v := &e.Properties
-	if len(v.Holder) == 0 {
-		return nil
+	extras, err := p.readProperties(line)
+	if err != nil {
+		return err
+	}
+	numbers := slices.Concat(v.Number, v.PassportNumber, v.PublicKey, extras.take("cryptoAddress"), extras.take("personalNumber"))
+	name := extras.takeName("givenName", "surname")
+	switch {
+	case len(v.Holder) == 0:
+		p.ignored.add(holderless, 1)
+	case !p.readsExtras():
+		v.Holder = v.Holder[:1]
+	case len(v.Holder)*len(numbers) > maxParts:
+		return formatErrorf("the record %s gives its holders more than %d numbers", CleanID(e.ID), maxParts)
 	}
 	var country string
 	if len(v.Country) == 1 {
 		country = p.countries.Alpha2(v.Country[0])
 	}
-	id := CleanID(v.Holder[0])
-	for _, number := range slices.Concat(v.Number, v.PassportNumber, v.PublicKey) {
-		p.documents[id] = append(p.documents[id], Document{e.Schema, number, country})
-	}
-	if len(p.documents[id]) > maxParts {
-		return formatErrorf("the entry %s has more than %d documents", id, maxParts)
+	for _, id := range v.Holder {
+		id = CleanID(id)
+		for _, number := range numbers {
+			p.documents[id] = append(p.documents[id], Document{e.Schema, number, country})
+		}
+		if len(p.documents[id]) > maxParts {
+			return formatErrorf("the entry %s has more than %d documents", id, maxParts)
+		}
+		if strings.Contains(name, " ") {
+			p.names[id] = append(p.names[id], name)
+		}
 	}
 	return nil
 }
 
-func (p *ftmParser) addParty(e *ftmEntity) error {
+func (p *ftmParser) addParty(e *ftmEntity, line []byte) error {
 	v := &e.Properties
-	r := record{id: e.ID, formerIDs: e.Referents, kind: ftmKind(e.Schema)}
+	r := record{id: e.ID, formerIDs: e.Referents, kind: ftmKind(e.Schema), untyped: e.Schema == "LegalEntity"}
 	if r.kind == "" {
+		p.skipRecord(e)
 		return nil
+	}
+	extras, err := p.readProperties(line)
+	if err != nil {
+		return err
 	}
 	for _, values := range [][]string{v.Name, v.Alias, v.PreviousName, v.WeakAlias, v.FirstName, v.LastName, v.Topics, v.ProgramID, v.Position, v.Notes} {
 		slices.Sort(values) // their order changes from one export to the next
@@ -148,7 +170,10 @@ func (p *ftmParser) addParty(e *ftmEntity) error {
 	if len(r.names) == 0 && len(v.FirstName) > 0 && len(v.LastName) > 0 {
 		r.addNames(related, v.FirstName[0]+" "+v.LastName[0])
 	}
-	if r.addNames(true, v.WeakAlias...); len(r.names) == 0 {
+	p.addExtras(&r, extras, len(v.Name) > 0, related)
+	r.addNames(true, v.WeakAlias...)
+	if len(r.names) == 0 {
+		p.ignored.add(nameless, 1)
 		return nil // some parties are known only by a number
 	}
 	r.births, r.countries = p.parseBirths(p, parseAnyDate, v.BirthDate...), slices.Concat(v.Nationality, v.Citizenship)
@@ -176,11 +201,21 @@ func (p *ftmParser) link() {
 		for _, d := range p.documents[e.ID] {
 			e.addDocument(d.Kind, d.Number, d.Country)
 		}
+		delete(p.documents, e.ID)
+		if names := p.names[e.ID]; names != nil {
+			e.unshare()
+			for _, name := range names {
+				p.addExtraName(e, name, e.Names[0].Weak)
+			}
+		}
 		e.Programs = slices.DeleteFunc(e.Programs, func(code string) bool { return code == pepProgram }) // only the rule below may grant it
 		if !p.sanctioned[e.ID] && slices.ContainsFunc(e.Programs, isPEPTopic) && !slices.ContainsFunc(e.Programs, isAdverse) {
 			e.Programs = append(e.Programs, pepProgram)
 		}
 		p.compact(e)
+	}
+	for _, left := range p.documents {
+		p.ignored.add(holderless, len(left))
 	}
 }
 

@@ -25,16 +25,18 @@ func readSimpleTargets(ctx context.Context, g *builder, f *detectedFile) error {
 		return err
 	}
 	classes := map[string]sourceClass{} // a million rows share a few hundred sources
-	err := eachRow(ctx, f, func(t *csvTable) error {
+	err := g.readRows(ctx, f, func(t *csvTable) error {
 		values := func(column string) []string { return slices.Sorted(slices.Values(splitValues(t.get(column)))) }
-		r := record{id: t.get("id"), kind: ftmKind(t.get("schema"))}
+		r := record{id: t.get("id"), kind: ftmKind(t.get("schema")), untyped: t.get("schema") == "LegalEntity"}
 		if t.get("schema") == "" {
 			return formatErrorf("the schema is empty")
 		}
 		if r.kind == "" {
+			g.ignored.add(ofSchema(t.get("schema")), 1)
 			return nil
 		}
 		if r.addNames(false, append([]string{t.get("name")}, values("aliases")...)...); len(r.names) == 1 && r.names[0].Text == "" {
+			g.ignored.add(nameless, 1)
 			return nil // some parties are known only by a number
 		}
 		r.births = g.parseBirths(t, parseAnyDate, values("birth_date")...)

@@ -66,12 +66,22 @@ func (r *jsonReader) expect(bracket json.Delim) error {
 	return err
 }
 
-// next decodes the next value.
-func (r *jsonReader) next(v any) error {
+// next decodes the next value into each target.
+func (r *jsonReader) next(targets ...any) error {
 	r.source.limiter.reset()
 	var raw json.RawMessage
 	if err := r.Decode(&raw); err != nil {
 		return err
 	}
-	return unmarshalJSON(raw, v)
+	for _, v := range targets {
+		if err := unmarshalJSON(raw, v); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// hasJSONValue reports whether a field is neither absent nor empty.
+func hasJSONValue(raw json.RawMessage) bool {
+	return len(bytes.Trim(raw, "[]{}\" \t\r\n")) > 0 && string(raw) != "null"
 }

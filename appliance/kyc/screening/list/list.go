@@ -39,6 +39,8 @@ type List struct {
 	Entries   []Entry
 	Unread    int      // dates that could not be read, and are left out
 	UnreadAt  []string // positions of the first few of them
+	// Ignored describes the data of a published list that may identify a party, and is in no entry.
+	Ignored []string
 	// Extended reports that the files need a reader that 0.3.0 lacks. Every node parses the stored files, so
 	// such a list cannot be imported until the upgrade is finalised.
 	Extended bool
@@ -51,8 +53,10 @@ type List struct {
 }
 
 const (
-	// maxEntries exceeds every published list. The largest commercial ones have two million entries.
-	maxEntries = 3_000_000
+	// maxEntries exceeds every published list. OpenSanctions has about four million records, not all of them parties.
+	maxEntries = 10_000_000
+	// maxEarlierEntries applies without Mapping.Extras, because nodes of release 0.5.0 read no more.
+	maxEarlierEntries = 3_000_000
 	// maxParts limits an entry's names, dates and documents, because deduplicating them takes quadratic time.
 	maxParts  = 10_000
 	maxUnread = 20
@@ -106,6 +110,7 @@ func readList(ctx context.Context, g *builder, files []File) (_ *List, err error
 	}
 	g.countries, g.at = country.NewNames(), map[string]int{}
 	g.list.Extended = skipped
+	g.ignored = ignoredData{counts: map[string]int{}, relevant: map[string]bool{}}
 	read, err := selectReader(all)
 	if err != nil {
 		return nil, err
@@ -127,6 +132,9 @@ func readList(ctx context.Context, g *builder, files []File) (_ *List, err error
 		g.compact(e)
 	}
 	g.list.Series = g.ofacSeries()
+	if g.readsExtras() && g.list.Format != Own {
+		g.list.Mapped, g.list.Ignored = true, g.ignored.describe()
+	}
 	l := g.list // a pointer into g would keep its tables in memory
 	if cap(l.Entries) > 2*len(l.Entries) {
 		l.Entries = slices.Clone(l.Entries)
@@ -176,6 +184,7 @@ type builder struct {
 	mapping   *Mapping       // nil unless ReadMapped reads
 	keepRows  bool           // see ReadTable
 	listed    map[string]int // entries of each of OFAC's lists, if the file names them
+	ignored   ignoredData
 	*compactor
 }
 
@@ -188,8 +197,8 @@ func (b *builder) getOrAddEntry(id string) (e *Entry, fresh bool, err error) {
 		if id == "" {
 			return nil, false, formatErrorf("an entry has no id")
 		}
-		if len(b.list.Entries) == maxEntries {
-			return nil, false, fmt.Errorf("%w: more than %d entries", ErrTooLarge, maxEntries)
+		if n := len(b.list.Entries); n == maxEntries || n == maxEarlierEntries && (!b.readsExtras() || b.list.Format == Own) {
+			return nil, false, fmt.Errorf("%w: more than %d entries", ErrTooLarge, n)
 		}
 		i = len(b.list.Entries)
 		id = strings.Clone(id)

@@ -19,6 +19,8 @@ type Mapping struct {
 	Columns []Column `json:"columns,omitempty"` // they override the usual words
 	// Salt keys the derived ids. They reach the audit log, whose readers could otherwise guess the names.
 	Salt []byte `json:"salt"`
+	// Extras reads the names and numbers of a published list that release 0.5.0 left out, and allows more entries.
+	Extras bool `json:"extras,omitempty"`
 	// Strict refuses a column that is neither known nor in Columns, so that a person can say what it holds.
 	Strict bool `json:"-"`
 }

@@ -10,12 +10,13 @@ import (
 const (
 	ofacID = 0
 
-	sdnName    = 1
-	sdnType    = 2
-	sdnProgram = 3
-	sdnTitle   = 4
-	sdnOwner   = 10
-	sdnRemarks = 11
+	sdnName     = 1
+	sdnType     = 2
+	sdnProgram  = 3
+	sdnTitle    = 4
+	sdnCallSign = 5
+	sdnOwner    = 10
+	sdnRemarks  = 11
 
 	altName        = 3
 	commentRemarks = 1
@@ -23,6 +24,9 @@ const (
 
 // bankCode is the kind of document that a bank's BIC is kept as.
 const bankCode = "SWIFT/BIC"
+
+// callSign is the kind of document that the call sign of a ship or aircraft is kept as.
+const callSign = "Call Sign"
 
 // MayBeEmpty reports whether a file of that name is published empty at times. That is true of OFAC's files of
 // overflowing remarks. Any other empty file is a failed download.
@@ -66,6 +70,7 @@ func readOFAC(ctx context.Context, g *builder, all map[fileKind]*detectedFile) e
 			e.Sum = t.hashRow(e.Sum, "")
 		}
 		g.parseRemarks(e, t, clean(t.row[sdnRemarks]))
+		g.addExtraNumber(e, callSign, t.row[sdnCallSign])
 		return nil
 	})
 	if err != nil {
@@ -158,13 +163,15 @@ func (b *builder) parseRemarks(e *Entry, t *csvTable, text string) {
 				b.skipDate(t.withLine(errBirth).Error(), m[1])
 			}
 		} else if m := countryRemark.FindStringSubmatch(part); m != nil {
-			e.addNationality(b.countries.Alpha2(m[1]))
+			b.addCountry(e, m[1])
 		} else if m := walletRemark.FindStringSubmatch(part); m != nil {
 			e.addDocument(m[1], m[2], "")
 		} else if m := bankRemark.FindStringSubmatch(part); m != nil {
 			e.addDocument(bankCode, m[1], b.countries.Alpha2(m[2]))
 		} else if m := documentRemark.FindStringSubmatch(part); m != nil && !strings.Contains(m[1], "Phone") && !strings.HasPrefix(m[1], "Linked To") {
 			e.addDocument(m[1], m[2], b.countries.Alpha2(m[3]))
+		} else if !strings.HasPrefix(part, "Linked To") {
+			b.addNumbersIn(e, part)
 		}
 	}
 	e.addRemark(text)

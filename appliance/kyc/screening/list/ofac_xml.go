@@ -28,6 +28,7 @@ type sdnEntry struct {
 	Title         string         `xml:"title"`
 	Remarks       string         `xml:"remarks"`
 	Owner         string         `xml:"vesselInfo>vesselOwner"`
+	CallSign      string         `xml:"vesselInfo>callSign"`
 	Programs      []string       `xml:"programList>program"`
 	Aliases       []sdnNameParts `xml:"akaList>aka"`
 	Births        []string       `xml:"dateOfBirthList>dateOfBirthItem>dateOfBirth"`
@@ -75,6 +76,7 @@ func (b *builder) addSDNEntry(d *xmlReader, s *sdnEntry) error {
 	for _, id := range s.IDs {
 		r.addOFACDetail(id.Type, id.Number, id.Country)
 	}
+	r.addExtraNumbers(callSign, s.CallSign)
 	_, err := b.addXMLRecord(&r, s.Raw)
 	return err
 }
@@ -161,10 +163,14 @@ func (b *builder) addEnhancedEntity(d *xmlReader, s *enhancedEntity) error {
 var ofacNote = regexp.MustCompile(`(?i)website|e-?mail|phone|\bdate\b|\byear\b|tonnage|model|birth$|` +
 	`sanctions|executive order|directive|information|\btype\b|:$|-$`)
 
+func isOFACNumber(kind, value string) bool {
+	return strings.ContainsAny(value, "0123456789") && !ofacNote.MatchString(kind)
+}
+
 // addOFACDetail keeps a detail as a document if it is an identifying number, and otherwise as a remark.
 func (r *record) addOFACDetail(kind, value, country string) {
 	kind = clean(kind)
-	if kind == bankCode || strings.HasPrefix(kind, walletLabel) || strings.ContainsAny(value, "0123456789") && !ofacNote.MatchString(kind) {
+	if kind == bankCode || strings.HasPrefix(kind, walletLabel) || isOFACNumber(kind, value) {
 		r.documents = append(r.documents, Document{kind, value, country})
 	} else {
 		r.remarks = append(r.remarks, labelled(kind, value))

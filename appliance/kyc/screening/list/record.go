@@ -13,12 +13,16 @@ type record struct {
 	id        string
 	formerIDs []string
 	kind      Kind
+	untyped   bool // kind is a guess
 	names     []Name
 	births    []Date
 	countries []string // nationalities, as names or codes
 	documents []Document
 	programs  []string
 	remarks   []string
+
+	extraNames   []string
+	extraNumbers []Document
 }
 
 func (r *record) addNames(weak bool, texts ...string) {
@@ -30,6 +34,12 @@ func (r *record) addNames(weak bool, texts ...string) {
 func (r *record) addNumbers(kind string, numbers []string) {
 	for _, number := range numbers {
 		r.documents = append(r.documents, Document{Kind: kind, Number: number})
+	}
+}
+
+func (r *record) addExtraNumbers(kind string, numbers ...string) {
+	for _, number := range numbers {
+		r.extraNumbers = append(r.extraNumbers, Document{Kind: kind, Number: number})
 	}
 }
 
@@ -64,7 +74,7 @@ func (b *builder) mergeRecord(r *record) (*Entry, error) {
 		return nil, formatErrorf("the entry %s has more than %d names, dates, documents, programs or remarks", e.ID, maxParts)
 	}
 	if fresh {
-		e.Kind = r.kind
+		e.Kind, e.Untyped = r.kind, r.untyped && b.readsExtras()
 	}
 	e.addFormerIDs(r.formerIDs)
 	for _, n := range r.names {
@@ -77,16 +87,22 @@ func (b *builder) mergeRecord(r *record) (*Entry, error) {
 		e.addBirth(d)
 	}
 	for _, c := range r.countries {
-		e.addNationality(b.countries.Alpha2(c))
+		b.addCountry(e, c)
 	}
 	for _, d := range r.documents {
 		e.addDocument(d.Kind, d.Number, b.countries.Alpha2(d.Country))
+	}
+	for _, text := range r.extraNames {
+		b.addExtraName(e, text, false)
+	}
+	for _, d := range r.extraNumbers {
+		b.addExtraNumber(e, d.Kind, d.Number)
 	}
 	for _, p := range r.programs {
 		e.addProgram(p)
 	}
 	for _, text := range r.remarks {
-		e.addRemark(text)
+		b.addProse(e, text)
 	}
 	return e, nil
 }
@@ -108,6 +124,7 @@ func (b *builder) addXMLRecord(r *record, raw []byte) (*Entry, error) {
 	e, err := b.mergeRecord(r)
 	if err == nil {
 		e.Sum = sumXML(e.Sum, raw)
+		b.ignored.addElements(e, raw)
 	}
 	return e, err
 }
@@ -119,6 +136,9 @@ func (b *builder) sumContents() {
 	for i := range b.list.Entries {
 		e := &b.list.Entries[i]
 		parts = append(parts[:0], "k"+string(e.Kind), "r"+e.Remarks)
+		if e.Untyped {
+			parts = append(parts, "u")
+		}
 		for _, n := range e.Names {
 			parts = append(parts, fmt.Sprint("n", n.Weak, n.Text))
 		}

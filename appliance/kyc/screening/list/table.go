@@ -23,6 +23,7 @@ type csvTable struct {
 	header  []string       // nil if columns are identified by position
 	columns map[string]int // column indexes, keyed by lower-case name
 	sorted  []int          // columns sorted by name, so that reordering them changes no hash
+	used    map[int]bool   // columns that get has returned; nil if nobody asks
 	width   int
 	row     []string
 	line    int
@@ -189,6 +190,9 @@ func (t *csvTable) get(column string) string {
 	i, there := t.columns[column]
 	if !there {
 		return ""
+	}
+	if t.used != nil {
+		t.used[i] = true
 	}
 	return clean(t.row[i])
 }

@@ -40,7 +40,7 @@ func (b *builder) readUKTable(ctx context.Context, f *detectedFile, columns *ukC
 	if b.list.Published, err = readReportDate(ctx, f.file); err != nil {
 		return err
 	}
-	return eachRow(ctx, f, func(t *csvTable) error {
+	return b.readRows(ctx, f, func(t *csvTable) error {
 		e, fresh, err := b.getOrAddEntry(t.get(columns.id))
 		if err != nil {
 			return err
@@ -63,7 +63,7 @@ func (b *builder) readUKTable(ctx context.Context, f *detectedFile, columns *ukC
 			}
 		}
 		for _, n := range splitItems(t.get(columns.nationality)) {
-			e.addNationality(b.countries.Alpha2(n))
+			b.addCountry(e, n)
 		}
 		for _, d := range []struct{ kind, number, more string }{{"Passport", columns.passport, columns.passportMore},
 			{"National ID", columns.identity, columns.identityMore}, {"IMO", "imo number", ""}} {
@@ -71,9 +71,14 @@ func (b *builder) readUKTable(ctx context.Context, f *detectedFile, columns *ukC
 				e.addDocument(d.kind+" "+t.get(d.more), number, "")
 			}
 		}
+		b.addRegistrations(e, t.get("business registration number (s)"))
+		for _, number := range splitItems(t.get("hull identification number (hin)")) {
+			b.addExtraNumber(e, "HIN", number)
+		}
+		b.addNumbersIn(e, t.get(columns.passportMore)+"; "+t.get(columns.identityMore))
 		e.addProgram(t.get(columns.program))
 		for _, r := range columns.remarks {
-			e.addRemark(t.get(r))
+			b.addProse(e, t.get(r))
 		}
 		return nil
 	}, columns.id, columns.kind, columns.birth, columns.nationality, columns.passport, columns.original,

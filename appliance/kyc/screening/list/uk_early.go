@@ -19,7 +19,7 @@ func readEarlyOFSI(ctx context.Context, g *builder, f *detectedFile) (err error)
 		return err
 	}
 	g.countries.AddDemonyms()
-	return eachRow(ctx, f, func(t *csvTable) error {
+	return g.readRows(ctx, f, func(t *csvTable) error {
 		name := ukName(t)
 		r := record{id: t.get("group id"), kind: ukKind(t.get("group type")), names: []Name{{Text: name}},
 			births: g.parseBirths(t, parseUKDate, splitItems(t.get("dob"))...), programs: []string{t.get("regime")},

@@ -27,6 +27,7 @@ type ukDesignation struct {
 	Identifiers   []string `xml:"IndividualDetails>Individual>NationalIdentifierDetails>NationalIdentifier>NationalIdentifierNumber"`
 	Registrations []string `xml:"EntityDetails>Entity>BusinessRegistrationNumbers>BusinessRegistrationNumber"`
 	IMO           []string `xml:"ShipDetails>Ship>IMONumbers>IMONumber"`
+	Hulls         []string `xml:"ShipDetails>Ship>HullIdentificationNumbers>HullIdentificationNumber"`
 }
 
 // readUKXML reads the XML of the UK Sanctions List.
@@ -57,6 +58,13 @@ func (b *builder) addUKDesignation(d *xmlReader, s *ukDesignation) error {
 	r.addNumbers("National ID", s.Identifiers)
 	r.addNumbers("Registration", s.Registrations)
 	r.addNumbers("IMO", s.IMO)
-	_, err := b.addXMLRecord(&r, s.Raw)
-	return err
+	r.addExtraNumbers("HIN", s.Hulls...)
+	e, err := b.addXMLRecord(&r, s.Raw)
+	if err != nil {
+		return err
+	}
+	for _, text := range s.Registrations {
+		b.addRegistrations(e, text)
+	}
+	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/xml"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -31,6 +32,7 @@ type unEntry struct {
 		Number  string `xml:"NUMBER"`
 		Country string `xml:"ISSUING_COUNTRY"`
 		Place   string `xml:"COUNTRY_OF_ISSUE"`
+		Note    string `xml:"NOTE"`
 	} `xml:"INDIVIDUAL_DOCUMENT"`
 }
 
@@ -108,7 +110,7 @@ func (b *builder) fillUNEntry(e *Entry, one *unEntry, d *xmlReader) {
 	}
 	for _, n := range one.Nationality {
 		if clean(n) != "na" { // not available, rather than Namibia
-			e.addNationality(b.countries.Alpha2(n))
+			b.addCountry(e, n)
 		}
 	}
 	for _, doc := range one.Documents {
@@ -118,7 +120,31 @@ func (b *builder) fillUNEntry(e *Entry, one *unEntry, d *xmlReader) {
 	for _, post := range one.Posts {
 		e.addRemark(post)
 	}
-	e.addRemark(one.Comments)
+	b.addProse(e, one.Comments)
+	b.addUNNotes(e, one)
+	b.ignored.addElements(e, one.Raw)
+}
+
+// otherScript matches a spelling in an alias's note: "In Arabic: ...".
+var otherScript = regexp.MustCompile(`(?:[Ii]n [A-Z][a-z]+|[Oo]riginal script): ([^\p{Latin}\d;.()]+)`)
+
+// addUNNotes adds the numbers and spellings in the notes of documents and aliases.
+func (b *builder) addUNNotes(e *Entry, one *unEntry) {
+	for _, doc := range one.Documents {
+		b.addNumbersIn(e, doc.Note)
+	}
+	for _, a := range slices.Concat(one.Aliases, one.Others) {
+		note, weak := clean(a.Note), strings.EqualFold(clean(a.Quality), "low")
+		b.addNumbersIn(e, note)
+		for _, m := range otherScript.FindAllStringSubmatch(note, maxParts) {
+			b.addExtraName(e, m[1], weak)
+		}
+		if strings.Contains(note, ";") && !strings.ContainsAny(note, ":()0123456789") { // probably spellings, but nothing says so
+			for _, name := range splitNames(note) {
+				b.addExtraName(e, name, true)
+			}
+		}
+	}
 }
 
 // date returns the date as precisely as it is given. Forms like "Nov. 1973" appear in the note.
