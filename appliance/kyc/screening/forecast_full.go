@@ -53,6 +53,10 @@ func (s *Service) completeForecast(ctx context.Context, l *command.List) error {
 	if was := s.forecasts.get(l, key); was != nil && was.complete {
 		return nil
 	}
+	// Even without customers, every node parses the version now, or searches would wait for that after its activation.
+	if _, err := s.cache.version(ctx, l.Tenant, l.Waiting); err != nil {
+		return err
+	}
 	if _, few, err := s.fewCustomers(l.Tenant, sampledPages(l.Waiting)); err != nil || few { // Forecast compares them all
 		return err
 	}

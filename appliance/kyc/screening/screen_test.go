@@ -126,7 +126,7 @@ func TestMissing(t *testing.T) {
 	w.settings.Limit = 0
 	l, err := w.deliver(officer(bank, "a"), "", un)
 	must(t, err)
-	if l.Waiting != nil || len(l.Active.Files) != 1 {
+	if l.Waiting != nil || len(screening.FileNames(l.Active)) != 1 {
 		t.Errorf("the same entries again: %v", l)
 	}
 	assert.Empty(t, w.search(w.lists, bank, "", nobody).Missing, "Missing")

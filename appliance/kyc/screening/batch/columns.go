@@ -55,7 +55,8 @@ func (r *Run) Warnings() (all []string) {
 		all = append(all, fmt.Sprintf("rows that were skipped as totals: %d, the first in line %d", len(r.totals), r.totals[0]))
 	}
 	if len(unknown) > 0 {
-		all = append(all, fmt.Sprintf("rows with an unknown nationality, which screening and risk rules ignore: %d, the first in line %d", len(unknown), unknown[0]))
+		all = append(all, fmt.Sprintf("rows with an unknown nationality, which screening and risk rules ignore: %d, the first in line %d",
+			len(unknown), unknown[0]))
 	}
 	const consequence = ", so a corrected row or a later verification becomes another customer"
 	switch {
