@@ -110,7 +110,7 @@ func (c *checker) checkSessions(tenant string) error {
 			{has&created != 0, "the audit log has no creation event for the session"},
 			{!isDecided || has&decided != 0, "the audit log has no decision for the session"},
 			{isDecided == row(results, key(tenant, s.Id)), "the session has a result and no decision, or a decision and no result"},
-			{isDecided || !row(templates, key(tenant, s.Id)), "the session has a template and no decision"},
+			{isDecided || IsMonitoring(s) || !row(templates, key(tenant, s.Id)), "the session has a template and no decision"},
 			{!IsMonitoring(s) || s.State == Erased || s.State != Approved && row(identities, k), "the monitoring record is approved or has no identity"},
 			{s.State != InReview || row(cases, key(tenant, s.Id)) || !isBackfillDone(c, metaCasesMigrated), "the session is in review and has no case"},
 			{(s.State == Submitted) == row(jobs, key(tenant, s.Id)), "the session is submitted but has no job, or has a job but is not submitted"},

@@ -27,7 +27,7 @@ func IsRescreened(s *command.Session) bool {
 	if IsMonitoring(s) {
 		return s.State == InReview || s.State != Erased && s.MonitoringEndedNs == 0
 	}
-	return !IsReauthentication(s) && (s.State == Approved || s.State == InReview)
+	return !IsReauthentication(s) && (s.State == Approved || s.State == InReview || AwaitsRetake(s) && s.Past != nil) // a past comes with version 7
 }
 
 // IsCleared reports whether a session's customer is on file with no alert to be worked.

@@ -133,7 +133,7 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 	if err := a.recordRaisedHit(s, RecordMonitoringAlert, h); err != nil {
 		return false, err
 	}
-	if s.State == InReview {
+	if hasUndecidedCase(s) {
 		if err := a.addReason(s.Id, reason, triage); err != nil {
 			return false, err
 		}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 
 	"github.com/klauspost/compress/flate"
@@ -48,21 +47,43 @@ func (b *Backend) SealCompact(u *keys.Subject, at keys.FieldLocation, v any) ([]
 }
 
 func compact(text []byte) ([]byte, error) {
-	// The models compute in float32, so further digits mean nothing, and they do not compress. Texts are matched to skip them.
-	text = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\d+\.\d{10,}(?:e-?\d+)?`).ReplaceAllFunc(text, func(token []byte) []byte {
-		if v, err := strconv.ParseFloat(string(token), 32); err == nil {
-			return strconv.AppendFloat(nil, v, 'g', -1, 32)
-		}
-		return token
-	})
 	out := bytes.NewBuffer([]byte{compactMark})
 	w, err := flate.NewWriterDict(out, flate.BestCompression, compactDictionary)
 	if err != nil {
 		return nil, err
 	}
-	_, err = w.Write(text)
+	_, err = w.Write(roundNumbers(text))
 	err = errors.Join(err, w.Close())
 	return out.Bytes(), err
+}
+
+// roundNumbers rounds the long fractions in a JSON text. The models compute in float32, so further digits mean nothing, and they do
+// not compress.
+func roundNumbers(text []byte) []byte {
+	const minDigits = 10
+	out := make([]byte, 0, len(text))
+	for len(text) > 0 {
+		n := 1
+		switch c := text[0]; {
+		case c == '"':
+			for ; text[n] != '"'; n++ {
+				if text[n] == '\\' {
+					n++
+				}
+			}
+			n++
+		case c >= '0' && c <= '9':
+			n = len(text) - len(bytes.TrimLeft(text, "0123456789.e+-"))
+			_, fraction, _ := bytes.Cut(text[:n], []byte("."))
+			fraction, _, _ = bytes.Cut(fraction, []byte("e"))
+			if v, err := strconv.ParseFloat(string(text[:n]), 32); err == nil && len(fraction) >= minDigits {
+				out, text = strconv.AppendFloat(out, v, 'g', -1, 32), text[n:]
+				continue
+			}
+		}
+		out, text = append(out, text[:n]...), text[n:]
+	}
+	return out
 }
 
 // OpenCompact decrypts JSON under a subject's key, whether or not it is compact.

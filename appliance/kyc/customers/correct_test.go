@@ -68,7 +68,7 @@ func TestDetachmentNeedsComplianceAndNoHold(t *testing.T) {
 	assert.Error(t, err, "no certificate may claim that the customer was erased")
 }
 
-// A stranger under the customer's reference turns out to be listed, which takes the customer's approval too.
+// A stranger under the customer's reference turns out to be listed, which leaves the customer's approval alone.
 func TestDetachmentTakesTheTrueMatchAlong(t *testing.T) {
 	b := banktest.New(t)
 	own := b.Onboard("K-1", emeka)
@@ -78,7 +78,8 @@ func TestDetachmentTakesTheTrueMatchAlong(t *testing.T) {
 	b.Judge(b.Officer, stranger, "w-1", "true_match")
 	b.Reject(b.Officer, stranger, "listed")
 	trueMatches := customers.Query{Traits: directory.Traits{TrueMatch: true}}
-	assert.Equal(t, []string{own.Subject}, list(t, b, trueMatches), "true matches before the detachment")
+	assert.Empty(t, list(t, b, trueMatches), "true matches before the detachment")
+	assert.Equal(t, state.Approved, b.Reauthenticate("K-1", emeka.Selfie()).State, "the customer's re-authentication")
 
 	_, err := b.Subjects.Detach(t.Context(), b.Operator, stranger.Id, state.StepPropose, nil)
 	require.NoError(t, err)
@@ -97,9 +98,6 @@ func TestDetachmentTakesTheTrueMatchAlong(t *testing.T) {
 	assert.Contains(t, history(successor), "because true_match", "the successor's screening history")
 	assert.NotContains(t, history(own.Subject), "because true_match", "the customer's screening history")
 
-	// The customer was rejected with the stranger, and two people put that right.
-	b.Approve(b.Officer, own, "not_listed")
-	b.Approve(b.SecondOfficer, own, "not_listed")
 	r := record(t, b, own)
 	assert.Equal(t, "verified", r.Status, "the customer's status")
 	assert.Equal(t, "low", r.Risk, "the customer's risk")
@@ -128,6 +126,7 @@ func TestLinkedIdentitiesStayApart(t *testing.T) {
 	again := b.Reauthenticate("K-1", emeka.Selfie())
 	second := b.Onboard("K-2", rafael.WithFaceOf(emeka))
 	b.Approve(b.Officer, second, "same_on_file")
+	b.Approve(b.Reviewer, second, "same_on_file")
 	assert.Equal(t, []string{first.Subject}, list(t, b, customers.Query{}), "customers")
 	for withheld, s := range map[string]*session.Session{"1": first, "2": second} {
 		var sessions [][]string
@@ -145,6 +144,7 @@ func TestLinkIsUndone(t *testing.T) {
 	b := banktest.New(t)
 	first, second := b.Onboard("K-1", emeka), b.Onboard("K-2", rafael.WithFaceOf(emeka))
 	b.Approve(b.Officer, second, "same_on_file")
+	b.Approve(b.Reviewer, second, "same_on_file")
 	b.Reopen(second)
 	b.Approve(b.Officer, second, "other_on_file")
 	assert.Equal(t, []string{second.Subject, first.Subject}, list(t, b, customers.Query{}), "customers after the second decision")

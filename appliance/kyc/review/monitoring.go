@@ -61,7 +61,7 @@ func (s *Service) DecidesOnlyMonitoring(tenant, session string) (bool, error) {
 
 // checkMonitoringReason refuses a reason that would record a finding about an identity that nobody has examined.
 func (s *Service) checkMonitoringReason(c *command.Case, reason string) error {
-	if FitsMonitoring(reason) {
+	if FitsMonitoring(reason) || reason == "confirmed" && slices.Contains(c.Reasons, state.ReasonSharedFinding) {
 		return nil
 	}
 	if only, err := s.DecidesOnlyMonitoring(c.Tenant, c.Session); err != nil || !only {

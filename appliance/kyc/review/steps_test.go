@@ -107,6 +107,7 @@ func TestRevocationRestoresTheEarlierFace(t *testing.T) {
 	first := b.Onboard("K-1", emeka)
 	stranger := b.Onboard("K-1", emeka.WithFaceOf(rafael))
 	b.Approve(b.Officer, stranger, "confirmed")
+	b.Approve(b.Reviewer, stranger, "confirmed")
 	require.Equal(t, state.Approved, b.Reauthenticate("K-1", rafael.Selfie()).State, "re-authentication with the later face")
 
 	b.Reopen(stranger)

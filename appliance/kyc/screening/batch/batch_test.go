@@ -331,7 +331,7 @@ func TestVerifiedAndMonitoredShareOneCase(t *testing.T) {
 }
 
 func TestTrueMatchOutlastsItsName(t *testing.T) {
-	b := newBank(t, command.Version)
+	b := newBank(t, 6) // in which a file can rename a customer
 	b.activate("watch", listed)
 	b.Do(command.Type_ADD_WEBHOOK, kyctest.Bank, &command.AddWebhook{Webhook: &command.Webhook{Id: "whk_a", Tenant: kyctest.Bank,
 		Url: "https://bank.example/", Secrets: []*command.Secret{{Sealed: []byte("x")}}}})
@@ -460,3 +460,18 @@ func (b *bank) people() *standing.Service {
 type noSelfies struct{}
 
 func (noSelfies) SelfieOf(context.Context, *command.Session) (*faces.Probe, error) { return nil, nil }
+
+func TestFileCannotReplaceAnIdentity(t *testing.T) {
+	b := newBank(t, command.Version)
+	b.activate("watch", listed)
+	for _, step := range []struct{ row, want string }{
+		{"Otto Lindquist,1960-01-02", "Otto Lindquist"},
+		{"Otto Lindqvist,1960-01-02", "Otto Lindqvist"},
+		{"Ieva Berzins,1989-02-01", "Otto Lindqvist"},
+	} {
+		row := b.screen("reference,name,birth_date\nc-1,"+step.row+"\n", true)[0]
+		label, err := b.Store.Label(kyctest.Bank, row["subject"], "")
+		b.must(err)
+		assert.Equal(t, step.want, label.Name, "name after the row %q", step.row)
+	}
+}

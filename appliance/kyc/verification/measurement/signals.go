@@ -62,8 +62,10 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 	if err != nil {
 		return nil, err
 	}
-	if r.Turn, err = rules.Counterfactual(ctx, r.Signals, d.Outcome); err != nil {
-		return nil, err
+	if w.v.sceneOf == nil { // it decides nothing, and would take a quarter of a simulated history's time
+		if r.Turn, err = rules.Counterfactual(ctx, r.Signals, d.Outcome); err != nil {
+			return nil, err
+		}
 	}
 	r.Decision, r.Reasons, r.Score, r.Rules, r.Triage = d.Outcome, d.Reasons, d.Score, d.RuleSet.String(), d.Triage
 	w.v.scope.limit(&r.Assurance)
