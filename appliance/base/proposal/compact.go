@@ -66,12 +66,12 @@ func roundNumbers(text []byte) []byte {
 		n := 1
 		switch c := text[0]; {
 		case c == '"':
-			for ; text[n] != '"'; n++ {
+			for ; n < len(text) && text[n] != '"'; n++ {
 				if text[n] == '\\' {
 					n++
 				}
 			}
-			n++
+			n = min(n+1, len(text))
 		case c >= '0' && c <= '9':
 			n = len(text) - len(bytes.TrimLeft(text, "0123456789.e+-"))
 			_, fraction, _ := bytes.Cut(text[:n], []byte("."))
