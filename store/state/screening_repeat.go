@@ -263,6 +263,9 @@ func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 		slices.Contains(c.Reasons, ReasonSameFace) || slices.Contains(c.Reasons, ReasonSharedFinding) || a.caseStandsAlone(c) {
 		return true, err
 	}
+	if f, err := loadOptional[command.Finding](a, findings, key(c.Tenant, c.Subject, c.Session)); err != nil || Stands(f) { // only people end it
+		return true, err
+	}
 	if held, err := a.hasUnacceptedMatch(c.Subject); err != nil || held {
 		return true, err
 	}
