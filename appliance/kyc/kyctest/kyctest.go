@@ -120,6 +120,36 @@ func (c *Cluster) Advance(d time.Duration) {
 	c.now = c.now.Add(d)
 }
 
+// ProcessDue proposes TICKs until no expiry or deletion is due, and returns the number of pictures deleted.
+func (c *Cluster) ProcessDue(ctx context.Context) (removed int, err error) {
+	for {
+		due, err := state.Read(c.Store.State, func(v *state.View) (bool, error) { return v.HasDueWork(c.Now().UnixNano()), nil })
+		if err != nil || !due {
+			return removed, err
+		}
+		n, err := c.Tick(ctx)
+		removed += n
+		if err != nil {
+			return removed, err
+		}
+	}
+}
+
+// Tick tells the state the time, and returns the number of pictures deleted.
+func (c *Cluster) Tick(ctx context.Context) (removed int, err error) {
+	a, err := c.Store.Propose(ctx, access.Caller{}, command.Type_TICK, &command.Tick{}, nil)
+	if err != nil {
+		return 0, err
+	}
+	return c.Store.RemoveBlobs(a.Blobs)
+}
+
+// Finalise activates the current command version.
+func (c *Cluster) Finalise() {
+	c.t.Helper()
+	c.Do(command.Type_FINALISE, "", &command.Finalise{Version: command.Version})
+}
+
 // Caller returns an API client of a tenant. Callers with different names are different people.
 func Caller(tenant, name string, roles ...access.Role) access.Caller {
 	return access.Caller{Tenant: tenant, Client: "cli_" + name, Roles: roles, Authn: access.ByKey, Request: "req_1"}

@@ -6,7 +6,6 @@
 package banktest
 
 import (
-	"context"
 	"errors"
 	"path/filepath"
 	"sync/atomic"
@@ -28,6 +27,7 @@ import (
 	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/command"
 )
 
 // Bank is the tenant kyctest.Bank with its services and staff.
@@ -38,29 +38,53 @@ type Bank struct {
 	// Officer and SecondOfficer are two members of compliance.
 	Operator, Reviewer, Officer, SecondOfficer access.Caller
 
-	t        testing.TB
-	pipeline *verification.Pipeline
-	shots    atomic.Int64 // the number of pictures taken
+	t         testing.TB
+	pipeline  *verification.Pipeline
+	galleries *faces.Manager
+	shots     atomic.Int64 // the number of pictures taken
 }
 
 // New returns a bank without customers, with the default settings and rules.
-func New(t testing.TB) *Bank {
+func New(t testing.TB) *Bank { return NewAt(t, command.Version) }
+
+// NewAt is like New, for a cluster whose active command version is version.
+func NewAt(t testing.TB, version uint32) *Bank {
 	t.Helper()
 	b := &Bank{
-		Cluster:       kyctest.New(t),
+		Cluster:       kyctest.NewAt(t, version),
 		Operator:      Staff("operator", access.Operator),
 		Reviewer:      Staff("reviewer", access.Reviewer),
 		Officer:       Staff("officer", access.Compliance),
 		SecondOfficer: Staff("second_officer", access.Compliance),
 		t:             t,
 	}
-	store := b.Cluster.Store
+	var err error
+	b.Policies, err = policy.New(policy.Config{Backend: b.Cluster.Store.Backend, Models: packs.Fixed(enginetest.Shared(t)), Webhooks: noWebhooks{}})
+	require.NoError(t, err, "creating the policies")
+	b.start()
+	t.Cleanup(b.stop)
+	return b
+}
+
+// Restart drops what the services have in memory, as is needed after the state was replaced. It keeps the compiled
+// rules, because compiling takes longer than many verifications.
+func (b *Bank) Restart() {
+	b.stop()
+	b.start()
+}
+
+func (b *Bank) stop() {
+	b.Screening.Drop()
+	b.Subjects.Directory.Drop()
+	b.galleries.Drop()
+}
+
+func (b *Bank) start() {
+	t, store, policies := b.t, b.Cluster.Store, b.Policies
 	engine := enginetest.Shared(t) // It supplies the calibration, and loads no model.
 	reader := pictureReader{t, packs.Fixed(engine)}
 	rules, err := ruleset.Default()
 	require.NoError(t, err, "compiling the default rules")
-	policies, err := policy.New(policy.Config{Backend: store.Backend, Models: reader.packs, Webhooks: noWebhooks{}})
-	require.NoError(t, err, "creating the policies")
 	pool, err := jobs.New(jobs.Config{Dir: filepath.Join(b.Cluster.Dir, "jobs"), Workers: 1, Limit: 100})
 	require.NoError(t, err, "creating the job pool")
 	galleries := b.loadGalleries(reader.packs, policies)
@@ -81,15 +105,13 @@ func New(t testing.TB) *Bank {
 			Leading:  func() bool { return true },
 		}),
 		Jobs:            pool,
-		Nodes:           nodes{},
+		Nodes:           nodes{b.Cluster},
 		Metrics:         noMetrics{},
 		PrecheckTimeout: time.Hour,
 		Fatal:           b.failOnDiskError,
 	})
 	b.Faces = faces.New(store, galleries, reader.packs, reader)
-	t.Cleanup(b.Subjects.Directory.Drop)
-	t.Cleanup(b.Screening.Drop)
-	return b
+	b.galleries = galleries
 }
 
 // Staff returns a member of the bank's staff who has stated a purpose.
@@ -117,7 +139,6 @@ func (b *Bank) loadGalleries(models packs.Source, policies *policy.Manager) *fac
 	})
 	galleries.Load()
 	<-loaded
-	b.t.Cleanup(galleries.Drop)
 	return galleries
 }
 
@@ -135,16 +156,12 @@ func (p fixedPacks) Current() (*packs.Set, error) { return p.set, nil }
 const worker = "nod_worker"
 
 // nodes implements kyc.Nodes.
-type nodes struct{}
+type nodes struct{ *kyctest.Cluster }
 
 func (nodes) Assign() string      { return worker }
 func (nodes) AssignOther() string { return worker }
 
 func (nodes) PictureLimits() ([]string, int64) { return []string{"image/jpeg"}, 1 << 20 }
-
-func (nodes) ProcessDue(context.Context) (int, error) {
-	return 0, errors.New("an erasure that takes several log entries needs a whole node")
-}
 
 type noMetrics struct{}
 

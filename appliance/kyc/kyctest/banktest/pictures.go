@@ -66,7 +66,7 @@ type Picture struct {
 }
 
 // With returns the picture with a fault, which is the name of a specimen, such as "document.blurred". The fault
-// "review" makes the face match doubtful.
+// "review" makes the face match doubtful. measurement.Replayed and measurement.OtherGhost are faults too.
 func (p Picture) With(fault string) Picture {
 	p.Fault = fault
 	return p
@@ -87,7 +87,8 @@ const jpegStart = "\xff\xd8\xff\xe0"
 func (b *Bank) File(p Picture) []byte {
 	b.t.Helper()
 	known := slices.ContainsFunc(specimen.Outcomes(), func(o specimen.Outcome) bool { return o.Name == p.Fault })
-	assert.True(b.t, known || p.Fault == "", "the fault %q must be the name of a specimen", p.Fault)
+	assert.True(b.t, known || slices.Contains([]string{"", measurement.Replayed, measurement.OtherGhost}, p.Fault),
+		"the fault %q must be the name of a specimen", p.Fault)
 	description, err := json.Marshal(b.Take(p))
 	assert.NoError(b.t, err, "encoding a picture")
 	return append([]byte(jpegStart), description...)

@@ -2,6 +2,7 @@ package banktest
 
 import (
 	"bytes"
+	"fmt"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -66,13 +67,24 @@ func (b *Bank) Put(s *session.Session, p Picture) error {
 // Submit uploads the pictures, submits the session and runs the pipeline. It returns the session as compliance sees it.
 func (b *Bank) Submit(s *session.Session, pictures ...Picture) *session.Session {
 	b.t.Helper()
+	require.NoError(b.t, b.TrySubmit(s, pictures...), "submitting the session")
+	return b.Get(b.Officer, s)
+}
+
+// TrySubmit is like Submit, but returns the error if a picture or the submission is refused.
+func (b *Bank) TrySubmit(s *session.Session, pictures ...Picture) error {
+	b.t.Helper()
 	for _, p := range pictures {
-		require.NoError(b.t, b.Put(s, p), "uploading the %s", p.Slot)
+		if err := b.Put(s, p); err != nil {
+			return fmt.Errorf("uploading the %s: %w", p.Slot, err)
+		}
 	}
-	require.NoError(b.t, b.Sessions.Submit(b.t.Context(), b.Operator, s.Id, nil), "submitting the session")
+	if err := b.Sessions.Submit(b.t.Context(), b.Operator, s.Id, nil); err != nil {
+		return err
+	}
 	job := jobs.Job{Tenant: kyctest.Bank, Session: s.Id, Attempt: b.Cluster.Session(s.Id).Attempt}
 	require.NoError(b.t, b.pipeline.Work(b.t.Context(), job), "running the pipeline")
-	return b.Get(b.Officer, s)
+	return nil
 }
 
 // Get returns a session as the caller sees it now.

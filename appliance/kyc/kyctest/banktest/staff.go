@@ -35,16 +35,21 @@ func Entry(id string, p Person, category string) string {
 // type, name, birth_date and category.
 func (b *Bank) ActivateList(rows ...string) {
 	b.t.Helper()
+	b.ActivateFile(List, "watch.csv", "id,type,name,birth_date,category\n"+strings.Join(rows, "\n")+"\n")
+}
+
+// ActivateFile is like ActivateList, for any list and a file of any format.
+func (b *Bank) ActivateFile(list, name, file string) {
+	b.t.Helper()
 	ctx := b.t.Context()
 	b.Cluster.Advance(time.Second)
 	upload, err := b.Screening.NewUpload(b.Officer)
 	require.NoError(b.t, err, "starting the upload of the list")
 	defer upload.Drop()
-	file := "id,type,name,birth_date,category\n" + strings.Join(rows, "\n") + "\n"
-	require.NoError(b.t, upload.Add(ctx, "watch.csv", strings.NewReader(file)), "uploading the list")
-	imported, err := upload.Import(ctx, List, nil, nil)
+	require.NoError(b.t, upload.Add(ctx, name, strings.NewReader(file)), "uploading the list")
+	imported, err := upload.Import(ctx, list, nil, nil)
 	require.NoError(b.t, err, "importing the list")
-	_, err = b.Screening.Activate(ctx, b.SecondOfficer, List, imported.Waiting.GetId(), nil)
+	_, err = b.Screening.Activate(ctx, b.SecondOfficer, list, imported.Waiting.GetId(), nil)
 	require.NoError(b.t, err, "activating the list")
 	require.NoError(b.t, b.Screening.Rescreen(ctx), "rescreening")
 }

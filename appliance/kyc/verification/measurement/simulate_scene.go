@@ -3,17 +3,25 @@ package measurement
 import (
 	"crypto/sha256"
 
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/face"
 )
 
 // Scene says what the pictures of a simulated verification show.
 type Scene struct {
 	Holder           mrz.Fields
 	Portrait, Selfie []float32 // the vectors of their templates
-	// DocumentFault and SelfieFault are names of specimens, or empty.
+	// DocumentFault and SelfieFault are names of specimens, Replayed, OtherGhost or empty.
 	DocumentFault, SelfieFault string
 }
+
+// Faults of a scene for which there is no specimen.
+const (
+	Replayed   = "liveness.attack" // the selfie shows a screen
+	OtherGhost = "document.ghost"  // the portrait was replaced, and the ghost portrait was not
+)
 
 // WithScenes returns a copy of v whose Start and CheckSelfie run no model, and take the evidence to show what sceneOf
 // says. It is for package banktest. A node must never call it, because it would approve anybody.
@@ -32,6 +40,12 @@ func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 		return nil, err
 	}
 	r.expected = in.Expected
+	if scene.SelfieFault == Replayed {
+		r.liveness.Live, r.liveness.Verdict = 0, face.Attack
+	}
+	if scene.DocumentFault == OtherGhost {
+		r.overrides[ruleset.Ghost] = false
+	}
 	r.dropPartOutOfScope()
 	run := newRun(r.verification, func() {}, r.result)
 	r.holder <- []match.Query{HolderQuery(r.document)}
@@ -44,6 +58,9 @@ func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 		} else {
 			err = r.compareWithFile()
 		}
+	}
+	if r.portrait != nil { // last, because compareFaces overwrites the vector
+		r.portrait.template.Vector = scene.Portrait
 	}
 	run.finish(err)
 	return run, nil

@@ -1,0 +1,124 @@
+package histories
+
+import (
+	"strings"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/kyctest/banktest"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/engine/specimen"
+)
+
+// passports holds the documents by their names in a story. The part before a hyphen is who carries it.
+var passports = map[string]banktest.Person{
+	"emeka":           banktest.Emeka,
+	"emeka-renewed":   passport("emeka", "EMEKA ZOLTOWSKA", "1974-08-12", "KH77Q2B10"),
+	"emeka-respelled": passport("emeka", "EMEKA SOLTOVSKAYA", "1974-08-12", "KJ20R5C33"),
+	"ingrid":          banktest.Ingrid,
+	"ingrid-renewed":  passport("ingrid", "INGRID HALVORSEN", "1988-03-27", "PY1194586"),
+	"twin":            passport("emeka", "NKECHI ABERNATHY", "1979-02-14", "NB3318842"),
+	"lookalike":       passport("forger", "YUKI MORIMOTO", "1993-06-19", "TR9061443"),
+	"impostor":        passport("impostor", "RAFAEL QUINTERO", "1961-11-05", "C5520948T"),
+	"forger":          passport("forger", "CASPAR WINTERBOTTOM", "1983-09-30", "FW6402971"),
+	"forger-second":   passport("forger", "LUDOVIC PRZYBYLSKI", "1969-04-22", "LP8857130"),
+	"forger-as-emeka": passport("forger", "EMEKA ZOLTOWSKA", "1974-08-12", banktest.Emeka.Number),
+	"listed":          passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "VD4471209"),
+	"listed-renewed":  passport("listed", "VIKTOR DRAGOMIROV", "1966-12-03", "VE9035518"),
+	"listed-alias":    passport("listed", "HORATIO FENWICK", "1971-07-17", "HF2768054"),
+}
+
+func passport(face, name, birth, number string) banktest.Person {
+	given, surname, _ := strings.Cut(name, " ")
+	return banktest.Person{Face: face, GivenNames: given, Surname: surname, Birth: birth, Number: number}
+}
+
+// faults holds what can follow a slash in the name of a picture.
+var faults = map[string]string{
+	"blurred":    "document.blurred",
+	"expired":    "document.expired",
+	"misprinted": "document.print",
+	"ghost":      measurement.OtherGhost,
+	"doubtful":   specimen.Review,
+	"replayed":   measurement.Replayed,
+}
+
+// habits holds what each person may send. A repeated word is more likely.
+var habits = map[string]struct{ passports, selfies, references string }{
+	"emeka": {
+		"emeka emeka emeka emeka emeka-renewed emeka-respelled emeka/blurred emeka/expired",
+		"emeka emeka emeka emeka emeka/doubtful",
+		"K-emeka K-emeka K-emeka K-emeka K-emeka K-emeka K-ingrid K-new nothing",
+	},
+	"ingrid": {
+		"ingrid ingrid ingrid ingrid-renewed ingrid/blurred",
+		"ingrid ingrid ingrid ingrid/doubtful",
+		"K-ingrid K-ingrid K-ingrid K-ingrid K-emeka nothing",
+	},
+	"twin":      {"twin", "twin", "K-twin K-twin K-twin nothing"},
+	"lookalike": {"lookalike", "lookalike", "K-lookalike K-lookalike K-lookalike nothing"},
+	"impostor":  {"emeka emeka impostor", "impostor impostor emeka/replayed", "K-emeka K-emeka K-impostor K-new nothing"},
+	"forger": {
+		"forger forger forger/misprinted forger/ghost forger-second forger-as-emeka forger-as-emeka/ghost",
+		"forger forger forger forger/doubtful",
+		"K-forger K-forger K-forger K-emeka K-new nothing",
+	},
+	"listed": {"listed listed listed-renewed listed-alias", "listed", "K-listed K-listed K-listed K-listed K-new K-emeka nothing"},
+}
+
+// identity is what a document, a file or a list says about somebody. Only the name is always known.
+type identity struct{ name, birth, number string }
+
+// identityOf returns the data of a passport. With the suffix "/name" it has only the name.
+func identityOf(word string) identity {
+	name, part, _ := strings.Cut(word, "/")
+	p := passports[name]
+	if part == "name" {
+		return identity{name: p.Name()}
+	}
+	return identity{p.Name(), p.Birth, p.Number}
+}
+
+func (i identity) differsFrom(o identity) bool  { return i.name != o.name || i.hasOtherBirth(o) }
+func (i identity) isStrangerTo(o identity) bool { return i.name != o.name && i.hasOtherBirth(o) }
+func (i identity) hasOtherBirth(o identity) bool {
+	return i.birth != "" && o.birth != "" && i.birth != o.birth
+}
+
+// evidence returns how many of the name, the date of birth and the number agree with a party's entry. In this cast, each
+// of them implies the ones before.
+func (i identity) evidence(party string) int {
+	switch entry := identityOf(party); {
+	case i.name != entry.name:
+		return 0
+	case i.birth != entry.birth:
+		return 1
+	case i.number != entry.number:
+		return 2
+	}
+	return 3
+}
+
+// topics holds the parties that a publisher may list. The bank's own list may name the impostor.
+var topics = map[string]string{"listed": "sanction", "ingrid": "role.pep"}
+
+// confidential is the text of everything that staff write.
+const confidential = "suspicious activity reported"
+
+var staff = map[string][]access.Caller{
+	"reviewer":      {banktest.Staff("reviewer", access.Reviewer)},
+	"officer":       {banktest.Staff("officer", access.Compliance)},
+	"other-officer": {banktest.Staff("second_officer", access.Compliance)},
+	"reviewer-pair": {banktest.Staff("reviewer", access.Reviewer), banktest.Staff("second_reviewer", access.Reviewer)},
+	"officer-pair":  {banktest.Staff("officer", access.Compliance), banktest.Staff("second_officer", access.Compliance)},
+}
+
+// ruleSets holds changes to the default rules. The lax set drops what it may, and the harsh one rejects under names of its own.
+var ruleSets = map[string]string{
+	"lax": "without: [face.unique.failed, face.attempts.failed, face.match.failed, subject.same_identity.failed, document.ghost.failed]\n",
+	"harsh": `rules:
+  - {id: face.unique.failed, when: 'failed("face.unique")', outcome: rejected, reason: duplicate.face, text: a duplicate}
+  - {id: selfie.no_attack.failed, when: 'failed("selfie.no_attack")', outcome: rejected, reason: bank.screen, text: a screen}
+  - {id: document.ghost.failed, when: 'failed("document.ghost")', outcome: rejected, reason: bank.forgery, text: a forgery}
+  - {id: bank.print, when: 'failed("document.print")', outcome: rejected, reason: bank.forgery, text: a forgery}
+`,
+}

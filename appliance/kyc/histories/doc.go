@@ -1,0 +1,19 @@
+// Package histories has only tests. They play random histories of customers, fraudsters and staff on the real use
+// cases and state, and check these invariants after every step:
+//
+//	A  A finding follows the reference, the face and the document.
+//	B  One reference has one identity, and one document has one face.
+//	C  A judgement covers the facts that were judged.
+//	D  Every customer is screened until the relationship ends.
+//	E  Operators and customers learn nothing of a finding.
+//	F  Honest people are not punished.
+//	G  Erasure stays erasure.
+//
+// The model knows who is who, and follows docs/compliance/findings.md. It must never read the product's findings or
+// call its standing logic. It does not predict decisions, but bounds them from both sides: what certainly speaks
+// against a session must hold it, and whatever holds a session must have a cause.
+//
+// A history is a story with one sentence for each step. A failing one is shrunk and printed. Add it to
+// testdata/stories.txt, and it is played from then on. SEED=N plays one history, and HISTORIES=N that many from there.
+// INVARIANT=B checks only that one.
+package histories

@@ -1,0 +1,197 @@
+package histories
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"gatehouse/store/state"
+)
+
+// This file says how findings begin and end. Each event is checked before the model takes it in.
+
+func (w *world) submitted(v *visit) {
+	name, documentFault, _ := strings.Cut(v.passport, "/")
+	who, selfieFault, _ := strings.Cut(v.selfie, "/")
+	v.face, v.portrait, v.live = passports[who].Face, passports[name].Face, selfieFault != "replayed"
+	v.document = ""
+	if name != "" && documentFault != "blurred" {
+		v.read, v.document = identityOf(name), passports[name].Number
+		w.named(v, v.read)
+	}
+	stolen := v.kind == state.KindIdentity && v.face != v.portrait && documentFault != "blurred"
+	suspect := stolen || !v.live || documentFault == "misprinted"
+	w.checkRules(v)
+	if v.state == state.Approved {
+		w.approved(v)
+		return
+	}
+	w.checkCauses(v)
+	if !suspect && documentFault == "" && v.kind != state.KindReauthentication {
+		w.expect("F: the rules reject no good pictures", v.state != state.Rejected, "%s was rejected", v)
+	}
+	if v.state != state.InReview && (v.state != state.Rejected || v.kind == state.KindReauthentication) {
+		return
+	}
+	mistyped := only(w.owners(v), func(o *visit) bool { return v.read.differsFrom(o.approved) })
+	switch {
+	case suspect, v.has("document.ghost", "bank.forgery", "document.other_face"), v.has("subject.other_face") && !mistyped:
+		w.raise(v, suspicion, certain)
+	case v.has("blocklist.face", "duplicate.face", "duplicate.attempts") && !mistyped:
+		w.raise(v, similar, certain)
+	}
+}
+
+// named screens an identity that was read, typed or imported.
+func (w *world) named(v *visit, i identity) {
+	v.names = append(v.names, i)
+	for _, party := range slices.Sorted(maps.Keys(w.listed)) {
+		if i.evidence(party) > 0 {
+			w.screen(v, party, certain)
+		}
+	}
+}
+
+// screen raises an alert unless a judgement covers the evidence. It reports whether there must be a new one.
+func (w *world) screen(v *visit, party string, isCertain bool) bool {
+	least, most := w.covered(v, party)
+	evidence := v.evidence(party)
+	if !w.listed[party] || evidence <= least {
+		return false
+	}
+	earlier := filter(w.findings, func(f *finding) bool { return f.entry == party && w.isOwn(v, f) })
+	f := w.raise(v, alert, isCertain && evidence > most)
+	f.entry = party
+	for _, o := range earlier {
+		f.since = min(f.since, o.since)
+	}
+	if most > 0 && f.certain {
+		w.observe()
+		w.expect("C: stronger evidence alerts again", w.hasCase(v), "%s has no case", v)
+	}
+	return f.certain && len(earlier) == 0
+}
+
+func (w *world) listChanged(party string) {
+	for _, f := range w.findings {
+		if f.entry == party && !w.listed[party] {
+			f.certain = false
+		}
+	}
+	for _, v := range w.visits {
+		if v.state == state.Erased {
+			continue
+		}
+		due := v.customer && v.relationship != state.RelationshipEnded && v.approved.evidence(party) == v.evidence(party)
+		if w.screen(v, party, due && (!w.old || v.before.isCleared())) {
+			rule := "D: a listing reaches every customer"
+			if v.before.state == state.Rejected {
+				rule = "D: a listing reaches a revoked customer"
+			}
+			w.expect(rule, w.hasCase(v), "%s has no case", v)
+		}
+	}
+}
+
+func (w *world) judged(v *visit, party string, isMatch bool) {
+	isJudged := func(f *finding) bool { return f.entry == party && w.isOwn(v, f) }
+	if !isMatch {
+		w.end(isJudged)
+		w.cover(v, party, false)
+		return
+	}
+	if some(w.findings, func(f *finding) bool { return isJudged(f) && f.confirmed && f.source == v.id }) {
+		return
+	}
+	w.judgements = filter(w.judgements, func(j *judgement) bool { return j.party != party || w.visit(j.source).person != v.person })
+	for _, o := range w.visitsOf(v) {
+		if o == v || o.evidence(party) > 0 {
+			f := w.raise(o, alert, o == v && w.listed[party] && v.evidence(party) > 0)
+			f.entry, f.confirmed = party, true
+		}
+	}
+}
+
+func (w *world) cover(v *visit, party string, accepted bool) {
+	j := &judgement{source: v.id, party: party, least: v.evidence(party), accepted: accepted}
+	for _, o := range w.visitsOf(v) {
+		j.most = max(j.most, o.evidence(party))
+	}
+	w.judgements = append(w.judgements, j)
+}
+
+func (w *world) importedRow(v *visit, row identity) {
+	if only(w.owners(v), func(o *visit) bool { return row.isStrangerTo(o.approved) }) && !w.old {
+		w.expect("B: a file replaces no identity", w.record(v).Name != row.name, "%s is now %s", v.reference, row.name)
+	} else {
+		v.read, v.approved, v.owns = row, row, true
+	}
+	v.customer = true
+	w.named(v, row)
+}
+
+// verdict is a decision by staff.
+type verdict struct {
+	reason           string
+	people, officers int  // who voted for the outcome
+	mixed            bool // they gave different reasons
+}
+
+func (w *world) approvedByStaff(by verdict) {
+	all := filter(w.visits, func(v *visit) bool { return v.isCleared() && v.before.inCase })
+	for _, v := range all {
+		w.checkApproval(v, by)
+	}
+	for _, v := range all {
+		for _, f := range w.findings {
+			if w.shares(v, f) {
+				f.overruledIn = append(f.overruledIn, v.id)
+			}
+			if f.kind == alert && w.isOwn(v, f) && by.reason == state.ReasonMatchAccepted {
+				f.certain = false // an acceptance can be revoked
+				w.cover(v, f.entry, true)
+			}
+		}
+		w.approved(v)
+	}
+}
+
+func (w *world) approved(v *visit) {
+	w.end(func(f *finding) bool { return f.source == v.id && f.kind != alert && f.kind != blocked })
+	v.live = true
+	if v.kind == state.KindIdentity || v.kind == state.KindDocument {
+		v.customer, v.approved = true, v.identity()
+		v.owns = v.approved != identity{}
+	}
+}
+
+// rejectedByStaff also takes in the sessions that were rejected along with the one that has the case.
+func (w *world) rejectedByStaff(decided *visit, by verdict) {
+	for _, v := range filter(w.visits, func(v *visit) bool { return v.state == state.Rejected && v.before.state != state.Rejected }) {
+		if slices.Contains(revokingReasons, by.reason) {
+			v.owns = false
+		}
+		switch {
+		case slices.Contains(fraudReasons, by.reason):
+			w.raise(v, fraud, v == decided && w.find(v, fraud) == nil)
+		case by.reason == "document_not_valid":
+			w.end(func(f *finding) bool {
+				return f.source == v.id && (f.kind == doubt || f.kind == reached || f.kind == fraud && by.people > 1)
+			})
+		}
+	}
+}
+
+func (w *world) reopened(v *visit) {
+	w.corrected = v.person
+	for _, o := range w.visitsOf(v) {
+		if o.before.isCleared() && o.inCase {
+			w.raise(o, doubt, o == v)
+		}
+		for _, party := range slices.Sorted(maps.Keys(w.listed)) {
+			if o.inCase && !o.before.inCase {
+				w.screen(o, party, possible)
+			}
+		}
+	}
+}

@@ -1,0 +1,248 @@
+package histories
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/customers"
+	"gatehouse/store/state"
+)
+
+// expect ends the history unless a rule holds. The rule begins with the letter of its invariant.
+func (w *world) expect(rule string, holds bool, format string, args ...any) {
+	if w.old || !strings.HasPrefix(rule, w.t.invariant) {
+		return
+	}
+	w.t.counts[rule]++
+	if !holds {
+		panic(&violation{rule, fmt.Sprintf(format, args...)})
+	}
+}
+
+// conflicts says in what a session differs from everything on file.
+type conflicts struct{ name, identity, face, documentFace bool }
+
+func (m *model) conflicts(v *visit) (c conflicts) {
+	owners := m.owners(v)
+	if i := v.identity(); i.name != "" {
+		c.name = only(owners, func(o *visit) bool { return i.differsFrom(o.approved) })
+		c.identity = only(owners, func(o *visit) bool { return i.isStrangerTo(o.approved) })
+	}
+	face := cmp.Or(v.face, v.portrait)
+	isOther := func(o *visit) bool { return o.face != face }
+	c.face = v.kind == state.KindIdentity && only(filter(owners, func(o *visit) bool { return o.face != "" }), isOther)
+	c.documentFace = only(filter(m.visits, func(o *visit) bool {
+		return o.owns && o.state != state.Erased && o.face != "" && same(o.document, v.document)
+	}), isOther)
+	return c
+}
+
+// checkRules checks that the rules have not approved what people must decide.
+func (w *world) checkRules(v *visit) {
+	held := v.state != state.Approved
+	for _, f := range w.against(v) {
+		w.expect("A: the rules approve nobody who shares a finding", held, "%s shares %s", v, w.name(f))
+	}
+	if c := w.conflicts(v); c != (conflicts{}) {
+		w.expect("B: the rules approve no other identity or face", held, "%s differs: %+v", v, c)
+	}
+	if v.kind == state.KindReauthentication && !held {
+		onFile := some(w.visitsOf(v), func(o *visit) bool { return o.customer && o.state == state.Approved && o.face == v.face })
+		w.expect("B: only an approved face re-authenticates", onFile, "%s has passed", v)
+	}
+}
+
+func (w *world) checkApproval(v *visit, by verdict) {
+	for _, f := range w.against(v) {
+		switch {
+		case f.confirmed:
+			w.expect("A: overruling a confirmed finding takes two officers", by.officers > 1, "%s shares %s", v, w.name(f))
+		case f.kind == alert:
+			w.expect("A: overruling an alert takes an officer", by.officers > 0, "%s shares %s", v, w.name(f))
+		}
+	}
+	if c := w.conflicts(v); c.identity || c.face || c.documentFace {
+		w.expect("B: replacing an identity or a face takes two people", by.people > 1, "%s differs: %+v", v, c)
+	}
+}
+
+// checkCauses checks that each reason for which the rules have held a session is true.
+func (w *world) checkCauses(v *visit) {
+	if v.has("finding.shared", "screening.same_face", "blocklist.face", "screening.hit", "screening.pep") {
+		rule := "F: only a finding holds a session"
+		if some(w.erased, func(f *finding) bool { return w.shares(v, f) }) {
+			rule = "G: an erased finding holds nobody"
+		}
+		w.expect(rule, some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held", v)
+	}
+	onFile := filter(w.recognisedAs(v), func(o *visit) bool { return o.owns })
+	hasOtherFace := func(o *visit) bool { return cmp.Or(o.face, o.portrait) != cmp.Or(v.face, v.portrait) }
+	const rule = "B: rejected and abandoned attempts own nothing"
+	if v.has("subject.changed") {
+		w.expect(rule, some(onFile, func(o *visit) bool { return some(o.names, v.read.differsFrom) }), "%s has the identity on file", v)
+	}
+	if v.has("subject.other_face") {
+		w.expect(rule, some(onFile, hasOtherFace), "%s has the face on file", v)
+	}
+	if v.has("document.other_face") {
+		owned := some(w.visits, func(o *visit) bool {
+			return o.owns && o.state != state.Erased && o.document == v.document && hasOtherFace(o)
+		})
+		w.expect(rule, owned, "nobody else was approved with the document of %s", v)
+	}
+}
+
+func (w *world) checkRefusal(v *visit, err error) {
+	if errors.Is(err, problem.New(problem.NoFaceOnFile, "")) {
+		verified := some(w.visits, func(o *visit) bool {
+			return o.reference == v.reference && o.kind == state.KindIdentity && o.state == state.Approved
+		})
+		w.expect("F: a verified customer can re-authenticate", !verified || w.days > retentionDays, "%s has no face on file", v.reference)
+	}
+}
+
+// retentionDays is a little less than the retention period of templates and results.
+const retentionDays = 5 * 365
+
+// checkStep checks what must hold after every step. named may be nil.
+func (w *world) checkStep(named *visit) {
+	var changed []*visit
+	for _, v := range w.visits {
+		w.checkErasure(v)
+		if v.state == state.Erased {
+			continue
+		}
+		if v.before.isCleared() && v.customer {
+			w.checkReach(v)
+		}
+		if v.state != v.before.state {
+			w.checkChange(v)
+		}
+		if v == named || v.state != v.before.state || some(w.findings, func(f *finding) bool { return f.since == w.now && w.shares(v, f) }) {
+			changed = append(changed, v)
+		}
+	}
+	w.checkRecords(changed)
+}
+
+func (w *world) checkErasure(v *visit) {
+	switch {
+	case w.gone[v.id] && v.before.state != state.Erased:
+		w.expect("G: the erased stay erased", v.state == state.Erased, "%s is %s", v, v.state)
+	case v.state == state.Erased && !w.gone[v.id]:
+		w.expect("G: nobody is erased early", v.detached || w.days > retentionDays || w.corrected == everybody, "%s is erased", v)
+		w.gone[v.id] = true
+	}
+	if w.held[v.subject] && v.before.state != state.Erased && w.corrected != everybody {
+		w.expect("G: a hold prevents erasure", v.state != state.Erased, "%s is erased", v)
+	}
+}
+
+// checkReach checks that a customer gets a case for a confirmed finding, and keeps their approval otherwise.
+func (w *world) checkReach(v *visit) {
+	for _, f := range w.against(v) {
+		if f.confirmed && f.since == w.now && !w.isVictim(v, f) && v.relationship != state.RelationshipEnded {
+			w.expect("A: a confirmed finding opens a case for each customer", w.hasCase(v) || !v.isCleared(), "%s shares %s", v, w.name(f))
+		}
+	}
+	if v.isCleared() || w.corrected == v.before.person {
+		return
+	}
+	hasCause := some(w.findings, func(f *finding) bool {
+		return some(w.visitsOf(v), func(o *visit) bool {
+			return o.customer && !w.isVictim(o, f) && (f.confirmed && w.shares(o, f) || f.kind == alert && w.isOwn(o, f))
+		})
+	})
+	w.expect("F: a customer loses an approval only to a finding of their own", hasCause || w.corrected == everybody, "%s is %s", v, v.state)
+	opened := filter(w.visitsOf(v), func(o *visit) bool { return o.queued && o.before.isCleared() })
+	w.expect("A: a customer gets one case", len(opened) <= 1, "%v each have one", opened)
+	w.raise(v, reached, possible)
+}
+
+// checkChange checks a session whose state has changed.
+func (w *world) checkChange(v *visit) {
+	if v.hasAlertCase {
+		for _, hit := range w.alerts(v) {
+			party := partyOf(hit)
+			if least, _ := w.covered(v, party); least > 0 && only(w.visitsOf(v), func(o *visit) bool { return o.evidence(party) <= least }) {
+				w.expect("C: the same facts do not alert again", hit.Judged != "", "%s has an alert on %s", v, hit.Entry)
+			}
+		}
+	}
+	if v.kind != imported && v.kind != kept && some(w.findings, func(f *finding) bool { return w.shares(v, f) }) {
+		shown := w.bank.Get(w.bank.Operator, v.session())
+		w.checkDiscreet("the operator's view of "+v.name, w.encode(shown))
+	}
+}
+
+func (w *world) checkDiscreet(what, text string) {
+	telling := filter([]string{confidential, "finding.", "screening.hit", "screening.pep", "screening.same_face", "blocklist.face", "other_face", "watch-"},
+		func(word string) bool { return strings.Contains(text, word) })
+	w.expect("E: operators and customers see no finding", len(telling) == 0, "%s has %q", what, telling)
+}
+
+func (w *world) record(v *visit) *customers.Record {
+	r, err := w.bank.Subjects.RecordOf(w.bank.Officer, v.subject)
+	require.NoError(w.t, err, "reading the record of %s", v)
+	return r
+}
+
+// checkRecords checks the record of each person who has one of the visits.
+func (w *world) checkRecords(visits []*visit) {
+	seen := map[string]bool{}
+	for _, v := range visits {
+		if !w.old && v.state != state.Erased && !seen[v.person] {
+			seen[v.person] = true
+			w.checkRisk(v, w.record(v))
+		}
+	}
+}
+
+func (w *world) checkRisk(v *visit, r *customers.Record) {
+	lowered := 0
+	for _, o := range w.visits {
+		if o.person == v.person {
+			lowered = max(lowered, w.lowered[o.subject])
+		}
+	}
+	hasCause := false
+	faces := filter(w.owners(v), func(o *visit) bool { return o.face != "" })
+	for _, f := range w.findings {
+		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
+		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })
+		if !f.certain || !w.isOwn(v, f) || some(faces, isVictim) || w.isOverruled(v, f) || f.since <= lowered {
+			continue
+		}
+		rule := "A: a finding raises the risk"
+		if lowered > 0 {
+			rule = "C: a new finding ends a lower rating"
+		}
+		w.expect(rule, r.Risk == "high" || r.Risk == "medium" && !f.confirmed && f.kind != alert, "the risk is %s in spite of %s", r.Risk, w.name(f))
+	}
+	if !hasCause {
+		w.expect("F: only a finding of their own raises a customer's risk", r.Risk == "low", "the risk of %s is %s", v, r.Risk)
+	}
+}
+
+// checkEnd checks what is too costly for every step.
+func (w *world) checkEnd() {
+	w.checkRecords(w.visits)
+	file := w.bank.Cluster.Backup().File
+	secrets := map[string]bool{confidential: true}
+	for _, v := range w.visits {
+		secrets[v.read.name], secrets[v.document] = true, true
+	}
+	delete(secrets, "")
+	for secret := range secrets {
+		w.expect("G: the state has no plain text", !bytes.Contains(file, []byte(secret)), "it has %q", secret)
+	}
+	damage, err := w.bank.Cluster.Store.State.Check(w.ctx, func(string) error { return nil }, func(int, int) {})
+	require.NoError(w.t, err, "checking the state")
+	w.expect("G: the state is consistent", len(damage) == 0, "%v", damage)
+}

@@ -1,0 +1,263 @@
+package histories
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// model is the truth about a history.
+type model struct {
+	memory
+	now, days int // the number of the step, and the days that have passed
+
+	listed   map[string]bool // by party
+	entryIDs map[string]int  // how often a party's entry has got a new ID
+	gone     map[string]bool // the IDs of erased sessions and of removed blocklist entries
+	held     map[string]bool // by subject
+	lowered  map[string]int  // the step in which a subject was last rated low
+}
+
+func newModel() model {
+	return model{listed: map[string]bool{}, entryIDs: map[string]int{}, gone: map[string]bool{}, held: map[string]bool{}, lowered: map[string]int{}}
+}
+
+// memory is the part of the model that a restore rolls back.
+type memory struct {
+	visits     []*visit
+	findings   []*finding
+	erased     []*finding
+	judgements []*judgement
+}
+
+// clone copies no slice inside an element, so those must only be appended to.
+func (m memory) clone() memory {
+	return memory{cloneAll(m.visits), cloneAll(m.findings), cloneAll(m.erased), cloneAll(m.judgements)}
+}
+
+func cloneAll[T any](all []*T) (copies []*T) {
+	for _, one := range all {
+		copies = append(copies, new(*one))
+	}
+	return copies
+}
+
+// Kinds of visit, besides those of sessions.
+const (
+	imported = "imported" // from a customer file
+	kept     = "kept"     // what is left of a detached session
+)
+
+// visit is a session or a monitoring record.
+type visit struct {
+	name, id, subject, kind, reference string
+	observed
+	before observed // at the start of the step
+
+	passport, selfie         string     // as the story names them
+	face, portrait, document string     // what they show
+	live                     bool       // the selfie was live, or was approved
+	read, typed              identity   // the latest
+	names                    []identity // all that were read, typed or imported
+
+	customer  bool     // it was approved or imported
+	owns      bool     // and that was not revoked as fraud or error
+	approved  identity // with which it was last approved or imported
+	successor string   // the ID of the visit that keeps its findings, once it is detached
+}
+
+// observed is what the product says about a visit.
+type observed struct {
+	state, person, relationship, decidedIn string
+	reasons                                []string
+	inCase, queued, hasAlertCase, detached bool
+}
+
+func (v *visit) String() string { return v.name }
+
+func (v *visit) session() *session.Session {
+	return &session.Session{Session: &command.Session{Id: v.id, Subject: v.subject}}
+}
+
+func (v *visit) identity() identity { return cmp.Or(v.typed, v.read) }
+
+func (v *visit) evidence(party string) (most int) {
+	for _, i := range v.names {
+		most = max(most, i.evidence(party))
+	}
+	return most
+}
+
+func (o observed) isCleared() bool {
+	return o.state == state.Approved || o.state == state.Monitored || o.state == state.Unmonitored
+}
+
+func (o observed) has(reasons ...string) bool {
+	return some(o.reasons, func(r string) bool { return slices.Contains(reasons, r) })
+}
+
+// Kinds of finding.
+const (
+	alert     = "alert"
+	blocked   = "blocklist entry"
+	suspicion = "suspicion"
+	similar   = "similar face"
+	doubt     = "doubt"
+	reached   = "doubt from another's finding"
+	fraud     = "rejection for fraud"
+)
+
+// A certain finding must hold whoever shares it. A possible one may, because the manual leaves that open.
+const certain, possible = true, false
+
+var (
+	fraudReasons    = []string{"other_person", "document_forged", "not_live", "several_identities", "blocklisted", "listed"}
+	revokingReasons = []string{"other_person", "document_forged", "not_live", "several_identities", "not_established"}
+)
+
+type finding struct {
+	kind, source       string // source is the ID of a visit
+	entry              string // the party of an alert, or the ID of a blocklist entry
+	face, document     string
+	certain, confirmed bool
+	since              int      // the step in which it was raised or confirmed
+	overruledIn        []string // the IDs of the visits that staff have approved in spite of it
+}
+
+// judgement is a false positive or an accepted match. It covers at least the evidence of its own session, and at most that
+// of all sessions that the person had.
+type judgement struct {
+	source, party string
+	least, most   int
+	accepted      bool
+}
+
+func (m *model) visit(id string) *visit {
+	return first(m.visits, func(v *visit) bool { return v.id == id })
+}
+
+// visitsOf returns the visits of v's person.
+func (m *model) visitsOf(v *visit) []*visit {
+	return filter(m.visits, func(o *visit) bool { return o.person == v.person && o.state != state.Erased })
+}
+
+// owners returns the visits that give v's person an identity.
+func (m *model) owners(v *visit) []*visit {
+	return filter(m.visitsOf(v), func(o *visit) bool { return o.owns })
+}
+
+func (m *model) hasCase(v *visit) bool {
+	return some(m.visitsOf(v), func(o *visit) bool { return o.inCase })
+}
+
+func (m *model) find(v *visit, kind string) *finding {
+	return first(m.findings, func(f *finding) bool { return f.source == v.id && f.kind == kind })
+}
+
+func (m *model) add(f *finding) *finding {
+	f.since = m.now
+	m.findings = append(m.findings, f)
+	return f
+}
+
+func (m *model) raise(v *visit, kind string, isCertain bool) *finding {
+	f := &finding{kind: kind, source: v.id, document: v.document, certain: isCertain, confirmed: kind == fraud}
+	if v.live && kind != similar {
+		f.face = v.face
+	}
+	return m.add(f)
+}
+
+func (m *model) end(ends func(*finding) bool) { m.findings = slices.DeleteFunc(m.findings, ends) }
+
+func (m *model) name(f *finding) string {
+	return fmt.Sprintf("the %s of %s", f.kind, m.visit(f.source))
+}
+
+func same(a, b string) bool { return a != "" && a == b }
+
+func (m *model) isOwn(v *visit, f *finding) bool {
+	source := m.visit(f.source)
+	return f.kind != blocked && source.person == v.person && source.state != state.Erased
+}
+
+// shares reports whether v has the reference, the face or the document of a finding.
+func (m *model) shares(v *visit, f *finding) bool {
+	return m.isOwn(v, f) || same(v.face, f.face) || same(v.document, f.document)
+}
+
+// isVictim reports whether a finding is about somebody who used v's reference or document with another face, or a replay.
+func (m *model) isVictim(v *visit, f *finding) bool {
+	source := m.visit(f.source)
+	return source != v && v.face != "" && source.face != "" && v.face != f.face && (source.face != v.face || !source.live)
+}
+
+func (m *model) isOverruled(v *visit, f *finding) bool {
+	return some(f.overruledIn, func(id string) bool { return m.visit(id).person == v.person })
+}
+
+// against returns the findings that must hold v.
+func (m *model) against(v *visit) []*finding {
+	return filter(m.findings, func(f *finding) bool {
+		if v.kind == state.KindReauthentication && !same(v.face, f.face) && f.source != v.id {
+			return false
+		}
+		return f.certain && m.shares(v, f) && !m.isOverruled(v, f)
+	})
+}
+
+// mayHold reports whether a finding is a fair cause to hold v.
+func (m *model) mayHold(v *visit, f *finding) bool {
+	if f.certain && some(f.overruledIn, func(id string) bool { return m.visit(id).subject == v.subject && m.visit(id).isCleared() }) {
+		return false
+	}
+	if v.kind == state.KindReauthentication && m.isVictim(v, f) {
+		return false
+	}
+	return m.shares(v, f) || some(m.recognisedAs(v), func(o *visit) bool { return m.isOwn(o, f) })
+}
+
+// recognisedAs returns the visits of v's person, and of those whom the product may take v for if it has no reference.
+func (m *model) recognisedAs(v *visit) []*visit {
+	all := m.visitsOf(v)
+	for _, o := range m.visits {
+		if v.reference == "" && o.customer && same(o.face, v.face) && same(o.document, v.document) {
+			all = append(all, m.visitsOf(o)...)
+		}
+	}
+	return all
+}
+
+// covered returns the bounds of the evidence against a party that has been judged for v's person.
+func (m *model) covered(v *visit, party string) (least, most int) {
+	for _, j := range m.judgements {
+		if source := m.visit(j.source); j.party == party && source.person == v.person {
+			most = max(most, j.most)
+			if source.state != state.Erased && !j.accepted {
+				least = max(least, j.least)
+			}
+		}
+	}
+	return least, most
+}
+
+// forgetErased moves the findings of detached sessions, and deletes those of erased people.
+func (m *model) forgetErased() {
+	m.end(func(f *finding) bool {
+		source := m.visit(f.source)
+		switch {
+		case f.kind == blocked:
+			return m.gone[f.entry]
+		case source.successor != "":
+			f.source = source.successor
+		case source.state == state.Erased && !source.detached:
+			m.erased = append(m.erased, f)
+			return true
+		}
+		return false
+	})
+}

@@ -1,0 +1,202 @@
+package histories
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/stretchr/testify/require"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/state"
+)
+
+// This file plays the steps of applicants and reviewers, and tells the model what was done.
+
+func (w *world) apply(s step) error {
+	v := &visit{name: s.words["NEW"], kind: state.KindIdentity, reference: referenceOf(s)}
+	switch {
+	case s.words["SELFIE"] == "":
+		v.kind = state.KindDocument
+	case s.words["PASSPORT"] == "":
+		v.kind = state.KindReauthentication
+	}
+	created, err := w.bank.TryCreate(session.Request{Kind: v.kind, Reference: v.reference})
+	if err != nil {
+		w.checkRefusal(v, err)
+		return err
+	}
+	v.id = created.Id
+	w.visits = append(w.visits, v)
+	return w.submit(v, s.words["PASSPORT"], s.words["SELFIE"])
+}
+
+func referenceOf(s step) string {
+	return strings.TrimPrefix(cmp.Or(s.words["REFERENCE"], s.words["CUSTOMER"]), "nothing")
+}
+
+// retake sends the same pictures in good quality, unless the step names others.
+func (w *world) retake(s step) error {
+	passport, selfie := strings.TrimSuffix(s.visit.passport, "/blurred"), strings.TrimSuffix(s.visit.selfie, "/doubtful")
+	if s.visit.state != state.Collecting || passport+selfie == "" {
+		return errImpossible
+	}
+	return w.submit(s.visit, cmp.Or(s.words["PASSPORT"], passport), cmp.Or(s.words["SELFIE"], selfie))
+}
+
+func (w *world) submit(v *visit, passport, selfie string) error {
+	if name, fault, _ := strings.Cut(passport, "/"); v.kind != state.KindReauthentication {
+		if err := w.bank.Put(v.session(), passports[name].Passport().With(faults[fault])); err != nil {
+			return err
+		}
+		v.passport = passport
+	}
+	if name, fault, _ := strings.Cut(selfie, "/"); v.kind != state.KindDocument {
+		if err := w.bank.Put(v.session(), passports[name].Selfie().With(faults[fault])); err != nil {
+			return err
+		}
+		v.selfie = selfie
+	}
+	if err := w.bank.TrySubmit(v.session()); err != nil {
+		return err
+	}
+	w.observe()
+	w.submitted(v)
+	return nil
+}
+
+func (w *world) cancel(s step) error {
+	return errorOf(w.bank.Sessions.Cancel(w.ctx, w.bank.Operator, s.visit.id))
+}
+
+// onCase returns an action in which each of the named staff claims the session's case, and acts on it.
+func onCase(act func(w *world, by access.Caller, of string, s step) error) func(*world, step) error {
+	return func(w *world, s step) error {
+		of := s.visit.decidedIn
+		s.visit = first(w.visits, func(v *visit) bool { return state.CaseID(v.id) == of })
+		if s.visit == nil {
+			return errImpossible
+		}
+		var errs []error
+		for _, by := range staff[cmp.Or(s.words["STAFF"], s.words["OFFICER"])] {
+			_, err := w.bank.Reviews.Claim(w.ctx, by, of, nil)
+			if err == nil {
+				err = act(w, by, of, s)
+				w.requireNoFault(errorOf(w.bank.Reviews.Release(w.ctx, by, of, nil)))
+			}
+			w.requireNoFault(err)
+			errs = append(errs, err)
+			if s.visit.state != state.InReview {
+				break
+			}
+		}
+		if slices.Contains(errs, nil) {
+			return nil
+		}
+		return errs[0]
+	}
+}
+
+func (w *world) vote(by access.Caller, of string, s step) error {
+	d := review.Decision{Outcome: state.Approved, Reason: s.words["APPROVAL"]}
+	switch d.Reason {
+	case "":
+		d.Outcome, d.Reason = state.Rejected, s.words["REJECTION"]
+	case state.ReasonMatchAccepted:
+		d.Diligence = confidential
+	}
+	if _, err := w.bank.Reviews.Decide(w.ctx, by, of, d, nil); err != nil {
+		return err
+	}
+	_, votes, err := w.bank.Sessions.CaseVotes(kyctest.Bank, s.visit.id)
+	if err != nil || len(votes) == 0 {
+		return err
+	}
+	verdict := verdict{reason: d.Reason}
+	for _, vote := range votes {
+		if vote.Outcome == d.Outcome {
+			verdict.people++
+			verdict.officers += strings.Count(vote.By.GetId(), "officer")
+			verdict.mixed = verdict.mixed || vote.Reason != d.Reason
+		}
+	}
+	w.observe()
+	if d.Outcome == state.Approved {
+		w.approvedByStaff(verdict)
+	} else {
+		w.rejectedByStaff(s.visit, verdict)
+	}
+	return nil
+}
+
+// alerts returns the alerts that a session's case shows.
+func (w *world) alerts(v *visit) []screening.Hit {
+	result, err := w.bank.Reviews.ScreeningResult(w.ctx, kyctest.Bank, v.id)
+	require.NoError(w.t, err, "reading the alerts of %s", v)
+	if result == nil {
+		return nil
+	}
+	return filter(result.Hits, func(h screening.Hit) bool { return h.Alert })
+}
+
+func partyOf(h screening.Hit) string { return strings.TrimRight(h.Entry, "-0123456789") }
+
+func (w *world) judge(by access.Caller, of string, s step) error {
+	err := errImpossible
+	for _, hit := range w.alerts(s.visit) {
+		j := review.Judgement{List: hit.List, Entry: hit.Entry, Judgement: s.words["JUDGEMENT"], Rationale: confidential}
+		var result *screening.Result
+		if result, err = w.bank.Reviews.Judge(w.ctx, by, of, j, nil); err != nil {
+			return err
+		}
+		if some(result.Hits, func(h screening.Hit) bool { return h.Entry == hit.Entry && h.ReversalBy != "" }) {
+			return nil // only proposed
+		}
+		w.judged(s.visit, partyOf(hit), j.Judgement == "true_match")
+	}
+	return err
+}
+
+func (w *world) escalate(by access.Caller, of string, s step) error {
+	_, err := w.bank.Reviews.Escalate(w.ctx, by, of, confidential, nil)
+	if err == nil {
+		w.raise(s.visit, doubt, certain)
+	}
+	return err
+}
+
+func (w *world) requestRetake(by access.Caller, of string, s step) error {
+	pictures := map[string]string{}
+	for _, slot := range state.RequiredSlots(s.visit.kind) {
+		pictures[slot] = ""
+	}
+	return errorOf(w.bank.Reviews.RequestRetake(w.ctx, by, of, pictures, confidential, nil))
+}
+
+func (w *world) enterIdentity(by access.Caller, of string, s step) error {
+	i := identityOf(s.words["IDENTITY"])
+	_, err := w.bank.Reviews.EnterIdentity(w.ctx, by, of, records.Identity{Name: i.name, Birth: i.birth, Number: i.number}, nil)
+	if err == nil {
+		s.visit.typed = i
+		w.named(s.visit, i)
+	}
+	return err
+}
+
+func (w *world) note(by access.Caller, of string, _ step) error {
+	return errorOf(w.bank.Reviews.AddNote(w.ctx, by, of, confidential, nil))
+}
+
+func (w *world) reopen(s step) error {
+	_, err := w.bank.Reviews.Reopen(w.ctx, staff[s.words["OFFICER"]][0], state.CaseID(s.visit.id), confidential, nil)
+	if err == nil {
+		w.observe()
+		w.reopened(s.visit)
+	}
+	return err
+}
