@@ -78,11 +78,17 @@ func (w *world) listChanged(party string) {
 			f.certain = false
 		}
 	}
+seen := map[string]bool{}
 	for _, v := range w.visits {
 		if v.state == state.Erased {
 			continue
 		}
 		due := v.customer && v.relationship != state.RelationshipEnded && v.approved.evidence(party) == v.evidence(party)
+		if due && !w.old && !seen[v.person] {
+seen[v.person] = true
+at := w.record(v).LastScreened
+w.expect("D: the record has the last screening", at.Equal(w.bank.Cluster.Now()), "that of %s says %v", v, at)
+}
 		if w.screen(v, party, due && (!w.old || v.before.isCleared())) {
 			rule := "D: a listing reaches every customer"
 			if v.before.state == state.Rejected {
@@ -134,7 +140,6 @@ func (w *world) importedRow(v *visit, row identity) {
 type verdict struct {
 	reason           string
 	people, officers int  // who voted for the outcome
-	mixed            bool // they gave different reasons
 }
 
 func (w *world) approvedByStaff(by verdict) {

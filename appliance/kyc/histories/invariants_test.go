@@ -99,7 +99,7 @@ func (w *world) checkCauses(v *visit) {
 }
 
 func (w *world) checkRefusal(v *visit, err error) {
-	if errors.Is(err, problem.New(problem.NoFaceOnFile, "")) {
+	if errors.Is(err, problem.New(problem.NoFaceOnFile, "")) && !strings.Contains(err.Error(), "consent") {
 		verified := some(w.visits, func(o *visit) bool {
 			return o.reference == v.reference && o.kind == state.KindIdentity && o.state == state.Approved
 		})

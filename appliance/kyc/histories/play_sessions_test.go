@@ -122,7 +122,6 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 		if vote.Outcome == d.Outcome {
 			verdict.people++
 			verdict.officers += strings.Count(vote.By.GetId(), "officer")
-			verdict.mixed = verdict.mixed || vote.Reason != d.Reason
 		}
 	}
 	w.observe()

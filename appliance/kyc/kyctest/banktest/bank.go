@@ -107,10 +107,10 @@ func (b *Bank) start() {
 		Jobs:            pool,
 		Nodes:           nodes{b.Cluster},
 		Metrics:         noMetrics{},
+		Embedder:        reader,
 		PrecheckTimeout: time.Hour,
 		Fatal:           b.failOnDiskError,
 	})
-	b.Faces = faces.New(store, galleries, reader.packs, reader)
 	b.galleries = galleries
 }
 
