@@ -27,6 +27,9 @@ var passports = map[string]banktest.Person{
 	"listed-alias":    passport("listed", "HORATIO FENWICK", "1971-07-17", "HF2768054"),
 }
 
+// validDays is a little less than the time for which the passports are valid.
+const validDays = 9 * 365
+
 func passport(face, name, birth, number string) banktest.Person {
 	given, surname, _ := strings.Cut(name, " ")
 	return banktest.Person{Face: face, GivenNames: given, Surname: surname, Birth: birth, Number: number}

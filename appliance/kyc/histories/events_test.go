@@ -22,23 +22,61 @@ func (w *world) submitted(v *visit) {
 	stolen := v.kind == state.KindIdentity && v.face != v.portrait && documentFault != "blurred"
 	suspect := stolen || !v.live || documentFault == "misprinted"
 	w.checkRules(v)
+	w.compareWithFile(v)
 	if v.state == state.Approved {
 		w.approved(v)
 		return
 	}
 	w.checkCauses(v)
-	if !suspect && documentFault == "" && v.kind != state.KindReauthentication {
+	if !suspect && documentFault == "" && w.days < validDays && v.kind != state.KindReauthentication {
 		w.expect("F: the rules reject no good pictures", v.state != state.Rejected, "%s was rejected", v)
 	}
 	if v.state != state.InReview && (v.state != state.Rejected || v.kind == state.KindReauthentication) {
 		return
 	}
-	mistyped := only(w.owners(v), func(o *visit) bool { return v.read.differsFrom(o.approved) })
+	w.suspected(v, suspect || documentFault == "ghost")
+}
+
+// compareWithFile notes whose reference or document a session uses.
+func (w *world) compareWithFile(v *visit) {
+	c := w.conflicts(v)
+	v.victims = nil
+	for _, o := range filter(w.visits, (*visit).mayOwn) {
+		isOwn := slices.Contains(w.recognisedAs(v), o)
+		if o == v || !isOwn && !same(o.document, v.document) {
+			continue
+		}
+		v.differs = v.differs || o.look() != "" && o.look() != v.look() || v.read.name != "" && some(o.names, v.read.differsFrom)
+		if o.face != "" && v.face != "" && o.id < v.id && (!v.live || isOwn && c.face || !isOwn && o.face != v.face) {
+			v.victims = append(v.victims, o.id)
+		}
+	}
+}
+
+// suspected raises the suspicions of a session that the rules have not approved. A check that a rule set ignores may count.
+func (w *world) suspected(v *visit, isSuspect bool) {
+	onFile := filter(w.visits, func(o *visit) bool { return o != v && o.mayOwn() })
+	own := filter(w.recognisedAs(v), (*visit).mayOwn)
+	mayBeMistyped := some(own, func(o *visit) bool { return some(o.names, v.read.differsFrom) })
+	hasOtherFace := func(o *visit) bool { return o.face != "" && o.face != v.look() }
 	switch {
-	case suspect, v.has("document.ghost", "bank.forgery", "document.other_face"), v.has("subject.other_face") && !mistyped:
+	case isSuspect, v.has("subject.other_face") && !mayBeMistyped, v.has("document.other_face") && !strings.HasSuffix(v.selfie, "/doubtful"):
 		w.raise(v, suspicion, certain)
-	case v.has("blocklist.face", "duplicate.face", "duplicate.attempts") && !mistyped:
+	case some(own, hasOtherFace) && (w.old || !w.conflicts(v).name), some(onFile, func(o *visit) bool { return same(o.document, v.document) && hasOtherFace(o) }):
+		w.raise(v, suspicion, possible)
+	}
+
+	alike := filter(onFile, func(o *visit) bool { return same(o.face, v.face) && o.person != v.person })
+	isKnown := some(alike, func(o *visit) bool { return o.read.name != "" && !v.read.isStrangerTo(o.read) })
+	documents := map[string]bool{}
+	for _, o := range filter(w.visits, func(o *visit) bool { return same(o.face, v.face) && o.document != "" }) {
+		documents[o.document] = true
+	}
+	switch {
+	case v.has("blocklist.face", "duplicate.attempts"), v.has("duplicate.face") && !isKnown:
 		w.raise(v, similar, certain)
+	case len(alike) > 0 && !isKnown, len(documents) > 2, w.old:
+		w.raise(v, similar, possible)
 	}
 }
 
@@ -78,17 +116,18 @@ func (w *world) listChanged(party string) {
 			f.certain = false
 		}
 	}
-seen := map[string]bool{}
+	seen := map[string]bool{}
 	for _, v := range w.visits {
 		if v.state == state.Erased {
 			continue
 		}
-		due := v.customer && v.relationship != state.RelationshipEnded && v.approved.evidence(party) == v.evidence(party)
+		// A session that waits for new pictures is screened when it returns to review.
+		due := v.customer && v.state != state.Collecting && v.relationship != state.RelationshipEnded && v.approved.evidence(party) == v.evidence(party)
 		if due && !w.old && !seen[v.person] {
-seen[v.person] = true
-at := w.record(v).LastScreened
-w.expect("D: the record has the last screening", at.Equal(w.bank.Cluster.Now()), "that of %s says %v", v, at)
-}
+			seen[v.person] = true
+			at := w.record(v).LastScreened
+			w.expect("D: the record has the last screening", at.Equal(w.bank.Cluster.Now()), "that of %s says %v", v, at)
+		}
 		if w.screen(v, party, due && (!w.old || v.before.isCleared())) {
 			rule := "D: a listing reaches every customer"
 			if v.before.state == state.Rejected {
@@ -139,7 +178,7 @@ func (w *world) importedRow(v *visit, row identity) {
 // verdict is a decision by staff.
 type verdict struct {
 	reason           string
-	people, officers int  // who voted for the outcome
+	people, officers int // who voted for the outcome
 }
 
 func (w *world) approvedByStaff(by verdict) {
@@ -150,7 +189,7 @@ func (w *world) approvedByStaff(by verdict) {
 	for _, v := range all {
 		for _, f := range w.findings {
 			if w.shares(v, f) {
-				f.overruledIn = append(f.overruledIn, v.id)
+				f.overruled = append(f.overruled, overruling{v.id, w.ways(v, f)})
 			}
 			if f.kind == alert && w.isOwn(v, f) && by.reason == state.ReasonMatchAccepted {
 				f.certain = false // an acceptance can be revoked
@@ -176,6 +215,9 @@ func (w *world) rejectedByStaff(decided *visit, by verdict) {
 		if slices.Contains(revokingReasons, by.reason) {
 			v.owns = false
 		}
+		if by.reason == "not_live" {
+			w.foundReplayed(v)
+		}
 		switch {
 		case slices.Contains(fraudReasons, by.reason):
 			w.raise(v, fraud, v == decided && w.find(v, fraud) == nil)
@@ -185,6 +227,19 @@ func (w *world) rejectedByStaff(decided *visit, by verdict) {
 			})
 		}
 	}
+}
+
+// foundReplayed takes the face out of a session's findings, rightly or not. It may stay in those that outweigh this verdict.
+func (w *world) foundReplayed(v *visit) {
+	for _, f := range filter(w.findings, func(f *finding) bool { return f.source == v.id && f.kind != blocked }) {
+		if f.confirmed || f.kind == alert {
+			stays := *f
+			stays.certain = false
+			w.findings = append(w.findings, &stays)
+		}
+		f.face = ""
+	}
+	v.live = false
 }
 
 func (w *world) reopened(v *visit) {

@@ -3,6 +3,7 @@ package histories
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"gatehouse/appliance/kyc/verification/session"
@@ -63,6 +64,8 @@ type visit struct {
 	live                     bool       // the selfie was live, or was approved
 	read, typed              identity   // the latest
 	names                    []identity // all that were read, typed or imported
+	differs                  bool       // from an identity or a face that was on file when it came
+	victims                  []string   // the IDs of the approvals whose reference or document it has used with another face, or a replay
 
 	customer  bool     // it was approved or imported
 	owns      bool     // and that was not revoked as fraud or error
@@ -82,6 +85,12 @@ func (v *visit) String() string { return v.name }
 func (v *visit) session() *session.Session {
 	return &session.Session{Session: &command.Session{Id: v.id, Subject: v.subject}}
 }
+
+// look returns the face that a visit shows, in the selfie or else in the portrait.
+func (v *visit) look() string { return cmp.Or(v.face, v.portrait) }
+
+// mayOwn reports whether later sessions may be compared with a visit. That includes imported rows that name nobody.
+func (v *visit) mayOwn() bool { return v.state != state.Erased && (v.owns || v.kind == imported) }
 
 func (v *visit) identity() identity { return cmp.Or(v.typed, v.read) }
 
@@ -124,8 +133,14 @@ type finding struct {
 	entry              string // the party of an alert, or the ID of a blocklist entry
 	face, document     string
 	certain, confirmed bool
-	since              int      // the step in which it was raised or confirmed
-	overruledIn        []string // the IDs of the visits that staff have approved in spite of it
+	since              int // the step in which it was raised or confirmed
+	overruled          []overruling
+}
+
+// overruling is an approval by staff in spite of a finding.
+type overruling struct {
+	in   string // the ID of a visit
+	ways int
 }
 
 // judgement is a false positive or an accepted match. It covers at least the evidence of its own session, and at most that
@@ -185,20 +200,56 @@ func (m *model) isOwn(v *visit, f *finding) bool {
 	return f.kind != blocked && source.person == v.person && source.state != state.Erased
 }
 
-// shares reports whether v has the reference, the face or the document of a finding.
-func (m *model) shares(v *visit, f *finding) bool {
-	return m.isOwn(v, f) || same(v.face, f.face) || same(v.document, f.document)
+// Ways in which a finding is shared, as bits.
+const (
+	byReference = 1 << iota
+	byFace
+	byDocument
+)
+
+func (m *model) ways(v *visit, f *finding) (ways int) {
+	for i, is := range []bool{m.isOwn(v, f), same(v.face, f.face), same(v.document, f.document)} {
+		if is {
+			ways |= 1 << i
+		}
+	}
+	return ways
 }
 
-// isVictim reports whether a finding is about somebody who used v's reference or document with another face, or a replay.
+func (m *model) shares(v *visit, f *finding) bool { return m.ways(v, f) != 0 }
+
+// isVictim reports whether v is of a customer whose reference or document the source of a finding has abused. Whoever holds
+// a listed document is no victim of its alert.
 func (m *model) isVictim(v *visit, f *finding) bool {
 	source := m.visit(f.source)
-	return source != v && v.face != "" && source.face != "" && v.face != f.face && (source.face != v.face || !source.live)
+	if source.owns || v.face == f.face || f.kind == alert && same(v.document, f.document) {
+		return false
+	}
+	return some(m.owners(v), func(o *visit) bool { return slices.Contains(source.victims, o.id) && o.face == v.face })
 }
 
-func (m *model) isOverruled(v *visit, f *finding) bool {
-	return some(f.overruledIn, func(id string) bool { return m.visit(id).person == v.person })
+// mayBeVictim reports whether anything suggests that a finding is about somebody else than v.
+func (m *model) mayBeVictim(v *visit, f *finding) bool {
+	source := m.visit(f.source)
+	if source == v || same(v.face, f.face) {
+		return false
+	}
+	return !source.live || source.differs || some(m.visitsOf(v), func(o *visit) bool { return o.customer && o.look() != "" && o.look() != source.look() })
 }
+
+// isOverruled reports whether staff have approved v's person in spite of a finding, in visits that count. Clearing a victim's
+// reference and document does not clear the impostor's face.
+func (m *model) isOverruled(v *visit, f *finding, counts func(*visit) bool) bool {
+	left := m.ways(v, f)
+	for _, o := range f.overruled {
+		if in := m.visit(o.in); in.person == v.person && counts(in) {
+			left &^= o.ways
+		}
+	}
+	return left == 0 && m.shares(v, f)
+}
+
+func anyVisit(*visit) bool { return true }
 
 // against returns the findings that must hold v.
 func (m *model) against(v *visit) []*finding {
@@ -206,13 +257,13 @@ func (m *model) against(v *visit) []*finding {
 		if v.kind == state.KindReauthentication && !same(v.face, f.face) && f.source != v.id {
 			return false
 		}
-		return f.certain && m.shares(v, f) && !m.isOverruled(v, f)
+		return f.certain && m.shares(v, f) && !m.isOverruled(v, f, anyVisit)
 	})
 }
 
 // mayHold reports whether a finding is a fair cause to hold v.
 func (m *model) mayHold(v *visit, f *finding) bool {
-	if f.certain && some(f.overruledIn, func(id string) bool { return m.visit(id).subject == v.subject && m.visit(id).isCleared() }) {
+	if f.certain && m.isOverruled(v, f, (*visit).isCleared) {
 		return false
 	}
 	if v.kind == state.KindReauthentication && m.isVictim(v, f) {
@@ -237,6 +288,9 @@ func (m *model) covered(v *visit, party string) (least, most int) {
 	for _, j := range m.judgements {
 		if source := m.visit(j.source); j.party == party && source.person == v.person {
 			most = max(most, j.most)
+			if j.accepted {
+				most = math.MaxInt
+			}
 			if source.state != state.Erased && !j.accepted {
 				least = max(least, j.least)
 			}

@@ -202,7 +202,7 @@ func (w *world) requireNoFault(err error) {
 
 // settle does the leader's background work, and observes the result.
 func (w *world) settle() {
-require.NoError(w.t, w.bank.Standing.Work(w.ctx), "following up on findings")
+	require.NoError(w.t, w.bank.Standing.Work(w.ctx), "following up on findings")
 	require.NoError(w.t, errorOf(w.bank.Cluster.ProcessDue(w.ctx)), "processing what is due")
 	w.observe()
 }
@@ -217,9 +217,11 @@ func (w *world) observe() {
 		for _, row := range rows {
 			v := w.visit(row.Id)
 			if v == nil {
-				v = &visit{id: row.Id, kind: imported}
+				v = &visit{id: row.Id, kind: imported, live: true}
 				if from := w.visit(row.AlertsOf); from != nil {
-					v.name, v.kind, v.names, from.successor = from.name+"-kept", kept, from.names, v.id
+					*v = *from
+					v.id, v.name, v.kind, from.successor = row.Id, from.name+"-kept", kept, row.Id
+					v.customer, v.owns, v.before = false, false, observed{}
 				}
 				w.visits = append(w.visits, v)
 			}

@@ -178,7 +178,7 @@ func (s *Service) objectTo(ctx context.Context, r *Assessment, f *Finding, isOwn
 		}
 	}
 	if len(o.keys) > 0 && sameFace == "" {
-		o.Victim, err = s.isVictim(ctx, r, f, hasDocument)
+		o.Victim, err = s.isVictim(ctx, r, f, isOwn, hasDocument)
 	}
 	switch o.Text = describe(f, o.Ways); {
 	case f.Kind == Alert && isOwn: // the state knows what its judgements demand
@@ -193,11 +193,16 @@ func (r *Assessment) isDelisted(f *Finding) bool {
 	return slices.ContainsFunc(r.Delisted, func(e *command.EntryRef) bool { return e.List == f.List && e.Entry == f.Entry })
 }
 
+// hasFaceOf reports whether the search for the applicant's selfie has found a session or blocklist entry.
+func (r *Assessment) hasFaceOf(x *command.Session) bool {
+	return slices.ContainsFunc(r.matching, func(c measurement.Candidate) bool { return c.ID == x.Id })
+}
+
 // sharedFace returns the session or blocklist entry through which a finding has the applicant's selfie, or "". If they are
 // related in another way, it also compares them directly, which misses fewer faces than a search.
 func (s *Service) sharedFace(ctx context.Context, r *Assessment, f *Finding, isRelated bool) (string, error) {
 	for _, x := range f.faces {
-		if slices.ContainsFunc(r.matching, func(c measurement.Candidate) bool { return c.ID == x.Id }) {
+		if r.hasFaceOf(x) {
 			return x.Id, nil
 		}
 		if isRelated && state.NeedsSelfie(r.applicant.Session.Kind) {
@@ -210,7 +215,7 @@ func (s *Service) sharedFace(ctx context.Context, r *Assessment, f *Finding, isR
 }
 
 // isVictim reports whether a finding that has only the applicant's reference or document is about somebody else.
-func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, hasDocument bool) (bool, error) {
+func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, isOwn, hasDocument bool) (bool, error) {
 	a := r.applicant
 	if f.Kind == Alert { // whoever holds a listed document is listed
 		return f.OfStranger && !hasDocument, nil
@@ -233,7 +238,7 @@ func (s *Service) isVictim(ctx context.Context, r *Assessment, f *Finding, hasDo
 			return err == nil && !k.Comparison.Match, err
 		}
 	}
-	return f.OfStranger || hasDocument && f.session.Marks.GetOtherHolder(), nil
+	return isOwn && f.OfStranger || hasDocument && f.session.Marks.GetOtherHolder(), nil
 }
 
 // describe says in a clause what a session shares with a finding.

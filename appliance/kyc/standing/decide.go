@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -20,7 +21,12 @@ import (
 // have not rejected. It also adds what the session leaves behind for later ones. u is the key of the session's subject.
 func (s *Service) Apply(ctx context.Context, r *Assessment, u *keys.Subject, d *records.Decision, cmd *command.Complete) (err error) {
 	a, isApproved := r.applicant, d.Outcome == state.Approved
-	c := checks{Decision: d, session: a.Session, otherHolder: r.Has(ReasonOtherHolder), sameHolder: r.isKnownHolder()}
+	c := checks{Decision: d, session: a.Session, otherHolder: r.Has(ReasonOtherHolder)}
+	if c.failed(ruleset.Unique) {
+		if c.sameHolder, err = s.isKnownHolder(r); err != nil {
+			return err
+		}
+	}
 	for _, o := range r.Objections {
 		// The rules see these themselves, and may know better that a picture is too poor to tell.
 		isSignal := o.Reason == ReasonOtherIdentity || o.Reason == ReasonOtherFace || o.Finding != nil && o.Finding.Kind == Blocklist ||
@@ -79,16 +85,24 @@ func triageReason(code string) string {
 	return code
 }
 
-// isKnownHolder reports whether another reference is on file with both the applicant's face and document.
-func (r *Assessment) isKnownHolder() bool {
+// isKnownHolder reports whether another reference is on file with the applicant's face and identity. The document may have been
+// renewed, and the name changed.
+func (s *Service) isKnownHolder(r *Assessment) (bool, error) {
 	for _, p := range r.others {
 		for _, x := range p.OnFile {
-			if slices.ContainsFunc(r.applicant.Documents, func(d []byte) bool { return state.HasDocument(x, d) }) {
-				return !r.Has(ReasonOtherHolder)
+			if !r.hasFaceOf(x) {
+				continue
+			}
+			d, isNamed, err := s.difference(r.applicant, x)
+			if err != nil && !records.IsUnreadable(err) {
+				return false, err
+			}
+			if isNamed && d != measurement.OtherIdentity {
+				return true, nil
 			}
 		}
 	}
-	return false
+	return false, nil
 }
 
 // keepMarkedFace keeps the face that a finding is attached to when a reviewer has asked for new pictures. Otherwise somebody

@@ -42,7 +42,7 @@ func suspicions() []suspicion {
 type checks struct {
 	*records.Decision
 	session *command.Session
-	// otherHolder means that the document is on file with another face, and sameHolder that it is with this one.
+	// otherHolder means that the document is on file with another face, and sameHolder that the applicant is under another reference.
 	otherHolder, sameHolder bool
 }
 
