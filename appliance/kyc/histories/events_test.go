@@ -19,6 +19,9 @@ func (w *world) submitted(v *visit) {
 		v.read, v.document = identityOf(name), passports[name].Number
 		w.named(v, v.read)
 	}
+	if v.state != state.Collecting || v.inCase {
+		v.shown = append(v.shown, v.face, v.document)
+	}
 	stolen := v.kind == state.KindIdentity && v.face != v.portrait && documentFault != "blurred"
 	suspect := stolen || !v.live || documentFault == "misprinted"
 	w.checkRules(v)
@@ -62,7 +65,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	switch {
 	case isSuspect, v.has("subject.other_face") && !mayBeMistyped, v.has("document.other_face") && !strings.HasSuffix(v.selfie, "/doubtful"):
 		w.raise(v, suspicion, certain)
-	case some(own, hasOtherFace) && (w.old || !w.conflicts(v).name), some(onFile, func(o *visit) bool { return same(o.document, v.document) && hasOtherFace(o) }):
+	case some(own, hasOtherFace) && (w.old || !w.conflicts(v).name), some(onFile, func(o *visit) bool { return same(o.document, v.document) && o.look() != v.look() }):
 		w.raise(v, suspicion, possible)
 	}
 
@@ -75,7 +78,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	switch {
 	case v.has("blocklist.face", "duplicate.attempts"), v.has("duplicate.face") && !isKnown:
 		w.raise(v, similar, certain)
-	case len(alike) > 0 && !isKnown, len(documents) > 2, w.old:
+	case some(alike, func(o *visit) bool { return v.read.name != o.read.name }), len(documents) > 2, w.old:
 		w.raise(v, similar, possible)
 	}
 }
@@ -215,7 +218,7 @@ func (w *world) rejectedByStaff(decided *visit, by verdict) {
 		if slices.Contains(revokingReasons, by.reason) {
 			v.owns = false
 		}
-		if by.reason == "not_live" {
+		if by.reason == "not_live" || by.reason == "other_person" && v.face == "" {
 			w.foundReplayed(v)
 		}
 		switch {

@@ -77,7 +77,7 @@ func (t *tally) add(seed uint64, counts map[string]int, broken *violation) bool 
 		return false
 	}
 	t.failed[broken.rule] = append(t.failed[broken.rule], seed)
-	return len(t.failed[broken.rule]) <= 3
+	return len(t.failed[broken.rule]) <= 5
 }
 
 func (t *tally) String() string {

@@ -33,11 +33,11 @@ func (m *model) conflicts(v *visit) (c conflicts) {
 		c.name = only(owners, func(o *visit) bool { return i.differsFrom(o.approved) })
 		c.identity = only(owners, func(o *visit) bool { return i.isStrangerTo(o.approved) })
 	}
-	isOther := func(o *visit) bool { return o.face != v.look() }
+	isOther := func(o *visit) bool { return o.look() != v.look() }
 	c.face = v.kind == state.KindIdentity && only(filter(owners, func(o *visit) bool { return o.face != "" }), isOther)
-	c.documentFace = only(filter(m.visits, func(o *visit) bool {
-		return o.owns && o.state != state.Erased && o.face != "" && same(o.document, v.document)
-	}), isOther)
+	holders := filter(m.visits, func(o *visit) bool { return o.owns && o.state != state.Erased && same(o.document, v.document) })
+	hasNoTemplate := func(o *visit) bool { return o.face == "" }
+	c.documentFace = only(holders, isOther) && (m.days < pictureDays || !some(append(holders, v), hasNoTemplate))
 	return c
 }
 
@@ -72,7 +72,7 @@ func (w *world) checkApproval(v *visit, by verdict) {
 
 // checkCauses checks that each reason for which the rules have held a session is true.
 func (w *world) checkCauses(v *visit) {
-	if v.has("finding.shared", "screening.same_face", "blocklist.face", "screening.hit", "screening.pep") {
+	if v.has("finding.shared", "screening.same_face", "blocklist.face", "screening.hit", "screening.pep") && !v.before.hasAlertCase { // a case keeps its reasons
 		rule := "F: only a finding holds a session"
 		if some(w.erased, func(f *finding) bool { return w.shares(v, f) }) {
 			rule = "G: an erased finding holds nobody"
@@ -105,8 +105,8 @@ func (w *world) checkRefusal(v *visit, err error) {
 	}
 }
 
-// retentionDays is a little less than the retention period of templates and results.
-const retentionDays = 5 * 365
+// These are a little less than the retention period of pictures, and that of templates and results.
+const pictureDays, retentionDays = 360, 5 * 360
 
 // checkStep checks what must hold after every step. named may be nil.
 func (w *world) checkStep(named *visit) {
@@ -154,7 +154,7 @@ func (w *world) checkReach(v *visit) {
 	}
 	hasCause := some(w.findings, func(f *finding) bool {
 		return some(w.visitsOf(v), func(o *visit) bool {
-			return o.customer && !w.isVictim(o, f) && (f.confirmed && w.shares(o, f) || f.kind == alert && w.isOwn(o, f))
+			return o.customer && !w.isVictim(o, f) && (f.confirmed && w.mayShare(o, f) || f.kind == alert && w.isOwn(o, f))
 		})
 	})
 	w.expect("F: a customer loses an approval only to a finding of their own", hasCause || w.corrected == everybody, "%s is %s", v, v.state)

@@ -64,8 +64,11 @@ type visit struct {
 	live                     bool       // the selfie was live, or was approved
 	read, typed              identity   // the latest
 	names                    []identity // all that were read, typed or imported
-	differs                  bool       // from an identity or a face that was on file when it came
-	victims                  []string   // the IDs of the approvals whose reference or document it has used with another face, or a replay
+	shown                    []string   // all faces and documents
+	wasRetaken               bool       // other pictures have replaced those of its case
+
+	differs bool     // from an identity or a face that was on file when it came
+	victims []string // the IDs of the approvals whose reference or document it has used with another face, or a replay
 
 	customer  bool     // it was approved or imported
 	owns      bool     // and that was not revoked as fraud or error
@@ -181,7 +184,7 @@ func (m *model) add(f *finding) *finding {
 
 func (m *model) raise(v *visit, kind string, isCertain bool) *finding {
 	f := &finding{kind: kind, source: v.id, document: v.document, certain: isCertain, confirmed: kind == fraud}
-	if v.live && kind != similar {
+	if v.live && !v.wasRetaken && kind != similar {
 		f.face = v.face
 	}
 	return m.add(f)
@@ -218,11 +221,27 @@ func (m *model) ways(v *visit, f *finding) (ways int) {
 
 func (m *model) shares(v *visit, f *finding) bool { return m.ways(v, f) != 0 }
 
+// mayShare is like shares, but a finding may also attach to all pictures that a session has had, and an alert to everything
+// that is on file for its person.
+func (m *model) mayShare(v *visit, f *finding) bool {
+	if m.shares(v, f) {
+		return true
+	}
+	source := m.visit(f.source)
+	return some(m.visits, func(o *visit) bool {
+		if f.kind == blocked {
+			return v.wasRetaken && slices.Contains(v.shown, f.face) || source.wasRetaken && slices.Contains(source.shown, v.face)
+		}
+		attached := o == source && (o.wasRetaken || v.wasRetaken) || f.kind == alert && o.person == source.person && o.mayOwn()
+		return attached && some(o.shown, func(one string) bool { return one != "" && slices.Contains(v.shown, one) })
+	})
+}
+
 // isVictim reports whether v is of a customer whose reference or document the source of a finding has abused. Whoever holds
 // a listed document is no victim of its alert.
 func (m *model) isVictim(v *visit, f *finding) bool {
 	source := m.visit(f.source)
-	if source.owns || v.face == f.face || f.kind == alert && same(v.document, f.document) {
+	if source.owns || source.wasRetaken || v.face == f.face || f.kind == alert && same(v.document, f.document) {
 		return false
 	}
 	return some(m.owners(v), func(o *visit) bool { return slices.Contains(source.victims, o.id) && o.face == v.face })
@@ -263,13 +282,13 @@ func (m *model) against(v *visit) []*finding {
 
 // mayHold reports whether a finding is a fair cause to hold v.
 func (m *model) mayHold(v *visit, f *finding) bool {
-	if f.certain && m.isOverruled(v, f, (*visit).isCleared) {
+	if f.certain && !v.wasRetaken && m.isOverruled(v, f, (*visit).isCleared) {
 		return false
 	}
 	if v.kind == state.KindReauthentication && m.isVictim(v, f) {
 		return false
 	}
-	return m.shares(v, f) || some(m.recognisedAs(v), func(o *visit) bool { return m.isOwn(o, f) })
+	return m.mayShare(v, f) || some(m.recognisedAs(v), func(o *visit) bool { return m.isOwn(o, f) })
 }
 
 // recognisedAs returns the visits of v's person, and of those whom the product may take v for if it has no reference.

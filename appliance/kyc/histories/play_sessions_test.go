@@ -46,7 +46,10 @@ func (w *world) retake(s step) error {
 	if s.visit.state != state.Collecting || passport+selfie == "" {
 		return errImpossible
 	}
-	return w.submit(s.visit, cmp.Or(s.words["PASSPORT"], passport), cmp.Or(s.words["SELFIE"], selfie))
+	if s.words["PASSPORT"] != "" {
+		passport, selfie, s.visit.wasRetaken = s.words["PASSPORT"], s.words["SELFIE"], s.visit.inCase
+	}
+	return w.submit(s.visit, passport, selfie)
 }
 
 func (w *world) submit(v *visit, passport, selfie string) error {

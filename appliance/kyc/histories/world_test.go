@@ -1,11 +1,13 @@
 package histories
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"os"
 	"runtime/debug"
@@ -40,6 +42,7 @@ type stage struct {
 	testing.TB
 	dir       string
 	invariant string                // if set, no other is checked
+	log       bytes.Buffer          // the errors that the bank has logged in this history
 	banks     map[string]*emptyBank // by opening
 	counts    map[string]int        // how often each action has succeeded, and each rule has applied
 }
@@ -72,6 +75,7 @@ func (s *stage) TempDir() string {
 }
 
 func (s *stage) newWorld(line string) *world {
+	s.log.Reset()
 	var age, rules string
 	_, err := fmt.Sscanf(line, opening, &age, &rules)
 	require.NoError(s.TB, err, "parsing the opening %q", line)
@@ -86,6 +90,8 @@ func (s *stage) newWorld(line string) *world {
 
 func (s *stage) newBank(version uint32, rules string) *emptyBank {
 	b := banktest.NewAt(s, version)
+	b.Cluster.Store.Log = slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelError}))
+	b.Restart()
 	if rules != "default" {
 		b.SetRules(1, ruleSets[rules])
 	}
@@ -204,6 +210,7 @@ func (w *world) requireNoFault(err error) {
 func (w *world) settle() {
 	require.NoError(w.t, w.bank.Standing.Work(w.ctx), "following up on findings")
 	require.NoError(w.t, errorOf(w.bank.Cluster.ProcessDue(w.ctx)), "processing what is due")
+	require.Empty(w.t, w.t.log.String(), "the log")
 	w.observe()
 }
 

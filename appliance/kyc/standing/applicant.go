@@ -80,6 +80,22 @@ func (s *Service) applicantOf(ctx context.Context, x *command.Session) (*Applica
 	return a, err
 }
 
+// portraitOf returns the portrait of a document check, which keeps no template. It returns nil if that cannot be had any more.
+func (s *Service) portraitOf(ctx context.Context, x *command.Session) (*faces.Probe, error) {
+	set, err := s.Models.Current()
+	if err != nil {
+		return nil, err
+	}
+	portrait, err := s.loadFace(ctx, x, set.Active)
+	if records.IsUnreadable(err) {
+		return nil, nil
+	}
+	if portrait == nil {
+		return nil, err
+	}
+	return &faces.Probe{Template: portrait.Template}, err
+}
+
 // search looks for the applicant's selfie in the galleries.
 func (s *Service) search(ctx context.Context, a *Applicant) error {
 	if a.Face == nil {
@@ -109,7 +125,7 @@ func (s *Service) compare(ctx context.Context, a *Applicant, x *command.Session,
 	}
 	known, err := faces.StoredTemplate(s.Store, x, by)
 	if known == nil && err == nil && fromPictures {
-		known, err = faces.Load(ctx, s.Store, x, by)
+		known, err = s.loadFace(ctx, x, by)
 	}
 	if known == nil && err == nil && a.Face.Second != nil {
 		if known, err = faces.StoredTemplate(s.Store, x, other); known != nil {

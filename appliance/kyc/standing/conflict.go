@@ -177,12 +177,19 @@ func (s *Service) checkHolder(ctx context.Context, r *Assessment) error {
 			holders = append(holders, p.OnFile[at])
 		}
 	}
+	if len(holders) > 0 && a.Face == nil && a.Session.Kind == state.KindDocument && a.Session.State == state.InReview {
+		portrait, err := s.portraitOf(ctx, a.Session) // a holder may have been approved since the rules compared it
+		if err != nil {
+			return err
+		}
+		a = &Applicant{Session: a.Session, Face: portrait}
+	}
 	for _, x := range records.ByTrust(holders)[:min(len(holders), maxHolders)] {
 		k, err := s.compareOnFile(ctx, a, x)
 		if err != nil {
 			return err
 		}
-		differs := k == nil && a.Face == nil && a.Session.Marks.GetOtherHolder() // a document check keeps no template
+		differs := k == nil && a.Face == nil && a.Session.Marks.GetOtherHolder() // its picture is gone
 		if !differs && (k == nil || !k.Unreadable && k.Comparison.Match) {
 			continue
 		}

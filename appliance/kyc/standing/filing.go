@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/document"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -97,6 +98,12 @@ func (s *Service) fill(ctx context.Context, f *command.Filing, x *command.Sessio
 	return nil
 }
 
+// storedDetail is the part of records.Detail that a filing needs. The whole cannot be decoded, because its faces are only written.
+type storedDetail struct {
+	Document *document.Document        `json:"document"`
+	Likeness *measurement.SearchResult `json:"likeness"`
+}
+
 // replayResult applies the rules' decisions on a session. It returns the keys of what its case has shown to the reviewers.
 func (s *Service) replayResult(r *state.Ruling, f *command.Filing, x *command.Session, c *command.Case, p *Standing) (weighed []string, err error) {
 	if state.IsMonitoring(x) {
@@ -114,9 +121,9 @@ func (s *Service) replayResult(r *state.Ruling, f *command.Filing, x *command.Se
 	if err != nil {
 		return nil, records.DamagedError(err, "the result of session "+x.Id)
 	}
-	var detail records.Detail
+	var detail storedDetail
 	for i, result := range results {
-		detail = records.Detail{}
+		detail = storedDetail{}
 		d, err := records.OpenDecision(u, x, result)
 		if err = cmp.Or(err, records.OpenJSON(u, records.Place("results", "detail", x.Id), result.Detail, &detail)); err != nil {
 			return nil, records.DamagedError(err, "the result of session "+x.Id)
@@ -138,7 +145,7 @@ func (s *Service) replayResult(r *state.Ruling, f *command.Filing, x *command.Se
 }
 
 // shownIn returns the keys of what the case of an earlier version has shown, so that nobody is reviewed twice for it.
-func (s *Service) shownIn(c *command.Case, m *command.Marks, detail *records.Detail, p *Standing) (keys []string, err error) {
+func (s *Service) shownIn(c *command.Case, m *command.Marks, detail *storedDetail, p *Standing) (keys []string, err error) {
 	for _, earlier := range p.Sessions {
 		if m.OtherIdentity && earlier.Id < c.GetSession() {
 			keys = append(keys, identityKeys(earlier.Id, measurement.ChangedIdentity)...)

@@ -25,6 +25,8 @@ type Service struct {
 	Models    packs.Source
 	Galleries *faces.Manager
 	Faces     Selfies
+	// LoadFace, if not nil, replaces faces.Load, which runs models.
+	LoadFace func(context.Context, *command.Session) (*faces.OnFile, error)
 }
 
 // Selfies returns the face of whoever came in a session, or nil if it is not kept.
@@ -35,6 +37,13 @@ type Selfies interface {
 // Of returns the standing of the person to whom a subject belongs.
 func (s *Service) Of(tenant, subject string) (*Standing, error) {
 	return state.Read(s.Store.State, func(v *state.View) (*Standing, error) { return Of(v, tenant, subject) })
+}
+
+func (s *Service) loadFace(ctx context.Context, x *command.Session, by *packs.Pack) (*faces.OnFile, error) {
+	if s.LoadFace != nil {
+		return s.LoadFace(ctx, x)
+	}
+	return faces.Load(ctx, s.Store, x, by)
 }
 
 // caseOf returns a session's case, or nil.

@@ -82,7 +82,7 @@ func (b *Bank) stop() {
 func (b *Bank) start() {
 	t, store, policies := b.t, b.Cluster.Store, b.Policies
 	engine := enginetest.Shared(t) // It supplies the calibration, and loads no model.
-	reader := pictureReader{t, packs.Fixed(engine)}
+	reader := pictureReader{t, packs.Fixed(engine), store}
 	rules, err := ruleset.Default()
 	require.NoError(t, err, "compiling the default rules")
 	pool, err := jobs.New(jobs.Config{Dir: filepath.Join(b.Cluster.Dir, "jobs"), Workers: 1, Limit: 100})
@@ -112,6 +112,7 @@ func (b *Bank) start() {
 		Fatal:           b.failOnDiskError,
 	})
 	b.galleries = galleries
+	b.Standing.LoadFace = reader.loadFace
 }
 
 // Staff returns a member of the bank's staff who has stated a purpose.

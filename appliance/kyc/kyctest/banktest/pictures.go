@@ -15,11 +15,14 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/face"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -98,6 +101,7 @@ func (b *Bank) File(p Picture) []byte {
 type pictureReader struct {
 	t     testing.TB
 	packs *packs.Set
+	store *records.Store
 }
 
 // parse returns the picture of a file. If there is no file, it returns one that the kind of session ignores.
@@ -136,6 +140,22 @@ func (r pictureReader) scene(in measurement.Evidence) measurement.Scene {
 // Embed implements faces.Embedder.
 func (r pictureReader) Embed(_ context.Context, _ access.Caller, file []byte) (first, second face.Template, err error) {
 	return r.template(r.parse(file)), face.Template{}, nil
+}
+
+// loadFace returns the face in a session's selfie or else in its document, or nil if neither is kept.
+func (r pictureReader) loadFace(ctx context.Context, row *command.Session) (*faces.OnFile, error) {
+	e, source := state.EvidenceIn(row, state.SlotSelfie), "selfie"
+	if e == nil {
+		e, source = state.EvidenceIn(row, state.SlotFront), "portrait"
+	}
+	if e == nil {
+		return nil, nil
+	}
+	file, err := r.store.ReadEvidence(ctx, row, e)
+	if err != nil {
+		return nil, err
+	}
+	return &faces.OnFile{Template: r.template(r.parse(file)), Pack: r.packs.Active, Source: source}, nil
 }
 
 // template returns a template whose similarity is about 0.8 to other shots of its face, and about 0 to other faces.
