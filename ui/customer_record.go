@@ -52,6 +52,7 @@ type Attachments struct {
 	Case         string // whose page it is on, if any
 	Purpose, Key string
 	MayRemove    bool
+	Internal     bool // a new file is internal unless the user says otherwise
 }
 
 // Attachment is a file of due diligence.

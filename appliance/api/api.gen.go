@@ -2157,6 +2157,16 @@ type Cosigned struct {
 	Witness  string    `json:"witness"`
 }
 
+// CurrentIdentity What a reviewer has last entered for the session, or else what was read. Absent if there is no name
+type CurrentIdentity struct {
+	// BirthDate Empty if it is not known
+	BirthDate string `json:"birth_date"`
+
+	// DocumentNumber Empty if it is not known
+	DocumentNumber string `json:"document_number"`
+	Name           string `json:"name"`
+}
+
 // Customer Dates are YYYY-MM-DD. A list leaves out `identities`, `notes` and `attachments`.
 type Customer struct {
 	Attachments *[]Attachment `json:"attachments,omitempty"`
@@ -3895,6 +3905,9 @@ type Result struct {
 
 	// Face What was measured on the face
 	Face FaceData `json:"face"`
+
+	// Identity What a reviewer has last entered for the session, or else what was read. Absent if there is no name
+	Identity *CurrentIdentity `json:"identity,omitempty"`
 
 	// Kind Of the session. With `reauthentication`, `document` is empty
 	Kind *string `json:"kind,omitempty"`
@@ -6277,7 +6290,7 @@ type GetSessionParams struct {
 
 // AddAttachmentParams defines parameters for AddAttachment.
 type AddAttachmentParams struct {
-	// Internal Keep the file out of the customer's data copy
+	// Internal Keep the file out of the customer's data copy. Default: `true` if the session has or had a finding
 	Internal *bool `form:"internal,omitempty" json:"internal,omitempty"`
 
 	// FileName In UTF-8, which may be percent-encoded

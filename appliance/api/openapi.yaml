@@ -1955,7 +1955,8 @@ paths:
       summary: Figures of the tenant's verifications, by time and branch
       description: |
         The figures hold no personal data, and erasure does not change them. `docs/compliance/reports.md` defines each.
-        Operators and monitors get no fraud signals. Only those who may read the tariff get the cost.
+        Operators and monitors get no fraud signals. For operators, deadlines, review times, other decisions and bytes
+        are absent or 0, because they would reveal a case. Only those who may read the tariff get the cost.
       parameters:
         - {name: from, in: query, description: "First day, as YYYY-MM-DD. Default: 29 days before the last", schema: {type: string}}
         - {name: to, in: query, description: "Last day, as YYYY-MM-DD. Default: today", schema: {type: string}}
@@ -3828,7 +3829,7 @@ paths:
         kept, backed up, exported and erased like the session's pictures.
       parameters:
         - {name: File-Name, in: header, required: true, description: "In UTF-8, which may be percent-encoded", schema: {type: string, maxLength: 2400}}
-        - {name: internal, in: query, description: "Keep the file out of the customer's data copy", schema: {type: boolean}}
+        - {name: internal, in: query, description: "Keep the file out of the customer's data copy. Default: `true` if the session has or had a finding", schema: {type: boolean}}
       requestBody:
         required: true
         content:
@@ -4906,7 +4907,7 @@ paths:
       summary: Compare a name with the screening lists
       description: |
         Names somebody, or something, that the lists in force could mean. The audit log has
-        what was compared with which lists, and the name as a commitment only.
+        what was compared with which lists, and the name as a commitment only. Operators do not get an entry's `remarks`.
       parameters:
         - {$ref: "#/components/parameters/IdempotencyKey"}
       requestBody:
@@ -7482,6 +7483,7 @@ components:
         session: {type: string}
         kind: {type: string, description: "Of the session. With `reauthentication`, `document` is empty"}
         document: {$ref: "#/components/schemas/DocumentData"}
+        identity: {$ref: "#/components/schemas/CurrentIdentity"}
         print: {type: array, items: {$ref: "#/components/schemas/PrintedField"}, description: "Absent if no MRZ was found, and in results of earlier releases"}
         chip: {$ref: "#/components/schemas/ChipReport"}
         challenge: {type: array, items: {$ref: "#/components/schemas/ChallengeTry"}, description: "The tries at the challenge, oldest first. Only for the roles reviewer and compliance"}
@@ -8512,6 +8514,15 @@ components:
         name: {type: string, minLength: 2, maxLength: 200, description: "Given names and surname, as on the document"}
         birth_date: {type: string, maxLength: 10, pattern: "^[0-9]{4}(-[0-9]{2}(-[0-9]{2})?)?$", description: "`1974-08-12`; if the document has less, `1974-08` or `1974`"}
         document_number: {type: string, minLength: 1, maxLength: 40}
+    CurrentIdentity:
+      type: object
+      description: What a reviewer has last entered for the session, or else what was read. Absent if there is no name
+      required: [name, birth_date, document_number]
+      properties:
+        name: {type: string}
+        birth_date: {type: string, description: Empty if it is not known}
+        document_number: {type: string, description: Empty if it is not known}
+
     EnteredIdentity:
       type: object
       required: [name, birth_date, document_number, by, at]

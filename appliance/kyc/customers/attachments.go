@@ -48,6 +48,8 @@ type AttachmentInfo struct {
 	Name string `json:"name"`
 	// Internal keeps the file out of the customer's data copy, where it might reveal a suspicion.
 	Internal bool `json:"internal,omitempty"`
+	// Disclose says that the customer may get the file although IsInternalByDefault holds.
+	Disclose bool `json:"-"`
 }
 
 func attachmentPlace(evidence string) keys.FieldLocation {
@@ -79,6 +81,11 @@ func (s *Service) Attach(ctx context.Context, c access.Caller, session string, i
 	if err != nil {
 		return nil, err
 	}
+	if !info.Internal && !info.Disclose {
+		if info.Internal, err = s.IsInternalByDefault(c.Tenant, row.Id); err != nil {
+			return nil, err
+		}
+	}
 	in := bufio.NewReaderSize(file, sniffBytes)
 	head, _ := in.Peek(sniffBytes) // a read error comes again below
 	kind, ok := format.Detect(head)
@@ -103,6 +110,18 @@ func (s *Service) Attach(ctx context.Context, c access.Caller, session string, i
 	added.Reason = "added"
 	_, err = s.store.Propose(ctx, c, command.Type_ATTACH, &command.Attach{Session: row.Id, Evidence: e}, nil, added)
 	return &Attachment{info, e, row}, err
+}
+
+// IsInternalByDefault reports whether a session has or had a finding, of which its files would tell the customer.
+func (s *Service) IsInternalByDefault(tenant, session string) (bool, error) {
+	return state.Read(s.store.State, func(v *state.View) (bool, error) {
+		row, err := v.Session(tenant, session)
+		if err != nil {
+			return false, err
+		}
+		alerts, err := v.SessionRecords(row)
+		return len(alerts) > 0 || slices.ContainsFunc(row.Reasons, state.IsHitReason) || slices.Contains(row.Reasons, "blocklist.face"), err
+	})
 }
 
 func attachmentEvent(c access.Caller, action audit.Action, row *command.Session, e *command.Evidence) *command.Event {

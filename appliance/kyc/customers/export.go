@@ -17,9 +17,9 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -197,7 +197,7 @@ func (s *Service) exportSession(v *visit) (r *sessionExport, err error) {
 	}
 	// The same checks appear whatever the outcome, so that none is missed by a customer who compares two copies.
 	isShown := func(signal string) bool {
-		return signal != "" && !ruleset.RevealsSuspicion(signal) && ruleset.ConnectorOf(signal) == "" && !strings.HasPrefix(signal, "screening.")
+		return session.IsOpenSignal(signal) && !strings.HasPrefix(signal, "screening.")
 	}
 	for _, g := range v.decision.Signals {
 		if isShown(g.Name) {
@@ -205,7 +205,7 @@ func (s *Service) exportSession(v *visit) (r *sessionExport, err error) {
 		}
 	}
 	for _, why := range v.decision.Reasons {
-		if v.shown != state.Approved && isShown(why.Signal) && !why.IsScreeningFinding() {
+		if v.shown != state.Approved && isShown(why.Signal) && !session.TellsOfFinding(why) {
 			r.Reasons = append(r.Reasons, why.Text)
 		}
 	}

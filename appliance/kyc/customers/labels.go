@@ -3,13 +3,10 @@ package customers
 import (
 	"context"
 	"maps"
-	"reflect"
-	"slices"
 	"strconv"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/id"
@@ -99,7 +96,7 @@ func (s *Service) label(tenant, object string) (records.Label, error) {
 	return s.store.Label(tenant, row.Subject, row.Id)
 }
 
-// tellerLabel returns the reference of a session within the caller's reach, and the name on the document if the caller
+// tellerLabel returns the reference of a session within the caller's reach, and its current name if the caller
 // has started the session. Any other name, such as that of a re-authentication, would tell whose a mistyped reference is.
 func (s *Service) tellerLabel(c access.Caller, session string) (records.Label, error) {
 	row, err := s.store.Session(c.Tenant, session)
@@ -121,10 +118,7 @@ func (s *Service) tellerLabel(c access.Caller, session string) (records.Label, e
 	if err != nil {
 		return records.Label{}, err
 	}
-	read := slices.DeleteFunc(h.Queries, func(q match.Query) bool { // a reviewer may have typed what only reviewers know
-		return slices.ContainsFunc(h.Entered, func(e records.EnteredIdentity) bool { return reflect.DeepEqual(e.Query(), q) })
-	})
-	l.Name = (&records.History{Queries: read}).Current().Name
+	l.Name = h.Current().Name
 	return l, nil
 }
 

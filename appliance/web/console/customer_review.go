@@ -168,11 +168,14 @@ func (v *requestContext) attachments(r *customers.Record, to, ofCase string) (*u
 		card.Files = append(card.Files, ui.Attachment{Path: "/console/sessions/" + a.Session.Id + "/attachments/" + a.Id, Name: a.Name, Bytes: a.Size,
 			Internal: a.Internal, By: v.actorLabel(a.By.GetId()), At: timeFromNs(a.AddedNs)})
 	}
+	if err == nil && card.Session != "" {
+		card.Internal, err = v.Subjects.IsInternalByDefault(v.who.Tenant, to)
+	}
 	return card, err
 }
 
 func (v *requestContext) addAttachment() error {
-	u := v.receiveUpload([]string{"name", "internal", "purpose", "case"}, []string{"file"})
+	u := v.receiveUpload([]string{"name", "internal", "disclose", "purpose", "case"}, []string{"file"})
 	defer u.release()
 	if mistake := u.mistakes["file"]; mistake != "" {
 		return problem.New(problem.TooLarge, "%s", mistake).WithAdvice("save it with a lower resolution, or in parts")
@@ -180,8 +183,8 @@ func (v *requestContext) addAttachment() error {
 	if err := cmp.Or(u.err(), v.requirePurpose(u.text("purpose"))); err != nil {
 		return err
 	}
-	a, err := v.Subjects.Attach(v.ctx(), v.who, v.r.PathValue("session"), customers.AttachmentInfo{Name: u.text("name"), Internal: u.text("internal") != ""},
-		bytes.NewReader(u.parts["file"]))
+	info := customers.AttachmentInfo{Name: u.text("name"), Internal: u.text("internal") != "", Disclose: u.text("disclose") != ""}
+	a, err := v.Subjects.Attach(v.ctx(), v.who, v.r.PathValue("session"), info, bytes.NewReader(u.parts["file"]))
 	return v.afterAttachment(a, u.text("case"), "attached", err)
 }
 

@@ -27,9 +27,13 @@ func (v *requestContext) showOverview() error {
 	}
 	p.Backlog = v.backlogTiles(f)
 	m := metrics()
-	p.Stats = f.stats(m.verifications, m.approvalRate, m.reviewRate, m.median, m.deadlineRate)
+	times, last := m.median, m.deadlineRate
+	if f.Current.CasesWithheld {
+		times, last = m.timeToResult, m.retakeRate
+	}
+	p.Stats = f.stats(m.verifications, m.approvalRate, m.reviewRate, times, last)
 	volume := f.volumeChart()
-	branches := f.branchTable(overviewPath, "", m.verifications, m.approvalRate.named("Auto-approved"), m.reviewRate, m.deadlineRate)
+	branches := f.branchTable(overviewPath, "", m.verifications, m.approvalRate.named("Auto-approved"), m.reviewRate, last)
 	branches.Rows = branches.Rows[:min(topRows, len(branches.Rows))]
 	branches.More = &ui.Link{Text: "All branches", Address: f.address(reportsPage, "branch", "")}
 	p.Volume, p.ByBranch = &volume, &branches

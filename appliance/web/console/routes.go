@@ -166,7 +166,8 @@ func routeTable() []route {
 		post("removeList", "/console/lists/{list}/remove", like("removeList"), audit.ListReject, 0, rc.removeList),
 		get("openRescreening", "/console/rescreening", like("getRescreening"), "", 0, show(rescreeningTitle, rc.rescreeningPage)),
 		post("controlRescreening", "/console/rescreening", like("controlRescreening"), audit.ScreeningRepeat, 0, withKey(rc.controlRescreening)),
-		post("screenName", "/console/screening", like("screenName"), audit.ScreeningPerform, 0, withKey(rc.screenName)),
+		// The answer is the page of the lists, with their remarks, which operators must not see.
+		post("screenName", "/console/screening", like("getScreeningHistory"), audit.ScreeningPerform, 0, withKey(rc.screenName)),
 		get("openFileScreening", fileScreeningPath, like("screenFile"), "", 0, rc.showFileScreening),
 		post("screenFile", fileScreeningPath, like("screenFile"), audit.ScreeningFile, access.Bulk, rc.screenFile),
 		post("downloadScreening", fileScreeningPath+"/result", like("screenFile"), "", 0, rc.downloadScreening),

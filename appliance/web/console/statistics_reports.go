@@ -37,7 +37,8 @@ func (v *requestContext) showReports() error {
 		return &formError{"Reports", p, err}
 	}
 	tabs := slices.DeleteFunc([]reportTab{
-		{"", "Volume and rates", true, fillVolume}, {"reasons", "Reasons", true, fillReasons}, {"review", "Review times", true, fillReviewTimes},
+		{"", "Volume and rates", true, fillVolume}, {"reasons", "Reasons", true, fillReasons},
+		{"review", "Review times", !f.Current.CasesWithheld, fillReviewTimes},
 		{"fraud", "Fraud and drift", !f.Restricted, fillFraud}, {"availability", "Availability", true, v.fillAvailability},
 		{"cost", "Cost", v.mayOpen("openTariff"), v.fillCost},
 	}, func(t reportTab) bool { return !t.shown })

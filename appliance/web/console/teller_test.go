@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -129,4 +130,37 @@ func TestCounterCamera(t *testing.T) {
 	b.waitFor(`document.getElementById("retake")`) // the fake camera shows neither a document nor a face
 	aim("selfie")
 	shoot("selfie")
+}
+
+// Two tenants have the same case, and the list of only one names the applicant.
+func TestTellersPagesAreTheSameWithAFinding(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	// The pattern matches ids, keys, times, durations and the trend of one.
+	incidental := regexp.MustCompile(`name="key" value=".*?"|\w{26,}|…\w{8}|<time.*?</time>|(?s:Median time to result.*?</div>)|(?s:Availability.*?</li>)`)
+	var pages [2][]string
+	for i, listed := range []string{"Utopia Trading", "Viktor Kolobanov"} {
+		home := n.TestTenant(t, "specimens")
+		officer := home.Key(t, access.Compliance)
+		version := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,"+listed)).Want(t, 201).Text(t, "waiting.id")
+		officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(object{"version": version})).Want(t, 200)
+		officer.AwaitRescreening(t, "watch")
+		s := verifySpecimen(t, home, "K-1", "review")
+		of, at := "/v1/cases/"+s.Text(t, "case"), "/console/sessions/"+s.Text(t, "id")
+		officer.Do(t, "POST", of+"/claim", nil).Want(t, 200)
+		identity := appliancetest.JSON(object{"name": "Viktor Kolobanov", "birth_date": "1961-02-03", "document_number": "ZX4471"})
+		assert.Equal(t, []string{"review", "compliance"}[i], officer.Do(t, "POST", of+"/identity", identity).Want(t, 200).Text(t, "desk"), "the case's queue")
+		n.Clock.Advance(10 * time.Minute) // an alert is now overdue
+
+		teller := newUser(t, n, home, "Otto", access.Operator)
+		for _, path := range []string{at, at + "/progress", at + "/correct", "/console/sessions", "/console/overview", "/console/reports?view=reasons"} {
+			content := find(t, teller.get(t, path).want(t, 200).page, `(?s)(<h1.*</main>)`)
+			pages[i] = append(pages[i], incidental.ReplaceAllString(content, ""))
+		}
+		teller.get(t, "/console/reports?view=review").want(t, 404)
+		teller.post(t, "/console/screening", url.Values{"name": {listed}}).want(t, 403)
+	}
+	for i := range pages[0] {
+		assert.Equal(t, pages[0][i], pages[1][i], "the teller's page %d", i)
+	}
 }

@@ -133,7 +133,7 @@ func TestPersonDecides(t *testing.T) {
 	assert.Equal(t, "approved", s.State, "State")
 	assert.Equal(t, "review", s.Decision.Outcome, "Decision.Outcome")
 	require.NotNil(t, s.Review, "Review")
-	assert.Equal(t, "other_on_file", s.Review.Reason, "Review.Reason")
+	assert.Equal(t, "same_person", s.Review.Reason, "Review.Reason")
 	assert.Equal(t, staff.ID, s.Review.DecidedBy, "Review.DecidedBy")
 	assert.Len(t, s.Review.Votes, 1, "Review.Votes")
 	old := *op

@@ -139,7 +139,8 @@ func (s *Server) addAttachment(r *request, id string, p api.AddAttachmentParams)
 	if err != nil { // the name has a percent sign of its own
 		name = p.FileName
 	}
-	return attachmentResult(s.Subjects.Attach(r.ctx, r.who, id, customers.AttachmentInfo{Name: name, Internal: opt.Value(p.Internal)}, r.Body))
+	info := customers.AttachmentInfo{Name: name, Internal: opt.Value(p.Internal), Disclose: p.Internal != nil && !*p.Internal}
+	return attachmentResult(s.Subjects.Attach(r.ctx, r.who, id, info, r.Body))
 }
 
 func (s *Server) getAttachment(r *request, id, attachment string) error {

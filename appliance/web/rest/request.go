@@ -2,7 +2,6 @@ package rest
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"io"
 	"mime"
@@ -106,7 +105,7 @@ func respond[T any](r *request, out *T, err error) error {
 		r.w.WriteHeader(r.status)
 		return nil
 	}
-	b, err := json.Marshal(out)
+	b, err := r.encode(out)
 	if err != nil {
 		return err
 	}

@@ -108,6 +108,7 @@ type Server struct {
 	forms         memoryBudget   // for buffered forms
 	exports       *fairSemaphore // running exports, per tenant
 	texts         *ruleset.CustomerTexts
+	operators     *operatorFilter
 }
 
 // New returns the API's handlers. They call denied when a use case refuses a caller for lack of a role.
@@ -117,7 +118,7 @@ func New(c Config, denied func(access.Caller)) (*Server, error) {
 		return nil, err
 	}
 	return &Server{Config: c, denied: denied, standaloneOps: newFairSemaphore(c.MaxStandaloneOps), forms: memoryBudget{limit: formMemory()},
-		exports: newFairSemaphore(func() int { return maxConcurrentExports }), texts: texts}, nil
+		exports: newFairSemaphore(func() int { return maxConcurrentExports }), texts: texts, operators: newOperatorFilter()}, nil
 }
 
 // Register adds the handlers of all operations to a router.

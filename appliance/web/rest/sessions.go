@@ -159,7 +159,7 @@ func (s *Server) getSession(r *request, id string, params api.GetSessionParams) 
 		return nil, problem.New(problem.BadValue, "If-None-Match must have at most %d characters", maxTag).WithField("If-None-Match")
 	}
 	said := s.responseOptionsFor(r)
-	tag, err := sessionETag(found, said)
+	tag, err := r.sessionETag(found, said)
 	if err != nil {
 		return nil, err
 	}
@@ -189,8 +189,8 @@ const maxTag = 128
 
 // sessionETag returns a hash of a session as the caller sees it. The session's revision cannot be used: it is
 // an index of the Raft log, which shows how busy other tenants are.
-func sessionETag(x *session.Session, said responseOptions) (string, error) {
-	b, err := json.Marshal(sessionResponse(x, said))
+func (r *request) sessionETag(x *session.Session, said responseOptions) (string, error) {
+	b, err := r.encode(new(sessionResponse(x, said)))
 	sum := sha256.Sum256(append(b, said.Tag...))
 	return fmt.Sprintf(`W/"%x"`, sum[:8]), err
 }
@@ -298,7 +298,7 @@ func (s *Server) awaitSession(r *request, id string, d time.Duration, until sess
 		r.status = http.StatusAccepted
 	}
 	said := s.responseOptionsFor(r)
-	tag, err := sessionETag(found, said)
+	tag, err := r.sessionETag(found, said)
 	if err != nil {
 		return nil, err
 	}
@@ -360,12 +360,12 @@ func (s *Server) streamSession(r *request, id string, params api.StreamSessionPa
 	defer beat.Stop()
 	sent, said := "", s.responseOptionsFor(r)
 	for {
-		tag, err := sessionETag(found, said)
+		tag, err := r.sessionETag(found, said)
 		if err != nil {
 			return err
 		}
 		if tag != sent {
-			b, err := json.Marshal(sessionResponse(found, said))
+			b, err := r.encode(new(sessionResponse(found, said)))
 			if err != nil {
 				return err
 			}
@@ -405,6 +405,7 @@ func (s *Server) getResult(r *request, id string) (*api.Result, error) {
 		Likeness       *measurement.SearchResult `json:"likeness"`
 		Screening      *screening.Result
 		Print          *[]api.PrintedField
+		Identity       *api.CurrentIdentity
 		Expected       *api.ExpectedIdentity
 		EarlierSession *string                `json:"earlier_session"`
 		Chip           *api.ChipReport        `json:"chip"`
@@ -414,19 +415,12 @@ func (s *Server) getResult(r *request, id string) (*api.Result, error) {
 	if err := json.Unmarshal(b, &kept); err != nil {
 		return nil, problem.New(problem.Damaged, "the result cannot be read").WithCause(err)
 	}
-	_, votes, err := s.Sessions.CaseVotes(r.who.Tenant, id)
-	if err != nil {
-		return nil, err
-	}
-	if !session.IsStaff(r.who) {
-		votes = session.RedactVotes(votes)
-	}
-	out := api.Result{Session: id, Document: kept.Document, Face: kept.Face, Review: reviewResponse(votes),
-		Challenge: kept.Challenge, Screening: screeningResponse(kept.Screening, false), Test: opt.Of(r.who.Test != "")}
 	x, err := s.Sessions.Get(r.ctx, r.who, id)
 	if err != nil {
 		return nil, err
 	}
+	out := api.Result{Session: id, Document: kept.Document, Face: kept.Face, Identity: kept.Identity, Review: reviewResponse(x.Votes),
+		Challenge: kept.Challenge, Screening: screeningResponse(kept.Screening, false), Test: opt.Of(r.who.Test != "")}
 	if VersionOf(r.Request) > 1 {
 		out.Kind = &x.Kind
 	}

@@ -2,8 +2,8 @@ package session
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -34,61 +34,91 @@ func isApprovedByRules(x *Session) bool {
 	return x.State == state.Approved && x.Decision.Outcome == state.Approved && len(x.Votes) == 0
 }
 
-// redact removes from a session whatever would tell the caller which suspicion there is.
+// IsOpenSignal reports whether operators and customers may always see a signal. One that this release does not know is not open.
+func IsOpenSignal(name string) bool {
+	s := ruleset.Lookup(name)
+	return s.Name != "" && !s.Suspicious
+}
+
+// isOpenInFirstVersion reports whether version 1 of the API shows a suspicious signal to operators. Its clients rely on
+// these, and the list must not grow. A rule on the score has no signal.
+func isOpenInFirstVersion(signal string) bool {
+	switch signal {
+	case "", ruleset.Print, ruleset.PrintConfirmed, ruleset.Ghost, ruleset.NotPhotocopy, ruleset.NotScreen, ruleset.Validity, ruleset.AdultPortrait,
+		ruleset.SamePerson, ruleset.NotDocument, ruleset.PossibleFace, ruleset.Match, ruleset.NoAttack, ruleset.Liveness,
+		ruleset.Unique, ruleset.Attempts, ruleset.Reference, ruleset.SameIdentity:
+		return true
+	}
+	return false
+}
+
+// TellsOfFinding reports whether a reason comes from what the bank knows of a person, and not from the session's evidence.
+func TellsOfFinding(r records.Reason) bool {
+	return r.IsScreeningFinding() || r.Signal == ruleset.NotListed
+}
+
+// redact makes a session look to an operator as it would without findings and suspicions, apart from its outcome.
 func redact(c access.Caller, x *Session) *Session {
 	if IsStaff(c) || x.Decision == nil {
 		return x
 	}
-	redactScreening(x)
-	if c.First {
-		return redactForFirstVersion(x)
-	}
 	d := x.Decision
-	for i, s := range d.Signals {
-		if ruleset.ConnectorOf(s.Name) != "" { // what the bank's services know of a customer is for staff
-			d.Signals[i].Value, d.Signals[i].Note = nil, ""
-		}
+	x.Session, x.Votes, d.Nearest = proto.CloneOf(x.Session), redactVotes(x.Votes), nil
+	if x.Case != "" { // only a finding lets another case decide a session
+		x.Case = state.CaseID(x.Id)
 	}
-	if !mustRedact(c, x) {
+	if isApprovedByRules(x) {
+		d.Signals = redactApprovedSignals(c, d.Signals)
 		return x
 	}
-	d.Score = nil // it is computed mostly from the face match and liveness
-	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return ruleset.RevealsSuspicion(s.Name) })
-	d.Reasons, x.Reasons = redactReasons(d.Reasons, x.Reasons, d.Outcome, func(r records.Reason) bool {
-		return r.Signal == "" || ruleset.RevealsSuspicion(r.Signal)
-	})
+	if d.Outcome == state.Approved { // a revoked approval must look like any other review
+		d.Outcome = state.InReview
+	}
+	if !c.First {
+		d.Score = nil // it is computed mostly from the face match and liveness
+	}
+	isOpen := func(signal string) bool { return IsOpenSignal(signal) || c.First && isOpenInFirstVersion(signal) }
+	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return !isOpen(s.Name) })
+	d.Reasons, x.Reasons = redactReasons(d, x.Reasons, isOpen)
 	return x
 }
 
-// redactScreening makes a session look as it would without screening findings, in every API version. If they alone
-// explain the outcome, one general reason takes their place.
-func redactScreening(x *Session) {
-	d, approved := x.Decision, isApprovedByRules(x)
-	x.Session, x.Votes, d.Nearest = proto.CloneOf(x.Session), RedactVotes(x.Votes), nil
-	if x.Case != "" { // only screening lets another case decide a session
-		x.Case = state.CaseID(x.Id)
+// redactApprovedSignals removes what the bank's services know of a customer, and the categories of screening, of which an
+// accepted true match fails one although the session is approved.
+func redactApprovedSignals(c access.Caller, all []engine.Signal) (shown []engine.Signal) {
+	for _, s := range all {
+		isConnector := ruleset.ConnectorOf(s.Name) != ""
+		if ruleset.IsCategorySignal(s.Name) || isConnector && c.First {
+			continue
+		}
+		if isConnector {
+			s.Value, s.Note = nil, ""
+		}
+		shown = append(shown, s)
 	}
-	// An accepted true match fails the signal of its category although the session is approved.
-	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool {
-		return ruleset.IsCategorySignal(s.Name) || s.Name == ruleset.NoHit && !approved
-	})
-	codes := append(x.Reasons, make([]string, len(d.Reasons))...) // sessions of 0.2.0 may have none
-	reasons := []records.Reason{}
-	x.Reasons = nil
+	return shown
+}
+
+// redactReasons returns the open reasons of a decision with their codes, which select the texts for the customer. Only if they
+// do not explain the outcome does one general reason stand for the others, whose number, class and position would each give them away.
+func redactReasons(d *records.Decision, codes []string, isOpen func(signal string) bool) (shown []records.Reason, shownCodes []string) {
+	codes = append(codes, make([]string, len(d.Reasons))...) // sessions of 0.2.0 may have none
+	general, generalCode := withheldReason(d.Outcome), withheld
+	explained := false
 	for i, r := range d.Reasons {
-		if !r.IsScreeningFinding() {
-			reasons, x.Reasons = append(reasons, r), append(x.Reasons, codes[i])
+		switch {
+		case TellsOfFinding(r):
+		case isOpen(r.Signal):
+			shown, shownCodes = append(shown, r), append(shownCodes, codes[i])
+			explained = explained || r.Outcome == state.Rejected || d.Outcome != state.Rejected
+		case r.Class == general.Class && generalCode == withheld: // the tenant may have written its own text for the customer
+			general.Customer, generalCode = r.Customer, codes[i]
 		}
 	}
-	if d.Reasons = reasons; approved {
-		return
+	if explained {
+		return shown, shownCodes
 	}
-	if d.Outcome == state.Approved { // only screening revokes an approval, so it must look like any other review
-		d.Outcome = state.InReview
-	}
-	if len(reasons) == 0 {
-		d.Reasons, x.Reasons = []records.Reason{withheldReason(d.Outcome)}, []string{withheld}
-	}
+	return slices.Insert(shown, 0, general), slices.Insert(shownCodes, 0, generalCode)
 }
 
 func withheldReason(outcome string) records.Reason {
@@ -99,71 +129,31 @@ func withheldReason(outcome string) records.Reason {
 	return r
 }
 
-// redactForFirstVersion leaves a client of the first API version the suspicions that it has always seen, but hides
-// what connectors say, and what is wrong with a chip, a challenge or a returning customer's face.
-func redactForFirstVersion(x *Session) *Session {
-	d := x.Decision
-	isHidden := func(signal string) bool {
-		isNew := strings.HasPrefix(signal, ruleset.Chip) || ruleset.IsPresenceSignal(signal) || signal == ruleset.SameFace
-		return ruleset.ConnectorOf(signal) != "" || isNew && ruleset.RevealsSuspicion(signal) && d.Outcome != state.Approved
-	}
-	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return isHidden(s.Name) })
-	d.Reasons, x.Reasons = redactReasons(d.Reasons, x.Reasons, d.Outcome, func(r records.Reason) bool { return isHidden(r.Signal) })
-	return x
-}
-
-// redactReasons replaces all hidden reasons by a single
-// one, because their number, class and position would each identify the suspicion. It
-// returns the reasons with their codes, which select the texts for the customer.
-func redactReasons(all []records.Reason, codes []string, outcome string, isHidden func(records.Reason) bool) ([]records.Reason, []string) {
-	shown, shownCodes, worst := []records.Reason{}, []string{}, -1
-	for i, r := range all {
-		if !isHidden(r) {
-			shown, shownCodes = append(shown, r), append(shownCodes, codes[i])
-		} else if worst < 0 { // reasons are sorted, the worst first
-			worst = i
-		}
-	}
-	if worst < 0 {
-		return shown, shownCodes
-	}
-	r, code, at := withheldReason(state.InReview), withheld, len(shown)
-	// Only a screening hit turns a rejection into a review, so that must not show.
-	if all[worst].Outcome == state.Rejected && outcome == state.Rejected {
-		r, at = withheldReason(state.Rejected), 0
-	}
-	if all[worst].Class == r.Class { // the tenant may have written its own text for the customer
-		r.Customer, code = all[worst].Customer, codes[worst]
-	}
-	return slices.Insert(shown, at, r), slices.Insert(shownCodes, at, code)
-}
-
-// RedactVotes returns the deciding vote alone, with a general reason in place of one that
-// shows a suspicion. The number of votes would reveal a case that needed four-eyes approval,
-// such as a blocklist hit.
-func RedactVotes(votes []*command.Step) []*command.Step {
+// redactVotes returns the deciding vote alone, with a general reason unless its own is known to be harmless. The
+// number of votes would reveal a case that needed four eyes.
+func redactVotes(votes []*command.Step) []*command.Step {
 	if len(votes) == 0 {
 		return nil
 	}
 	v := proto.CloneOf(votes[len(votes)-1])
-	switch v.Reason { // review.Reasons
-	case "document_forged", "not_live", "blocklisted", "listed", "several_identities":
-		v.Reason = "not_established"
-	case "not_listed", state.ReasonMatchAccepted:
+	switch {
+	case slices.Contains([]string{"confirmed", state.ReasonSameOnFile, "document_not_valid", "withdrawn"}, v.Reason): // of review.Reasons
+	case v.Outcome == state.Approved:
 		v.Reason = "same_person"
+	default:
+		v.Reason = "not_established"
 	}
 	return []*command.Step{v}
 }
 
-// redactFace removes the face measurements that could reveal why someone was not approved.
+// redactFace keeps the face measurements that cannot reveal why someone was not approved.
 func redactFace(face json.RawMessage) (json.RawMessage, error) {
 	var all map[string]json.RawMessage
 	if err := json.Unmarshal(face, &all); err != nil {
 		return nil, problem.New(problem.Damaged, "the result cannot be read").WithCause(err)
 	}
-	for _, suspicion := range []string{"comparison", "liveness"} {
-		delete(all, suspicion)
-	}
+	open := []string{"portrait", "portrait_page", "selfie", "faces_in_selfie", "quality"}
+	maps.DeleteFunc(all, func(name string, _ json.RawMessage) bool { return !slices.Contains(open, name) })
 	return json.Marshal(all)
 }
 

@@ -4,6 +4,9 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/verification/records"
@@ -19,8 +22,10 @@ func TestSuspicionsLookAlike(t *testing.T) {
 	}
 	century, hit := reason(ruleset.Century, state.InReview, ruleset.NeedsReview), reason(ruleset.NoHit, state.InReview, ruleset.NeedsReview)
 	want := &records.Decision{Outcome: state.InReview, Signals: []engine.Signal{{Name: ruleset.Century}},
-		Reasons: []records.Reason{century, {Rule: withheld, Outcome: state.InReview, Class: ruleset.NeedsReview, Text: "reviewers can see why"}}}
+		Reasons: []records.Reason{century}}
 	for name, reasons := range map[string][]records.Reason{
+		"none":                {century},
+		"unknown signal":      {century, reason("of.a_later_release", state.InReview, ruleset.NeedsReview)},
 		"printed text":        {reason(ruleset.Print, state.InReview, ruleset.NeedsReview), century},
 		"liveness":            {century, reason(ruleset.Liveness, state.InReview, ruleset.Retake)},
 		"two suspicions":      {century, reason(ruleset.Unique, state.InReview, ruleset.NeedsReview), hit},
@@ -58,11 +63,19 @@ func TestRevokedApprovalLooksLikeAReview(t *testing.T) {
 }
 
 func TestRedactVotes(t *testing.T) {
-	for reason, want := range map[string]string{"blocklisted": "not_established", "not_listed": "same_person", "withdrawn": "withdrawn"} {
-		votes := []*command.Step{{Reason: "first"}, {Reason: reason}}
-		if got := RedactVotes(votes); len(got) != 1 || got[0].Reason != want || votes[1].Reason != reason {
-			t.Errorf("%s: %v, of %v", reason, got, votes)
-		}
+	for _, c := range []struct{ outcome, reason, want string }{
+		{state.Rejected, "blocklisted", "not_established"},
+		{state.Rejected, "other_person", "not_established"},
+		{state.Rejected, "of_a_later_release", "not_established"},
+		{state.Rejected, "withdrawn", "withdrawn"},
+		{state.Approved, "not_listed", "same_person"},
+		{state.Approved, "other_on_file", "same_person"},
+	} {
+		votes := []*command.Step{{Reason: "first"}, {Outcome: c.outcome, Reason: c.reason}}
+		got := redactVotes(votes)
+		require.Len(t, got, 1, "votes that are shown")
+		assert.Equal(t, c.want, got[0].Reason, "reason shown for %s", c.reason)
+		assert.Equal(t, c.reason, votes[1].Reason, "the stored reason")
 	}
 }
 
@@ -70,7 +83,7 @@ func TestFirstVersionSeesNoScreeningOrConnector(t *testing.T) {
 	const connector = ruleset.ConnectorPrefix + "credit"
 	x := redact(access.Caller{Roles: []access.Role{access.Operator}, First: true}, &Session{
 		Session: &command.Session{State: state.Approved, Reasons: []string{ruleset.PEPReason, "bank.pep", "connector.failed", ruleset.HitReason}},
-		Votes:   []*command.Step{{Reason: state.ReasonMatchAccepted}, {Reason: state.ReasonMatchAccepted}},
+		Votes:   []*command.Step{{Reason: state.ReasonMatchAccepted}, {Outcome: state.Approved, Reason: state.ReasonMatchAccepted}},
 		Decision: &records.Decision{Outcome: state.InReview,
 			Reasons: []records.Reason{{Signal: ruleset.NoHit, Text: "listed (a politically exposed person)"}, {Rule: "bank.pep", Signal: ruleset.PEP},
 				{Signal: connector}, {Rule: records.HeldRule, Signal: ruleset.NoHit}},

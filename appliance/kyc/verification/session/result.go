@@ -60,7 +60,7 @@ func (s *Service) Result(ctx context.Context, c access.Caller, session string) (
 }
 
 // redactResult removes face candidates and screening hits from a result unless the caller is staff, and drops
-// candidates that were erased since.
+// candidates that were erased since. It adds the expected and the current identity.
 func (s *Service) redactResult(ctx context.Context, c access.Caller, row *command.Session, u *keys.Subject, detail []byte) (_ json.RawMessage, err error) {
 	var kept struct {
 		Document       json.RawMessage              `json:"document"`
@@ -73,6 +73,7 @@ func (s *Service) redactResult(ctx context.Context, c access.Caller, row *comman
 		Challenge      json.RawMessage              `json:"challenge,omitempty"`
 		Expected       measurement.ExpectedIdentity `json:"expected,omitzero"`
 		EarlierSession string                       `json:"earlier_session,omitempty"`
+		Identity       records.Identity             `json:"identity,omitzero"`
 	}
 	if err := json.Unmarshal(detail, &kept); err != nil {
 		return nil, problem.New(problem.Damaged, "the result cannot be read").WithCause(err)
@@ -80,6 +81,11 @@ func (s *Service) redactResult(ctx context.Context, c access.Caller, row *comman
 	if kept.Expected, err = s.store.ExpectedIdentity(row); err != nil {
 		return nil, err
 	}
+	history, err := s.store.History(u, c.Tenant, row.Id)
+	if err != nil {
+		return nil, err
+	}
+	kept.Identity = history.Current()
 	if !IsStaff(c) {
 		kept.Likeness, kept.Screening, kept.EarlierSession = nil, nil, ""
 		x, err := s.loadSession(row)

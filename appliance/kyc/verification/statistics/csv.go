@@ -46,7 +46,9 @@ func WriteCSV(w io.Writer, r *Report) error {
 		addTotals("branch", Interval{now.Start, now.End, b.Totals}, b.Name)
 	}
 	r.Current.eachBreakdown(func(section, name, value string) { add(section, now, branch, name, value) })
-	add("figure", now, "", "stored_bytes", formatCount(r.StoredBytes))
+	if !now.CasesWithheld {
+		add("figure", now, "", "stored_bytes", formatCount(r.StoredBytes))
+	}
 	if _, err := io.WriteString(w, "\ufeff"); err != nil { // without it, Excel does not read UTF-8
 		return err
 	}
@@ -95,7 +97,7 @@ func (p Period) eachBreakdown(do func(section, name, value string)) {
 	}
 }
 
-// figures returns the totals under their names in the API. A figure that is undefined is empty, not 0.
+// figures returns the totals under their names in the API. A figure that is undefined or withheld is empty, not 0.
 func (t Totals) figures(restricted bool) []figure {
 	count := func(name string, n uint64) figure { return figure{name, formatCount(n)} }
 	number := func(name string, v float64, defined bool) figure {
@@ -105,25 +107,33 @@ func (t Totals) figures(restricted bool) []figure {
 		return figure{name, formatNumber(v)}
 	}
 	rate := func(name string, r Rate) figure { v, ok := r.Value(); return number(name, v, ok) }
+	ofCases := func(name string, n uint64) figure {
+		if t.CasesWithheld {
+			return figure{name, ""}
+		}
+		return count(name, n)
+	}
+	timed := t.Decided() > 0 && !t.CasesWithheld
 	all := []figure{
 		count("started", t.Started), count("verifications", t.Verifications), count("approved", t.Approved), count("review", t.Review),
 		count("rejected", t.Rejected), count("retaken", t.Retaken), count("expired", t.Expired), count("failed", t.Failed), count("errors", t.Errors),
-		count("review_approved", t.ReviewApproved), count("review_rejected", t.ReviewRejected), count("deadlines_met", t.DeadlinesMet),
-		count("other_decisions", t.OtherDecisions),
+		count("review_approved", t.ReviewApproved), count("review_rejected", t.ReviewRejected), ofCases("deadlines_met", t.DeadlinesMet),
+		ofCases("other_decisions", t.OtherDecisions),
 		rate("approval_rate", t.ApprovalRate()), rate("review_rate", t.ReviewRate()), rate("rejection_rate", t.RejectionRate()),
 		rate("retake_rate", t.RetakeRate()), rate("deadline_rate", t.DeadlineRate()), rate("error_rate", t.ErrorRate()),
-		number("decide_median_seconds", t.TimeToDecide.Median.Seconds(), t.Decided() > 0),
-		number("decide_p90_seconds", t.TimeToDecide.P90.Seconds(), t.Decided() > 0),
+		number("decide_median_seconds", t.TimeToDecide.Median.Seconds(), timed),
+		number("decide_p90_seconds", t.TimeToDecide.P90.Seconds(), timed),
 		number("result_median_seconds", t.TimeToResult.Median.Seconds(), t.Verifications > 0),
 		number("result_p90_seconds", t.TimeToResult.P90.Seconds(), t.Verifications > 0),
-		number("compute_seconds", t.ComputeTime.Seconds(), true), number("review_minutes", t.ReviewTime.Minutes(), true), count("added_bytes", t.AddedBytes),
+		number("compute_seconds", t.ComputeTime.Seconds(), true), number("review_minutes", t.ReviewTime.Minutes(), !t.CasesWithheld),
+		ofCases("added_bytes", t.AddedBytes),
 		count("cancelled", t.Cancelled), count("reauthentications", t.Reauthentications), count("reauthentications_approved", t.ReauthenticationsApproved),
 		count("document_checks", t.DocumentChecks), count("document_checks_approved", t.DocumentChecksApproved),
 	}
 	if !restricted {
 		all = append(all, count("suspected", t.Suspected), count("attacks", t.Attacks))
 	}
-	return append(all, count("overdue", t.Overdue), count("other_in_time", t.OtherInTime), count("other_late", t.OtherLate))
+	return append(all, ofCases("overdue", t.Overdue), ofCases("other_in_time", t.OtherInTime), ofCases("other_late", t.OtherLate))
 }
 
 func formatCount(n uint64) string { return strconv.FormatUint(n, 10) }

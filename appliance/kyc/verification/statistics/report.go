@@ -113,6 +113,9 @@ type Totals struct {
 	ComputeTime time.Duration // that workers spent on sessions, including retakes
 	ReviewTime  time.Duration // that reviewers held claims on cases
 	AddedBytes  uint64        // of pictures that were stored
+
+	// CasesWithheld is set for an operator. Deadlines, other decisions, the times of reviews and the bytes are then 0.
+	CasesWithheld bool
 }
 
 // Quantiles summarises durations. Both values are 0 if there were none.
@@ -152,7 +155,12 @@ func (t Totals) InTime() uint64 { return t.DeadlinesMet + t.OtherInTime }
 func (t Totals) Late() uint64 { return t.Decided() - t.DeadlinesMet + t.OtherLate }
 
 // DeadlineRate returns the share of deadlines that were met. An open case that is overdue has missed its deadline.
-func (t Totals) DeadlineRate() Rate { return Rate{t.InTime(), t.InTime() + t.Late() + t.Overdue} }
+func (t Totals) DeadlineRate() Rate {
+	if t.CasesWithheld {
+		return Rate{}
+	}
+	return Rate{t.InTime(), t.InTime() + t.Late() + t.Overdue}
+}
 
 // ErrorRate returns the share of processed sessions that ended in an error.
 func (t Totals) ErrorRate() Rate { return Rate{t.Errors, t.Verifications + t.Failed} }

@@ -77,8 +77,13 @@ func (s *Service) Report(ctx context.Context, c access.Caller, q Query) (*Report
 		return nil, err
 	}
 	r.Branches = slices.DeleteFunc(r.Branches, func(b Branch) bool { return b.Totals == Totals{} })
-	if !seesSuspicions(c) {
-		r.restrict()
+	switch {
+	case seesSuspicions(c):
+	case c.HasRole(access.Monitor):
+		r.restrict(Totals.forMonitor)
+	default:
+		r.restrict(Totals.forOperator)
+		r.StoredBytes = 0
 	}
 	return r, nil
 }
@@ -197,17 +202,53 @@ func seesTariff(c access.Caller) bool {
 	return slices.ContainsFunc([]access.Role{access.Compliance, access.Auditor, access.TenantAdmin}, c.HasRole)
 }
 
-// restrict removes whatever would tell which suspicions there were.
-func (r *Report) restrict() {
+// restrict leaves a report the totals that keep returns, and the breakdowns that tell of no suspicion.
+func (r *Report) restrict(keep func(Totals) Totals) {
 	r.Restricted, r.Backlog = true, Backlog{}
 	for _, p := range []*Period{&r.Current, &r.Previous} {
-		p.Suspected, p.Attacks = 0, 0
-		p.ReviewReasons, p.RejectionReasons, p.ReviewerReasons, p.FraudSignals, p.Scores = nil, nil, nil, nil, nil
+		*p = Period{
+			Interval:       Interval{p.Start, p.End, keep(p.Totals)},
+			RetakeReasons:  p.RetakeReasons,
+			FailureReasons: p.FailureReasons,
+			Availability:   p.Availability,
+		}
 	}
-	for i := range r.Series {
-		r.Series[i].Suspected, r.Series[i].Attacks = 0, 0
+	for i, in := range r.Series {
+		r.Series[i].Totals = keep(in.Totals)
 	}
-	for i := range r.Branches {
-		r.Branches[i].Suspected, r.Branches[i].Attacks = 0, 0
+	for i, b := range r.Branches {
+		r.Branches[i].Totals = keep(b.Totals)
+	}
+	r.Branches = slices.DeleteFunc(r.Branches, func(b Branch) bool { return b.Totals == keep(Totals{}) })
+}
+
+func (t Totals) forMonitor() Totals {
+	t.Suspected, t.Attacks = 0, 0
+	return t
+}
+
+// forOperator returns the figures that an operator could count from the sessions. A deadline would tell how urgent a
+// case is, and so what it is about, and the bytes would tell of its attachments.
+func (t Totals) forOperator() Totals {
+	return Totals{
+		CasesWithheld:             true,
+		Started:                   t.Started,
+		Verifications:             t.Verifications,
+		Approved:                  t.Approved,
+		Review:                    t.Review,
+		Rejected:                  t.Rejected,
+		Retaken:                   t.Retaken,
+		Expired:                   t.Expired,
+		Cancelled:                 t.Cancelled,
+		Failed:                    t.Failed,
+		Errors:                    t.Errors,
+		Reauthentications:         t.Reauthentications,
+		ReauthenticationsApproved: t.ReauthenticationsApproved,
+		DocumentChecks:            t.DocumentChecks,
+		DocumentChecksApproved:    t.DocumentChecksApproved,
+		ReviewApproved:            t.ReviewApproved,
+		ReviewRejected:            t.ReviewRejected,
+		TimeToResult:              t.TimeToResult,
+		ComputeTime:               t.ComputeTime,
 	}
 }
