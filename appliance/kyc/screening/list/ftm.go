@@ -15,6 +15,7 @@ type ftmEntity struct {
 	ID         string
 	Schema     string
 	Caption    string
+	Referents  []string
 	Target     *bool // false for a party that is only related to a listed one
 	Properties struct {
 		Name, Alias, PreviousName, WeakAlias, FirstName, LastName []string
@@ -117,7 +118,7 @@ func (p *ftmParser) addDocuments(e *ftmEntity) error {
 	}
 	var country string
 	if len(v.Country) == 1 {
-		country = p.countries.code(v.Country[0])
+		country = p.countries.Alpha2(v.Country[0])
 	}
 	id := CleanID(v.Holder[0])
 	for _, number := range slices.Concat(v.Number, v.PassportNumber, v.PublicKey) {
@@ -131,7 +132,7 @@ func (p *ftmParser) addDocuments(e *ftmEntity) error {
 
 func (p *ftmParser) addParty(e *ftmEntity) error {
 	v := &e.Properties
-	r := record{id: e.ID, kind: ftmKind(e.Schema)}
+	r := record{id: e.ID, formerIDs: e.Referents, kind: ftmKind(e.Schema)}
 	if r.kind == "" {
 		return nil
 	}
