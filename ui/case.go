@@ -43,7 +43,6 @@ type Case struct {
 	Typing                bool     // the form was refused, and stays open
 	Follows               string   // the customer's case that decides this one
 	AlsoDecides           []string // the customer's other sessions that this case decides
-	SameFaceAs            string   // the session of a true match who has this face
 	Others                []SimilarPerson
 	Gone                  []string // notices of face matches that are no longer on file
 	Fields                FieldTable
@@ -58,16 +57,19 @@ type Case struct {
 	Note                  string
 	Seen                  string // the case's version when it was shown
 
-	Kind           SessionKind
-	AlertsOf       string // the detached session whose alerts these are
-	Monitoring     bool   // the customer is from a file, and was not verified
-	Origin         string // set if ongoing monitoring has found an alert
-	Screening      ScreeningHistory
-	EarlierMatches []EarlierMatch
-	Sanctioned     bool   // a true sanctions match forbids the approval
-	NeedsDiligence bool   // an approval accepts a true match
-	Accepting      string // who has recorded enhanced due diligence, and waits for a second approver
-	Diligence      string // the value of the form
+	Kind            SessionKind
+	AlertsOf        string // the detached session whose alerts these are
+	Monitoring      bool   // the customer is from a file, and was not verified
+	Origin          string // set if ongoing monitoring has found an alert
+	Screening       ScreeningHistory
+	Objections      []Objection
+	NeedsTwo        bool   // because of them, an approval takes two people
+	NeedsCompliance bool   // likewise
+	FirstApprover   string // who has given the first of two approvals
+	Sanctioned      bool   // a true sanctions match forbids the approval
+	NeedsDiligence  bool   // an approval accepts a true match
+	Accepting       string // who has recorded enhanced due diligence, and waits for a second approver
+	Diligence       string // the value of the form
 }
 
 // Mismatches counts the fields whose printed value conflicts with the MRZ.
@@ -130,10 +132,10 @@ type Choice struct {
 
 func (*Case) template() string { return "case" }
 
-// EarlierMatch is a true match that the hits of a case do not show.
-type EarlierMatch struct {
-	Text, Customer, Who string
-	Exact               bool // it is an exact hit that was judged false, not a true match
+// Objection is a finding, a conflict with what is on file, or an earlier judgement that stands against an approval.
+type Objection struct {
+	Title, Text              string
+	Session, Customer, Entry string // what it links to; Entry is of the blocklist
 }
 
 // HitGroup holds screening hits that mean one party, and can be judged at once.

@@ -1,6 +1,10 @@
 package ui
 
-import "time"
+import (
+	"time"
+
+	"gatehouse/appliance/api"
+)
 
 // Search is the page that finds customers, and lists the newest sessions.
 type Search struct {
@@ -92,6 +96,8 @@ type Customer struct {
 	Sessions            []SessionRow
 	OlderSessions       int // those that are not listed
 	Screening           ScreeningHistory
+	Findings            []api.Finding
+	LastScreened        time.Time
 	NotScreened         string // why the tenant's customers are not screened, if so
 	OpenCases           []OpenCase
 	TrueMatches         []string        // a heading for each category but PEP
@@ -161,17 +167,20 @@ type Erasure struct {
 	Blocked                    int // blocklist entries made from the sessions, which stay
 	Linked                     []string
 	OpenCases                  []OpenCase
-	TrueMatches                []string
-	Held, Active               bool   // under a legal hold; the bank's customer at present
-	Kept                       string // retention periods, if any
+	Findings                   []string // the confirmed ones, and true matches
+	Faces                      []string // the sessions whose faces they are attached to
+	Held, Active               bool     // under a legal hold; the bank's customer at present
+	Kept                       string   // retention periods, if any
 	Reasons                    []Option
-	Seen                       string // the open cases and true matches that the page warns of
+	Seen                       string // the open cases and findings that the page warns of
 }
 
 func (*Erasure) template() string { return "erasure" }
 
-// FaceChanges is the report of customers whose approved verifications show different people.
+// FaceChanges is the report of the approvals that contradict what is on file, and of the customers whose face has changed.
 type FaceChanges struct {
+	Contradictions        []api.Contradiction
+	Pending               bool // the upgrade has yet to turn the earlier decisions into findings
 	Changes               []FaceChange
 	Threshold             string
 	Compared, NotCompared int

@@ -111,6 +111,7 @@ type Hit struct {
 	Parts       []MatchFactor
 	Remarks     string
 	Category    string // as part of a sentence
+	NewFacts    bool   // it was judged a false positive, but on other facts
 	ReversalBy  string // who proposes to reverse the true match
 }
 

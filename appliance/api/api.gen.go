@@ -1688,8 +1688,14 @@ type Case struct {
 	// MonitoredCustomer What the bank's file says about a customer who was not verified here. `document` and `face` are then empty
 	MonitoredCustomer *MonitoredCustomer `json:"monitored_customer,omitempty"`
 
+	// NeedsCompliance Because of an objection, only compliance can approve
+	NeedsCompliance *bool `json:"needs_compliance,omitempty"`
+
 	// Notes Notes without a decision, oldest first. Only from `GET /v1/cases/{case}`
 	Notes *[]CaseComment `json:"notes,omitempty"`
+
+	// Objections What stands against an approval, besides the case's own checks and alerts. Only from `GET /v1/cases/{case}`, while the session is in review
+	Objections *[]Objection `json:"objections,omitempty"`
 
 	// OpenedAt When it entered the queue
 	OpenedAt time.Time `json:"opened_at"`
@@ -1703,7 +1709,7 @@ type Case struct {
 	// Overdue It was not decided in time
 	Overdue bool `json:"overdue"`
 
-	// People How many people must agree: 1 or 2
+	// People How many people must agree to an approval: 1 or 2. Before the first vote, only `GET /v1/cases/{case}` counts the objections
 	People int `json:"people"`
 
 	// Priority 1 (to be decided in 5 minutes), 2 (30 minutes), 3 (4 hours) or 4 (24 hours)
@@ -2140,6 +2146,16 @@ type Consistency struct {
 	To     int64    `json:"to"`
 }
 
+// Contradiction defines model for Contradiction.
+type Contradiction struct {
+	// Objection A finding that a session shares, or its conflict with what is on file
+	Objection Objection `json:"objection"`
+
+	// Session The approved session or monitoring record
+	Session string `json:"session"`
+	Subject string `json:"subject"`
+}
+
 // CosignRequest defines model for CosignRequest.
 type CosignRequest struct {
 	// Checkpoint The checkpoint with the witness's signature
@@ -2167,7 +2183,7 @@ type CurrentIdentity struct {
 	Name           string `json:"name"`
 }
 
-// Customer Dates are YYYY-MM-DD. A list leaves out `identities`, `notes` and `attachments`.
+// Customer Dates are YYYY-MM-DD. A list leaves out `findings`, `last_screened_at`, `identities`, `notes` and `attachments`.
 type Customer struct {
 	Attachments *[]Attachment `json:"attachments,omitempty"`
 	BirthDate   *string       `json:"birth_date,omitempty"`
@@ -2176,15 +2192,19 @@ type Customer struct {
 	// ConsentWithdrawnAt Unless a newer session has a new consent
 	ConsentWithdrawnAt *time.Time `json:"consent_withdrawn_at,omitempty"`
 
-	// Country The nationality, or else the document's issuer
+	// Country The nationality, or else the document's issuer, in three letters
 	Country        *string `json:"country,omitempty"`
 	DocumentExpiry *string `json:"document_expiry,omitempty"`
 	DocumentNumber *string `json:"document_number,omitempty"`
 
 	// DocumentType Of the newest approved document
 	DocumentType *string             `json:"document_type,omitempty"`
+	Findings     *[]Finding          `json:"findings,omitempty"`
 	Identities   *[]CustomerIdentity `json:"identities,omitempty"`
-	Name         *string             `json:"name,omitempty"`
+
+	// LastScreenedAt When the person was last compared with a screening list, with or without a hit
+	LastScreenedAt *time.Time `json:"last_screened_at,omitempty"`
+	Name           *string    `json:"name,omitempty"`
 
 	// NextReview Only for verified and monitored customers
 	NextReview *string         `json:"next_review,omitempty"`
@@ -2399,6 +2419,9 @@ type Erasure struct {
 	// Pending Steps that are still pending
 	Pending []string `json:"pending"`
 	Subject string   `json:"subject"`
+
+	// Warning Says so if a confirmed finding was erased with the person
+	Warning *string `json:"warning,omitempty"`
 }
 
 // ErasureBackup defines model for ErasureBackup.
@@ -2535,6 +2558,9 @@ type FaceChanges struct {
 	// Compared Customers with several approved verifications
 	Compared int `json:"compared"`
 
+	// Contradictions The most serious first. Absent until the upgrade has turned the earlier decisions into findings
+	Contradictions *[]Contradiction `json:"contradictions,omitempty"`
+
 	// Customers The least similar first
 	Customers []FaceChange `json:"customers"`
 
@@ -2593,6 +2619,35 @@ type FaceSearch struct {
 
 	// Test `true` in a test tenant: this is not a real verification
 	Test *bool `json:"test,omitempty"`
+}
+
+// Finding Something that speaks against a person or a document
+type Finding struct {
+	// Confirmed It is a true match, or a rejection for fraud
+	Confirmed bool `json:"confirmed"`
+
+	// Entry Of an alert
+	Entry *string `json:"entry,omitempty"`
+
+	// FaceSession Of a confirmed finding: a session with the live face of whom it concerns, for the blocklist. Absent if none is kept
+	FaceSession *string `json:"face_session,omitempty"`
+
+	// Kind `alert` or `fraud`, or one of a later release
+	Kind string `json:"kind"`
+
+	// List Of an alert
+	List *string `json:"list,omitempty"`
+
+	// OfStranger It concerns somebody else who has used the customer's reference
+	OfStranger *bool `json:"of_stranger,omitempty"`
+
+	// Overruled People have approved the customer in view of it
+	Overruled *bool `json:"overruled,omitempty"`
+
+	// Session In which it came up
+	Session *string   `json:"session,omitempty"`
+	Since   time.Time `json:"since"`
+	Text    string    `json:"text"`
 }
 
 // Forwarding defines model for Forwarding.
@@ -3534,6 +3589,24 @@ type NewCaseComment struct {
 // NodeSettings How the node was started, without secrets
 type NodeSettings map[string]string
 
+// Objection A finding that a session shares, or its conflict with what is on file
+type Objection struct {
+	BlocklistEntry *string `json:"blocklist_entry,omitempty"`
+
+	// Confirmed The finding is confirmed
+	Confirmed *bool `json:"confirmed,omitempty"`
+
+	// Reason A reason code
+	Reason string `json:"reason"`
+
+	// Session The session to compare with
+	Session *string `json:"session,omitempty"`
+
+	// SharedBy Of a finding: some of `reference`, `face` and `document`
+	SharedBy *[]string `json:"shared_by,omitempty"`
+	Text     string    `json:"text"`
+}
+
 // Policy defines model for Policy.
 type Policy struct {
 	ApprovedBy *string    `json:"approved_by,omitempty"`
@@ -4147,8 +4220,11 @@ type ScreeningHit struct {
 	Listed    ListEntry  `json:"listed"`
 
 	// MonitoredAt When ongoing monitoring found it
-	MonitoredAt *time.Time      `json:"monitored_at,omitempty"`
-	Parts       []ScreeningPart `json:"parts"`
+	MonitoredAt *time.Time `json:"monitored_at,omitempty"`
+
+	// NewFacts The entry was judged a false positive for this customer, but on other facts
+	NewFacts *bool           `json:"new_facts,omitempty"`
+	Parts    []ScreeningPart `json:"parts"`
 
 	// Pep The party is politically exposed, whatever the category
 	Pep *bool `json:"pep,omitempty"`
@@ -4243,7 +4319,7 @@ type ScreeningRequest struct {
 	Kind      *ListedKind `json:"kind,omitempty"`
 	Name      string      `json:"name,omitempty"`
 
-	// Nationalities Two capital letters of ISO 3166-1 each; another value agrees with no entry
+	// Nationalities Two or three letters of ISO 3166-1, or the English name; another value is ignored
 	Nationalities *[]string `json:"nationalities,omitempty"`
 
 	// Threshold The score from which a hit is an alert in this search, in place of the tenant's thresholds (by default 0.91, and 0.94 for PEPs)
@@ -4861,7 +4937,11 @@ type StoreAccess struct {
 type Subject struct {
 	CreatedAt time.Time  `json:"created_at"`
 	ErasedAt  *time.Time `json:"erased_at,omitempty"`
+	Findings  *[]Finding `json:"findings,omitempty"`
 	Id        string     `json:"id"`
+
+	// LastScreenedAt When the person was last compared with a screening list, with or without a hit
+	LastScreenedAt *time.Time `json:"last_screened_at,omitempty"`
 
 	// Linked Other subjects that are the same person: a customer who came back without subject_ref, recognised by document and face
 	Linked *[]string `json:"linked,omitempty"`
@@ -5968,7 +6048,7 @@ type ListCustomersParams struct {
 	// Risk low, medium or high
 	Risk *CustomerRiskFilter `form:"risk,omitempty" json:"risk,omitempty"`
 
-	// Country Three letters
+	// Country Two or three letters, or the English name
 	Country *CustomerCountryFilter `form:"country,omitempty" json:"country,omitempty"`
 
 	// DocumentType Such as passport
@@ -6005,7 +6085,7 @@ type ExportCustomersParams struct {
 	// Risk low, medium or high
 	Risk *CustomerRiskFilter `form:"risk,omitempty" json:"risk,omitempty"`
 
-	// Country Three letters
+	// Country Two or three letters, or the English name
 	Country *CustomerCountryFilter `form:"country,omitempty" json:"country,omitempty"`
 
 	// DocumentType Such as passport

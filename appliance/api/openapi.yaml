@@ -3564,6 +3564,9 @@ paths:
         copy are destroyed on every node; the certificate tells when. The audit log can
         still be verified. Refused while the person or one of their sessions is on
         hold (`on-hold`).
+
+        The person's findings are erased too. If one is confirmed and the face must stay known, first add
+        its `face_session` (`GET /v1/subjects/{subject}`) to the blocklist.
       parameters:
         - {name: reason, in: query, required: true, schema: {$ref: "#/components/schemas/ErasureReason"}}
       responses:
@@ -5391,8 +5394,8 @@ paths:
       x-audit: access.report
       x-client: FaceChanges
       tags: [reports]
-      summary: List the customers whose approved verifications show different people
-      description: Each approved face is compared with the customer's previous one. No case is opened.
+      summary: List the approvals that contradict what is on file
+      description: Each approval is compared with the confirmed findings, identities and documents on file, and its face with the customer's previous one. No case is opened.
       responses:
         "200": {description: The report, content: {application/json: {schema: {$ref: "#/components/schemas/FaceChanges"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -6923,7 +6926,7 @@ components:
         unreadable: {type: integer, description: "Customers whose data cannot be decrypted, and who may be missing"}
     Customer:
       type: object
-      description: Dates are YYYY-MM-DD. A list leaves out `identities`, `notes` and `attachments`.
+      description: Dates are YYYY-MM-DD. A list leaves out `findings`, `last_screened_at`, `identities`, `notes` and `attachments`.
       required: [subject, status, risk, since]
       properties:
         subject: {type: string, description: The person's first subject}
@@ -6945,6 +6948,8 @@ components:
         next_review: {type: string, description: Only for verified and monitored customers}
         since: {type: string, format: date-time}
         consent_withdrawn_at: {type: string, format: date-time, description: Unless a newer session has a new consent}
+        findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+        last_screened_at: {type: string, format: date-time, description: "When the person was last compared with a screening list, with or without a hit"}
         identities: {type: array, items: {$ref: "#/components/schemas/CustomerIdentity"}}
         notes: {type: array, items: {$ref: "#/components/schemas/CustomerNote"}}
         attachments: {type: array, items: {$ref: "#/components/schemas/Attachment"}}
@@ -7576,6 +7581,8 @@ components:
         relationship: {$ref: "#/components/schemas/Relationship"}
         on_hold: {type: boolean}
         monitoring: {$ref: "#/components/schemas/Monitoring"}
+        findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+        last_screened_at: {type: string, format: date-time, description: "When the person was last compared with a screening list, with or without a hit"}
         linked: {type: array, items: {type: string}, description: "Other subjects that are the same person: a customer who came back without subject_ref, recognised by document and face"}
         test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
     Erasure:
@@ -7586,6 +7593,7 @@ components:
         erased_at: {type: string, format: date-time}
         evidence_removed: {type: integer}
         linked: {type: integer, description: "Other subjects that were erased too, because they are the same person"}
+        warning: {type: string, description: Says so if a confirmed finding was erased with the person}
         pending: {type: array, items: {type: string}, description: Steps that are still pending}
     CapturePins:
       type: object
@@ -8016,6 +8024,7 @@ components:
         group: {type: string, description: "Hits of one screening with the same value mean one party. The value changes if one of their entries does"}
         judgement: {$ref: "#/components/schemas/Judgement"}
         accepted: {type: boolean, description: Two people have accepted this true match with enhanced due diligence}
+        new_facts: {type: boolean, description: "The entry was judged a false positive for this customer, but on other facts"}
         reversal_proposed_by: {type: string, description: Who proposes to reverse the true match. A second person must agree}
         monitored_at: {type: string, format: date-time, description: When ongoing monitoring found it}
         parts: {type: array, items: {$ref: "#/components/schemas/ScreeningPart"}}
@@ -8451,7 +8460,7 @@ components:
         state: {$ref: "#/components/schemas/CaseState"}
         desk: {$ref: "#/components/schemas/CaseDesk"}
         priority: {type: integer, description: "1 (to be decided in 5 minutes), 2 (30 minutes), 3 (4 hours) or 4 (24 hours)"}
-        people: {type: integer, description: "How many people must agree: 1 or 2"}
+        people: {type: integer, description: "How many people must agree to an approval: 1 or 2. Before the first vote, only `GET /v1/cases/{case}` counts the objections"}
         voted: {type: boolean, description: One of two people has voted. The vote is shown when the other has voted too}
         reasons: {type: array, items: {type: string}, description: "Codes of the rules' reasons for the review; also `screening.not_screened` while a list is active and the case has no name"}
         opened_at: {type: string, format: date-time, description: When it entered the queue}
@@ -8472,6 +8481,8 @@ components:
         monitored_customer: {$ref: "#/components/schemas/MonitoredCustomer"}
         subject_ref: {type: string, description: "Your reference for a monitored customer. Like `monitored_customer`, only from `GET /v1/cases/{case}`"}
         origin: {type: string, description: "Says so if ongoing monitoring has found an alert of the case. Like `screening`, only from `GET /v1/cases/{case}`"}
+        objections: {type: array, items: {$ref: "#/components/schemas/Objection"}, description: "What stands against an approval, besides the case's own checks and alerts. Only from `GET /v1/cases/{case}`, while the session is in review"}
+        needs_compliance: {type: boolean, description: "Because of an objection, only compliance can approve"}
         earlier_matches: {type: array, items: {$ref: "#/components/schemas/EarlierMatch"}, description: "True matches because of which an approval needs two people. Only from `GET /v1/cases/{case}`, until the case is decided"}
         earlier_pictures: {type: array, items: {$ref: "#/components/schemas/Evidence"}, description: "Pictures that were replaced since: `GET /v1/sessions/{session}/evidence/{slot}` returns them by their id"}
         earlier_decisions: {type: array, items: {$ref: "#/components/schemas/Decision"}, description: "Decisions of the rules on earlier pictures, oldest first. Only from `GET /v1/cases/{case}`"}
@@ -8480,10 +8491,47 @@ components:
       type: object
       required: [customers, threshold, compared, not_compared]
       properties:
+        contradictions: {type: array, items: {$ref: "#/components/schemas/Contradiction"}, description: "The most serious first. Absent until the upgrade has turned the earlier decisions into findings"}
         customers: {type: array, items: {$ref: "#/components/schemas/FaceChange"}, description: The least similar first}
         threshold: {type: number, format: double, description: The similarity below which a customer is listed}
         compared: {type: integer, description: Customers with several approved verifications}
         not_compared: {type: integer, description: Those of them of whom fewer than two faces are kept}
+    Finding:
+      type: object
+      description: Something that speaks against a person or a document
+      required: [kind, confirmed, text, since]
+      properties:
+        kind: {type: string, description: "`alert` or `fraud`, or one of a later release"}
+        confirmed: {type: boolean, description: "It is a true match, or a rejection for fraud"}
+        text: {type: string}
+        since: {type: string, format: date-time}
+        session: {type: string, description: In which it came up}
+        list: {type: string, description: Of an alert}
+        entry: {type: string, description: Of an alert}
+        face_session: {type: string, description: "Of a confirmed finding: a session with the live face of whom it concerns, for the blocklist. Absent if none is kept"}
+        of_stranger: {type: boolean, description: It concerns somebody else who has used the customer's reference}
+        overruled: {type: boolean, description: People have approved the customer in view of it}
+
+    Objection:
+      type: object
+      description: A finding that a session shares, or its conflict with what is on file
+      required: [reason, text]
+      properties:
+        reason: {type: string, description: A reason code}
+        text: {type: string}
+        session: {type: string, description: The session to compare with}
+        blocklist_entry: {type: string}
+        shared_by: {type: array, items: {type: string}, description: "Of a finding: some of `reference`, `face` and `document`"}
+        confirmed: {type: boolean, description: The finding is confirmed}
+
+    Contradiction:
+      type: object
+      required: [subject, session, objection]
+      properties:
+        subject: {type: string}
+        session: {type: string, description: The approved session or monitoring record}
+        objection: {$ref: "#/components/schemas/Objection"}
+
     FaceChange:
       type: object
       required: [subject, earlier_session, session, similarity, approved_at, reviewed]

@@ -826,7 +826,7 @@ func (c *Client) VerifyGallery(ctx context.Context, key string) (*api.GalleryRep
 	return doJSON[api.GalleryReport](ctx, c, request{method: http.MethodPost, path: []string{"v1", "gallery", "verify"}, long: true}.withKey(key))
 }
 
-// FaceChanges calls GET /v1/reports/face-changes: List the customers whose approved verifications show different people.
+// FaceChanges calls GET /v1/reports/face-changes: List the approvals that contradict what is on file.
 func (c *Client) FaceChanges(ctx context.Context) (*api.FaceChanges, error) {
 	return doJSON[api.FaceChanges](ctx, c, request{method: http.MethodGet, path: []string{"v1", "reports", "face-changes"}})
 }

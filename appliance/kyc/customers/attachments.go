@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine/picture/format"
@@ -112,15 +113,26 @@ func (s *Service) Attach(ctx context.Context, c access.Caller, session string, i
 	return &Attachment{info, e, row}, err
 }
 
-// IsInternalByDefault reports whether a session has or had a finding, of which its files would tell the customer.
+// IsInternalByDefault reports whether a session's files might tell the customer of a finding: one stands under their reference, or the
+// session has had or shared one.
 func (s *Service) IsInternalByDefault(tenant, session string) (bool, error) {
+	isShared := func(code string) bool {
+		return state.IsHitReason(code) || code == state.ReasonSharedFinding || code == "blocklist.face"
+	}
 	return state.Read(s.store.State, func(v *state.View) (bool, error) {
 		row, err := v.Session(tenant, session)
 		if err != nil {
 			return false, err
 		}
-		alerts, err := v.SessionRecords(row)
-		return len(alerts) > 0 || slices.ContainsFunc(row.Reasons, state.IsHitReason) || slices.Contains(row.Reasons, "blocklist.face"), err
+		person, err1 := standing.Of(v, tenant, row.Subject)
+		own, err2 := v.Finding(row)
+		alerts, err3 := v.SessionRecords(row)
+		if err := errors.Join(err1, err2, err3); err != nil {
+			return false, err
+		}
+		c, _ := v.Case(tenant, session) // most have none
+		reasons := slices.Concat(row.Reasons, c.GetReasons())
+		return len(person.Findings) > 0 || own != nil || len(alerts) > 0 || slices.ContainsFunc(reasons, isShared), nil
 	})
 }
 

@@ -53,7 +53,7 @@ type visit struct {
 	result   *command.Result   // nil if it is not decided
 	decision *records.Decision // likewise
 	review   *command.Case     // nil if it has none
-	// shown is the state that it would have if screening had found nothing, because the customer must not learn of an alert.
+	// shown is the state that it would have without alerts and shared findings, of which the customer must not learn.
 	shown    string
 	withheld bool
 }
@@ -112,6 +112,8 @@ func (s *Service) readVisit(row *command.Session) (v *visit, err error) {
 	case state.IsMonitoring(row):
 		v.shown = state.Monitored
 	case v.result == nil:
+	case row.Past.GetRejected(): // only an alert has reopened it
+		v.shown = state.Rejected
 	case held:
 		v.shown = state.Approved
 	case row.State == state.InReview && slices.ContainsFunc(v.decision.Reasons, records.Reason.IsScreeningFinding) &&

@@ -7,7 +7,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
@@ -64,6 +66,11 @@ type Subject struct {
 	Held   bool // the person or one of their sessions is on legal hold
 	// Monitoring is the monitoring record, if there is one and the caller is a reviewer or in compliance.
 	Monitoring *command.Session
+	// Findings and LastScreened are likewise only for them.
+	Findings     []api.Finding
+	LastScreened time.Time
+	// LostFinding means that Erase has deleted a confirmed finding, and that the caller may know.
+	LostFinding bool
 }
 
 // maxSessionsShown limits the sessions listed per person. Nobody has nearly as many.
@@ -103,6 +110,11 @@ func (s *Service) Subject(ctx context.Context, c access.Caller, subject string) 
 	}); err != nil {
 		return nil, err
 	}
+	if row.ErasedNs == 0 && maySeeNames(c) {
+		if err := s.addStanding(out); err != nil {
+			return nil, err
+		}
+	}
 	seen := proposal.Event(c, audit.AccessSubject, "subject", row.Id)
 	if row.ErasedNs != 0 { // only the subject's former existence is visible
 		seen.Subject = row.Id
@@ -111,12 +123,29 @@ func (s *Service) Subject(ctx context.Context, c access.Caller, subject string) 
 	return out, s.store.AuditAccess(ctx, c, row.Id, seen)
 }
 
+func (s *Service) addStanding(u *Subject) error {
+	p, err := s.standing.Of(u.Tenant, u.Id)
+	if err != nil {
+		return err
+	}
+	if u.Findings, err = s.FindingsOf(p); err != nil {
+		return err
+	}
+	u.LastScreened, err = state.Read(s.store.State, func(v *state.View) (time.Time, error) { return p.LastScreened(v, u.Tenant) })
+	return err
+}
+
 // Erase blocks access to a person's data at once, and deletes the rows, the wrapped key and the pictures,
 // including those of linked subjects. It returns the number of pictures removed.
 func (s *Service) Erase(ctx context.Context, c access.Caller, subject, reason string) (*Subject, int, error) {
 	if err := id.Check(id.Subject, subject); err != nil {
 		return nil, 0, problem.New(problem.NotFound, "the subject does not exist")
 	}
+	if err := s.store.Cluster.Read(ctx); err != nil {
+		return nil, 0, err
+	}
+	before, err := s.standing.Of(c.Tenant, subject)
+	losesFinding := err == nil && before.HasConfirmed() && maySeeNames(c) // damaged data must still be erasable
 	e := proposal.Event(c, audit.SubjectEraseRestrict, "subject", subject)
 	e.Subject, e.Reason = subject, reason
 	a, err := s.store.Propose(ctx, c, command.Type_ERASE_SUBJECT, &command.EraseSubject{Subject: subject, Reason: reason}, nil, e)
@@ -127,7 +156,7 @@ func (s *Service) Erase(ctx context.Context, c access.Caller, subject, reason st
 	if err != nil {
 		return nil, 0, err
 	}
-	out, more := &Subject{}, false
+	out, more := &Subject{LostFinding: losesFinding}, false
 	err = s.store.State.View(func(v *state.View) (err error) {
 		if out.Subject, err = v.Subject(c.Tenant, subject); err == nil {
 			out.Linked, more = v.LinkedSubjects(c.Tenant, subject), v.IsErasureInProgress(out.Subject)

@@ -24,8 +24,13 @@ var incidental = regexp.MustCompile(`[a-z]{3}_[0-9a-z]{26}|\d\d:\d\d:[0-9.]+|"ti
 // findingStories returns ways in which a bank comes to have a finding against a person.
 func findingStories() map[string]func(*banktest.Bank, banktest.Person) {
 	return map[string]func(*banktest.Bank, banktest.Person){
-		"listed":  func(b *banktest.Bank, p banktest.Person) { b.ActivateList(banktest.Entry("w-1", p, "")) },
-		"blocked": func(b *banktest.Bank, p banktest.Person) { b.Block(faces.Sample{Picture: b.File(p.Selfie())}) },
+		"listed": func(b *banktest.Bank, p banktest.Person) { b.ActivateList(banktest.Entry("w-1", p, "")) },
+		"forger": func(b *banktest.Bank, p banktest.Person) {
+			b.Reject(b.Officer, b.OpenCase("K-0", p), state.ReasonForged)
+		},
+		"victim":       func(b *banktest.Bank, p banktest.Person) { b.Verify("K-0", p.Passport(), banktest.Yuki.Selfie()) },
+		"other holder": func(b *banktest.Bank, p banktest.Person) { b.Onboard("K-0", p.WithFaceOf(banktest.Yuki)) },
+		"blocked":      func(b *banktest.Bank, p banktest.Person) { b.Block(faces.Sample{Picture: b.File(p.Selfie())}) },
 	}
 }
 

@@ -136,7 +136,11 @@ func ShortReason(code string) string {
 	case state.ReasonAppealed:
 		return "Appeal"
 	case state.ReasonSameFace:
-		return "Face of a true match"
+		return "Face of a screening match"
+	case state.ReasonSharedFinding:
+		return "Shares a finding"
+	case "document.other_face":
+		return "Document with another face"
 	case "screening.pep":
 		return "PEP alert"
 	case "selfie.blurred", "selfie.light", "selfie.too_small":

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/records"
@@ -78,7 +79,7 @@ func (s *Service) collectKYC(ctx context.Context, c access.Caller, subject, only
 		}
 		r.Sessions = append(r.Sessions, x)
 	}
-	if r.Screening, err = s.screeningOf(ctx, c, subject); err != nil {
+	if r.Screening, err = s.screeningOf(ctx, c, r.Customer); err != nil {
 		return nil, err
 	}
 	if r.Blocklist, err = s.Blocklist(ctx, c, subject); err != nil {
@@ -128,12 +129,13 @@ func (s *Service) customer(c access.Caller, subject, session string) (Customer, 
 	return out, err
 }
 
-func (s *Service) screeningOf(ctx context.Context, c access.Caller, subject string) (Screening, error) {
-	history, err := s.Reviews.HistoryOf(c, subject)
+func (s *Service) screeningOf(ctx context.Context, c access.Caller, of Customer) (Screening, error) {
+	history, err := s.Reviews.HistoryOf(c, of.Subject)
 	if err != nil {
 		return Screening{}, err
 	}
-	out := Screening{KnownPEP: history.KnownPEP, TrueMatches: wording.TrueMatches(history.Events), Lists: []screening.Source{}, History: []ScreeningEvent{}}
+	out := Screening{KnownPEP: history.KnownPEP, Lists: []screening.Source{}, History: []ScreeningEvent{}}
+	out.TrueMatches = wording.TrueMatches(customers.WithoutStrangers(history.Events, of.Findings))
 	for _, e := range history.Events {
 		out.History = append(out.History, ScreeningEvent{At: e.At, Kind: e.Kind, By: s.actor(c, e.By), Session: e.Session, List: e.List,
 			Version: e.Version, Entry: e.Entry, Name: e.Name, Category: e.Category, Score: e.Score, Rationale: e.Note})
@@ -160,7 +162,7 @@ func (s *Service) loadResult(row *command.Session) (r *command.Result, err error
 	return r, err
 }
 
-// addRecord adds the rating, the reviews and the attachments, if the caller may see them.
+// addRecord adds the findings, the rating, the reviews and the attachments, if the caller may see them.
 func (s *Service) addRecord(c access.Caller, out *Customer) error {
 	r, err := s.Customers.RecordOf(c, out.Subject)
 	if errors.Is(err, problem.New(problem.Forbidden, "")) {
@@ -170,6 +172,10 @@ func (s *Service) addRecord(c access.Caller, out *Customer) error {
 		return err
 	}
 	out.Risk, out.RiskReason, out.NextReview = r.Risk, r.RiskReason(), r.NextReview
+	out.LastScreened = r.LastScreened
+	if out.Findings, err = s.Customers.FindingsOf(r.Standing); err != nil {
+		return err
+	}
 	for _, n := range r.Notes {
 		out.Notes = append(out.Notes, CustomerNote{n, s.actor(c, n.By), n.At})
 	}

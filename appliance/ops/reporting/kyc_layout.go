@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
@@ -24,6 +26,9 @@ func (r *KYC) layOut() *document.Document {
 	}
 	for _, match := range r.Screening.TrueMatches {
 		d.Summary = append(d.Summary, document.Notice{Tone: document.Bad, Title: match, Text: "See the screening history."})
+	}
+	if len(u.Findings) > 0 {
+		d.Summary = append(d.Summary, findingsNotice(u.Findings))
 	}
 	if len(r.Blocklist) > 0 {
 		d.Summary = append(d.Summary, document.Notice{Tone: document.Bad, Title: "On the blocklist",
@@ -46,6 +51,9 @@ func (r *KYC) layOut() *document.Document {
 	shown := r.identified()
 	d.Summary = append(append(d.Summary, r.identityGrid(shown)), shown.mainPictures()...)
 	d.Summary = append(d.Summary, r.customerGrid())
+	if len(u.Findings) > 0 {
+		add("Findings", findingsTable(u.Findings))
+	}
 	if len(r.Sessions) != 1 {
 		add("Sessions", r.overview()...)
 	}
@@ -140,7 +148,7 @@ func (r *KYC) customerGrid() document.Grid {
 	}
 	return grid(3, fact("Identity", source), code("Customer ID", u.Subject), code("Also on file as", strings.Join(u.Linked, "\n")),
 		fact("On file since", formatTime(u.CreatedAt)), fact("Relationship", join(" since ", words(u.Relationship), formatDay(u.RelationshipSince))),
-		fact("Risk", join(", next review ", join(": ", u.Risk, u.RiskReason), formatDay(u.NextReview))))
+		fact("Risk", join(", next review ", join(": ", u.Risk, u.RiskReason), formatDay(u.NextReview))), fact("Last screened", formatTime(u.LastScreened)))
 }
 
 // recordLines lists the ratings, the periodic reviews and the attachments.
@@ -251,6 +259,23 @@ func listLines(lists []screening.Source) document.Grid {
 		all = append(all, join(", ", title, "version "+l.Version, prefixed("published ", formatDay(l.Published)), fmt.Sprintf("entries: %d", l.Entries)))
 	}
 	return finePrint(1, all...)
+}
+
+// findingsNotice names the first confirmed finding against the customer, or else the first of all.
+func findingsNotice(all []api.Finding) document.Notice {
+	n := document.Notice{Tone: document.Warning, Title: fmt.Sprintf("Findings: %d", len(all)), Text: all[0].Text}
+	if i := slices.IndexFunc(all, func(f api.Finding) bool { return f.Confirmed && f.OfStranger == nil && f.Overruled == nil }); i >= 0 {
+		n.Tone, n.Text = document.Bad, all[i].Text
+	}
+	return n
+}
+
+func findingsTable(all []api.Finding) document.Table {
+	t := table("", "Since", "Finding", "Session")
+	for _, f := range all {
+		t.Rows = append(t.Rows, append(plain(formatTime(f.Since), f.Text), document.Code(opt.Value(f.Session))))
+	}
+	return t
 }
 
 func blocklistTable(entries []Blocked) document.Table {

@@ -40,6 +40,9 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := v.addObjections(p, c, screened); err != nil {
+		return nil, err
+	}
 	p.Headline = v.headline(c, p)
 	if err := v.addAssignees(p, c); err != nil {
 		return nil, err
@@ -54,6 +57,7 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 		p.FirstOfTwo = isFirstOfTwo(c)
 		p.MayBlock = mayBlock && !p.FirstOfTwo
 		v.addChoices(p, s)
+		v.fitChoices(p, c, screened)
 		v.who.Purpose = "review" // the claim is the purpose
 		read, err := v.addEvidence(p, s, c)
 		if err != nil {
@@ -87,7 +91,7 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 		Source: v.actorName(s.CreatedBy), State: caseBadge(c, s), Priority: int(c.Triage.GetPriority()), Queue: queueName(c.Desk),
 		Decision: decisionView(s.Decision), Seen: caseRevision(c), NotScreened: slices.Contains(c.Reasons, review.NotScreened),
 		HasLink: s.Ticket != nil, Presence: missingPresence(s.Session),
-		Kind: kindView(s.Kind), Monitoring: c.Monitoring, AlertsOf: c.AlertsOf, AlsoDecides: c.Followers, SameFaceAs: c.SameFaceAs,
+		Kind: kindView(s.Kind), Monitoring: c.Monitoring, AlertsOf: c.AlertsOf, AlsoDecides: c.Followers,
 		MayNote: v.Reviews.CanAssign(), Steps: v.activity(c, s)}
 	if p.Decision != nil {
 		p.Attempt = len(c.Before) + 1

@@ -236,7 +236,8 @@ func (v *requestContext) returnToCase(of, done string) error {
 func caseFlash(done, of string) string {
 	text := map[string]string{approve: "was approved.", reject: "was rejected.", escalate: "was escalated to compliance.",
 		"blocked": "was rejected, and the face is on the blocklist.", "assigned": "was assigned.",
-		askAgain: "waits for new pictures, and comes back with them.", "voted": "has your decision. Another person must decide, too."}[done]
+		askAgain: "waits for new pictures, and comes back with them.",
+		"voted":  "has your decision, but is still open. Another person must decide, too."}[done]
 	if text == "" || id.Check(id.Case, of) != nil {
 		return ""
 	}

@@ -52,10 +52,11 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 	}
 	applicant := &facesOf{Session: s, purpose: v.who.Purpose, role: "Applicant", who: records.Identity(p.Identity)}
 	applicant.who.Name = p.Name
-	if err := v.addEarlierSessions(p, applicant, seen, c); err != nil {
+	compared := comparedFaces(c, p.Objections, seen)
+	if err := v.addComparedFaces(p, applicant, seen, compared); err != nil {
 		return nil, err
 	}
-	if err := v.addSimilarPersons(p, applicant, seen); err != nil {
+	if err := v.addSimilarPersons(p, applicant, seen, compared); err != nil {
 		return nil, err
 	}
 	if own := applicant.ownPair(); own != nil {
@@ -114,8 +115,8 @@ func appendDistinct(shown, typed string) string {
 	return shown + "; " + typed
 }
 
-// addSimilarPersons adds the people on file whose faces resemble the applicant's.
-func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen *resultDetail) error {
+// addSimilarPersons adds the people on file whose faces resemble the applicant's, unless they are among those compared already.
+func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen *resultDetail, compared []comparedFace) error {
 	found := seen.Likeness
 	if found == nil {
 		return nil
@@ -139,7 +140,7 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 		}
 		shown := 0
 		for _, one := range list.Candidates {
-			if shown == maxSimilarFaces || beside[one.Person()] || one.ID == p.SameFaceAs {
+			if shown == maxSimilarFaces || beside[one.Person()] || slices.ContainsFunc(compared, func(o comparedFace) bool { return o.id == one.ID }) {
 				continue
 			}
 			other, theirs, err := v.compareCandidate(one, seen)
@@ -151,7 +152,7 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 			}
 			beside[one.Person()], shown = true, shown+1
 			other.List, other.Similarity = list.name, fmt.Sprintf("%.2f", one.Similarity)
-			addOther(p, applicant, other, theirs, similarityScale(one.Similarity, list.Threshold, ui.Badge{Text: "Above threshold", Tone: "warn"}))
+			addOther(p, applicant, other, theirs, seen.searchScale(one.ID))
 		}
 	}
 	return nil
@@ -177,29 +178,45 @@ func addOther(p *ui.Case, applicant *facesOf, other *ui.SimilarPerson, theirs *f
 	p.Others = append(p.Others, *other)
 }
 
-// addEarlierSessions adds the sessions that a case is about, besides its own: the true match who has this face, and the
-// approval in which this customer had another identity or face.
-func (v *requestContext) addEarlierSessions(p *ui.Case, applicant *facesOf, seen *resultDetail, c *review.Case) error {
-	for _, one := range []struct {
-		session, name string
-		scale         *ui.Scale
-	}{{c.SameFaceAs, "True match with this face", nil}, {seen.EarlierSession, "This customer on file", applicant.scaleOf(ruleset.SameFace)}} {
-		if one.session == "" {
-			continue
-		}
-		other, theirs, err := v.compareCandidate(measurement.Candidate{ID: one.session, Subject: c.Subject}, seen)
+// addComparedFaces puts the sessions and blocklist entries that a case is about beside its applicant.
+func (v *requestContext) addComparedFaces(p *ui.Case, applicant *facesOf, seen *resultDetail, compared []comparedFace) error {
+	for _, one := range compared {
+		other, theirs, err := v.compareCandidate(measurement.Candidate{ID: one.id}, seen)
 		if errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, problem.New(problem.NotFound, "")) {
-			p.Gone = append(p.Gone, one.name+": that verification has since been erased.")
+			p.Gone = append(p.Gone, one.title+": that verification has since been erased.")
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		if other.List, other.Link = one.name, "/console/sessions/"+one.session; one.scale != nil {
-			other.Similarity = one.scale.Value
+		other.List, other.Name = one.title, cmp.Or(other.Name, "Name not read")
+		if id.Check(id.Session, one.id) == nil {
+			other.Link = "/console/sessions/" + one.id
 		}
-		theirs.link = other.Link
-		addOther(p, applicant, other, theirs, one.scale)
+		if theirs != nil {
+			theirs.link = other.Link
+		}
+		scale := seen.searchScale(one.id)
+		if one.id == seen.EarlierSession {
+			scale = applicant.scaleOf(ruleset.SameFace)
+		}
+		if scale != nil {
+			other.Similarity = scale.Value
+		}
+		addOther(p, applicant, other, theirs, scale)
+	}
+	return nil
+}
+
+// searchScale returns how similar the search has found a session or a blocklist entry, or nil if it has not found it.
+func (d *resultDetail) searchScale(of string) *ui.Scale {
+	found := cmp.Or(d.Likeness, &measurement.SearchResult{})
+	for _, list := range []*measurement.ListResult{&found.Blocklist, &found.Subjects, cmp.Or(found.Applicants, &measurement.ListResult{})} {
+		for _, c := range list.Candidates {
+			if c.ID == of {
+				return similarityScale(c.Similarity, list.Threshold, ui.Badge{Text: "Above threshold", Tone: "warn"})
+			}
+		}
 	}
 	return nil
 }
@@ -209,7 +226,7 @@ func hasFailed(d *records.Decision, signal string) bool {
 }
 
 // compareCandidate compares the applicant's document with that of a person who has a similar face. It returns no
-// faces for a blocklist entry that was made from a picture, or from a customer who was erased.
+// faces for a monitoring record, nor for a blocklist entry that was made from a picture, or from a customer who was erased.
 func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultDetail) (*ui.SimilarPerson, *facesOf, error) {
 	of, o := c.ID, &ui.SimilarPerson{Name: c.Subject, Link: "/console/customers/" + c.Subject}
 	isEntry := id.Check(id.Block, c.ID) == nil
@@ -242,6 +259,11 @@ func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultD
 		return nil, nil, err
 	}
 	o.Name = cmp.Or(label.Name, o.Name)
+	if theirs.Customer != nil { // a monitoring record has no document
+		a, b := documentPerson(this), documentPerson(theirs)
+		o.Fields = []ui.Comparison{{Name: "Name", This: a.name, Other: b.name}, {Name: "Date of birth", This: a.born, Other: b.born}}
+		return o, nil, nil
+	}
 	for _, f := range wording.Fields() {
 		row := ui.Comparison{Name: f.Text, This: this.Document.Fields[f.Code].Value, Other: theirs.Document.Fields[f.Code].Value, Says: "Same"}
 		switch {

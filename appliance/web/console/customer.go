@@ -91,8 +91,8 @@ func (v *requestContext) addSessions(p *ui.Customer, u *customers.Profile) error
 
 // standingMatches returns the findings that mark a customer as listed.
 func standingMatches(u *customers.Profile, history []screening.Event) []string {
-	all := wording.TrueMatches(history)
-	if len(all) == 0 && u.RejectedAsListed {
+	all := wording.TrueMatches(customers.WithoutStrangers(history, u.Findings))
+	if len(wording.TrueMatches(history)) == 0 && u.RejectedAsListed {
 		return []string{"Rejected as listed"}
 	}
 	return all
@@ -108,7 +108,7 @@ func (v *requestContext) addProfile(p *ui.Customer, u *customers.Profile) (err e
 	if u.Periods != nil {
 		p.Kept = capitalise(periodsText(u.Periods))
 	}
-	p.Relation = relationshipText(u)
+	p.Relation, p.Findings, p.LastScreened = relationshipText(u), u.Findings, u.LastScreened
 	why, err := v.Screening.NotScreened(v.who.Tenant)
 	if err != nil {
 		return err
@@ -176,7 +176,7 @@ func identitySource(u *customers.Profile) string {
 	case u.Label.Source == "":
 		return "No name has been read or entered"
 	case u.Monitoring.GetAlertsOf() != "":
-		return "Kept for the alerts of a detached verification"
+		return "Kept for the findings of a detached verification"
 	case u.Entered:
 		return "Entered or corrected by a reviewer"
 	case u.Document == nil:

@@ -5,8 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/customers"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -43,11 +46,13 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 		return nil, err
 	}
 	if err == nil {
-		if p.TrueMatches = standingMatches(u, history.Events); history.KnownPEP {
-			p.TrueMatches = append(p.TrueMatches, "Confirmed PEP match")
+		p.Findings = standingMatches(u, history.Events)
+		if history.KnownPEP {
+			p.Findings = append(p.Findings, "Confirmed PEP match")
 		}
-		p.Seen += strings.Repeat("*", len(p.TrueMatches))
 	}
+	addConfirmedFindings(p, u.Findings)
+	p.Seen += strings.Repeat("*", len(p.Findings))
 	if p.Identities, err = v.identitiesOf(u.Id); err != nil {
 		return nil, err
 	}
@@ -56,6 +61,18 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 	}
 	p.Blocked, err = v.Faces.CountBlocked(v.ctx(), v.who, u.AllSessions)
 	return p, err
+}
+
+// addConfirmedFindings adds the confirmed findings other than the customer's true matches, and the faces that the blocklist could keep.
+func addConfirmedFindings(p *ui.Erasure, all []api.Finding) {
+	for _, f := range all {
+		if f.Confirmed && (f.Kind != string(standing.Alert) || opt.Value(f.OfStranger)) {
+			p.Findings = append(p.Findings, capitalise(f.Text))
+		}
+		if f.FaceSession != nil && !slices.Contains(p.Faces, *f.FaceSession) {
+			p.Faces = append(p.Faces, *f.FaceSession)
+		}
+	}
 }
 
 func (v *requestContext) showErasure() error {
@@ -97,7 +114,7 @@ func (v *requestContext) eraseIfConfirmed(p *ui.Erasure) error {
 	case in.Get("confirm") != p.ID:
 		return problem.New(problem.BadValue, "confirm that this person may be erased").WithField("confirm")
 	case !p.Held && p.Seen != "" && in.Get("seen") != p.Seen: // a hold is the better reason to give
-		return problem.New(problem.BadValue, "the open cases, true matches or identities of this customer have changed, so nothing was erased").
+		return problem.New(problem.BadValue, "the open cases, findings or identities of this customer have changed, so nothing was erased").
 			WithField("confirm").WithAdvice("read the warnings, and confirm again")
 	}
 	_, _, err := v.Subjects.Erase(v.ctx(), v.who, p.ID, in.Get("reason"))

@@ -31,6 +31,9 @@ func TestAnotherFaceInTheConsole(t *testing.T) {
 	p.post(t, at+"/claim", nil).want(t, 303)
 	p.get(t, at).want(t, 200).has(t, "does not match the face on file", customer+"/pictures/face", stranger+"/pictures/face")
 	p.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303)
+	second := newUser(t, n, home, "Dora", access.Compliance)
+	second.post(t, at+"/claim", nil).want(t, 303)
+	second.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303)
 	p.get(t, report).want(t, 200).has(t, "/console/sessions/"+customer, "/console/sessions/"+stranger, "By a reviewer")
 
 	p.get(t, "/console/sessions/"+customer).want(t, 200).has(t, "Correct…")

@@ -21,14 +21,6 @@ func (v *requestContext) addScreening(p *ui.Case, c *review.Case) (r *screening.
 	if p.Origin != "" && p.Decision != nil {
 		p.Decision.Nearest = "" // it is about the verification, which is not why the case is open
 	}
-	earlier, err := v.Reviews.EarlierMatches(v.ctx(), c, r)
-	if err != nil {
-		return nil, err
-	}
-	for _, m := range earlier {
-		p.EarlierMatches = append(p.EarlierMatches, ui.EarlierMatch{Text: m.String(), Customer: m.Subject, Who: v.Staff.Name(v.who.Tenant, m.By),
-			Exact: m.Why == screening.ExactHit})
-	}
 	p.Screening, err = v.screeningHistory(c.Subject)
 	return r, err
 }

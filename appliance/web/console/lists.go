@@ -251,7 +251,7 @@ func hitViews(r *screening.Result, who *screenedPerson) (all []ui.Hit) {
 
 func hitView(h *screening.Hit, who *screenedPerson) ui.Hit {
 	out := ui.Hit{List: h.List, Entry: h.Entry, Score: fmt.Sprintf("%.2f", h.Score), Alert: h.Alert, Remarks: h.Remarks,
-		Judged: judgementText(h), Category: h.Category.Label()}
+		Judged: judgementText(h), NewFacts: h.Beyond, Category: h.Category.Label()}
 	var also []string
 	for _, n := range h.Names {
 		if n != h.Name {

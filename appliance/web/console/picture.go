@@ -21,8 +21,8 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/review"
-	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/picture"
+	"gatehouse/store/id"
 	"gatehouse/store/state"
 )
 
@@ -57,8 +57,7 @@ func (v *requestContext) servePicture() error {
 	return v.renderPicture(of, v.r.PathValue("picture"))
 }
 
-// isInClaimedCase reports whether a case that the user has claimed shows the session, either as its own or as
-// a face match.
+// isInClaimedCase reports whether a case that the user has claimed shows the session, as its own or beside it.
 func (v *requestContext) isInClaimedCase(of string) (bool, error) {
 	mine, err := v.Reviews.Queue(v.ctx(), v.who, review.Query{Mine: true})
 	if err != nil {
@@ -68,19 +67,15 @@ func (v *requestContext) isInClaimedCase(of string) (bool, error) {
 		return true, nil
 	}
 	for _, c := range mine.Cases {
-		seen, err := v.loadResult(c.Session)
-		if err != nil {
-			return false, err
+		shown, err := v.facesInCase(c.ID)
+		if err != nil || slices.Contains(shown, of) {
+			return err == nil, err
 		}
-		if seen.Likeness == nil {
-			continue
-		}
-		if slices.ContainsFunc(slices.Concat(seen.Likeness.Subjects.Candidates, seen.Likeness.EarlierAttempts()),
-			func(o measurement.Candidate) bool { return o.ID == of }) {
-			return true, nil
-		}
-		for _, o := range seen.Likeness.Blocklist.Candidates {
-			row, _, err := v.Faces.GetBlocked(v.ctx(), v.who, o.ID)
+		for _, entry := range shown {
+			if id.Check(id.Block, entry) != nil {
+				continue
+			}
+			row, _, err := v.Faces.GetBlocked(v.ctx(), v.who, entry)
 			if errors.Is(err, problem.New(problem.NotFound, "")) {
 				continue // removed since the search
 			}
@@ -90,6 +85,29 @@ func (v *requestContext) isInClaimedCase(of string) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// facesInCase returns the other sessions and the blocklist entries that the page of a case may show.
+func (v *requestContext) facesInCase(of string) (ids []string, err error) {
+	c, err := v.Reviews.Get(v.ctx(), v.who, of)
+	if err != nil {
+		return nil, err
+	}
+	seen, err1 := v.loadResult(c.Session)
+	verdict, err2 := v.Reviews.Verdict(v.ctx(), c)
+	if err := cmp.Or(err1, err2); err != nil {
+		return nil, err
+	}
+	objections, err := v.objectionViews(c, verdict)
+	for _, one := range comparedFaces(c, objections, seen) {
+		ids = append(ids, one.id)
+	}
+	if found := seen.Likeness; found != nil {
+		for _, one := range slices.Concat(found.Subjects.Candidates, found.EarlierAttempts(), found.Blocklist.Candidates) {
+			ids = append(ids, one.ID)
+		}
+	}
+	return ids, err
 }
 
 // renderPicture writes a session's picture as a watermarked JPEG. It serves only images embedded in a console

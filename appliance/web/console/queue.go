@@ -209,11 +209,11 @@ func (v *requestContext) reasonBadges(codes []string) (all []ui.Badge) {
 	for _, code := range codes {
 		about, _, _ := strings.Cut(code, ".")
 		b := ui.Badge{Text: v.shortReason(code), Icon: cmp.Or(map[string]string{"document": "id", "selfie": "face", "liveness": "face",
-			"match": "face", "duplicate": "people", "subject": "person", "screening": "shield", "blocklist": "flag"}[about], "warning")}
+			"match": "face", "duplicate": "people", "subject": "person", "screening": "shield", "blocklist": "flag", "finding": "flag"}[about], "warning")}
 		switch {
 		case code == screening.HitReason || code == "blocklist.face":
 			b.Tone = "bad"
-		case state.IsHitReason(code):
+		case state.IsHitReason(code) || code == state.ReasonSharedFinding:
 			b.Tone = "risk"
 		case about == "duplicate" || about == "screening":
 			b.Tone = "warn"

@@ -203,14 +203,19 @@ func (v *requestContext) fillAvailability(p *ui.Reports, f *figures) error {
 const faceChangesPath = "/console/reports/face-changes"
 
 func (v *requestContext) showFaceChanges() error {
+	contradictions, err := v.Subjects.Contradictions(v.ctx(), v.who)
+	if err != nil {
+		return err
+	}
 	found, err := v.Faces.FindChanges(v.ctx(), v.who)
 	if err != nil {
 		return err
 	}
 	p := &ui.FaceChanges{Threshold: fmt.Sprintf("%.2f", found.Threshold), Compared: found.Compared, NotCompared: found.NotCompared}
+	p.Contradictions, p.Pending = contradictions, contradictions == nil
 	for _, c := range found.All {
 		p.Changes = append(p.Changes, ui.FaceChange{Subject: c.Subject, Earlier: c.Earlier, Later: c.Later, At: c.At, Reviewed: c.Reviewed,
 			Similarity: fmt.Sprintf("%.2f", c.Similarity)})
 	}
-	return v.render("Changed faces", p)
+	return v.render("Contradictions", p)
 }

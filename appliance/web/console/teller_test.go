@@ -134,6 +134,7 @@ func TestCounterCamera(t *testing.T) {
 
 // Two tenants have the same case, and the list of only one names the applicant.
 func TestTellersPagesAreTheSameWithAFinding(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	// The pattern matches ids, keys, times, durations and the trend of one.

@@ -49,12 +49,28 @@ func (s *Server) getCase(r *request, id string) (*api.Case, error) {
 		return nil, err
 	}
 	addEarlierMatches(&out, earlier)
+	if err := s.addObjections(r, &out, one); err != nil {
+		return nil, err
+	}
 	out.Identities = opt.Slice(convertAll(one.Entered, func(e records.EnteredIdentity) api.EnteredIdentity {
 		return api.EnteredIdentity{Name: e.Name, BirthDate: e.Birth, DocumentNumber: e.Number, By: e.By, At: timeFromNs(e.At.UnixNano())}
 	}))
 	said := s.responseOptionsFor(r)
 	out.EarlierDecisions = opt.Slice(convertAll(one.Before, func(d *records.Decision) api.Decision { return *decisionResponse(d, nil, said) }))
 	return &out, nil
+}
+
+func (s *Server) addObjections(r *request, out *api.Case, c *review.Case) error {
+	verdict, err := s.Reviews.Verdict(r.ctx, c)
+	if err != nil {
+		return err
+	}
+	if verdict.Second {
+		out.People = 2
+	}
+	all, err := s.Subjects.Objections(verdict.Objections...)
+	out.Objections, out.NeedsCompliance = opt.Slice(all), opt.Of(verdict.Compliance)
+	return err
 }
 
 func addEarlierMatches(out *api.Case, earlier []screening.EarlierMatch) {

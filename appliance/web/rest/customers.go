@@ -56,7 +56,7 @@ func (r *request) customerResponse(c *customers.Record) api.Customer {
 		NextReview: opt.Of(customers.Date(c.NextReview)), Since: c.Since, ConsentWithdrawnAt: opt.Of(c.ConsentWithdrawn), Test: opt.Of(r.who.Test != "")}
 }
 
-// wholeRecord converts a record with its identities, notes and attachments.
+// wholeRecord converts a record with its findings, identities, notes and attachments.
 func (s *Server) wholeRecord(r *request, c *customers.Record, err error) (*api.Customer, error) {
 	if err != nil {
 		return nil, err
@@ -64,6 +64,8 @@ func (s *Server) wholeRecord(r *request, c *customers.Record, err error) (*api.C
 	out := r.customerResponse(c)
 	identities, err1 := s.Subjects.IdentitiesOf(c)
 	attached, err2 := s.Subjects.AttachmentsOf(c)
+	findings, err3 := s.Subjects.FindingsOf(c.Standing)
+	out.Findings, out.LastScreenedAt = opt.Slice(findings), opt.Of(c.LastScreened)
 	out.Identities = opt.Slice(convertAll(identities, func(i customers.Identity) api.CustomerIdentity {
 		return api.CustomerIdentity{Name: opt.Of(i.Name), BirthDate: opt.Of(i.Birth), Sessions: i.Sessions, Withheld: opt.Slice(i.Withheld)}
 	}))
@@ -72,7 +74,7 @@ func (s *Server) wholeRecord(r *request, c *customers.Record, err error) (*api.C
 			NextReview: opt.Of(customers.Date(n.NextReview))}
 	}))
 	out.Attachments = opt.Slice(convertAll(attached, attachmentResponse))
-	return &out, cmp.Or(err1, err2)
+	return &out, cmp.Or(err1, err2, err3)
 }
 
 func (s *Server) getCustomer(r *request, id string) (*api.Customer, error) {

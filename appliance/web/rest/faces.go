@@ -130,11 +130,16 @@ func matchesResponse(g *measurement.ListResult, list string) *api.FaceMatches {
 }
 
 func (s *Server) getFaceChanges(r *request) (*api.FaceChanges, error) {
+	contradictions, err := s.Subjects.Contradictions(r.ctx, r.who)
+	if err != nil {
+		return nil, err
+	}
 	found, err := s.Faces.FindChanges(r.ctx, r.who)
 	if err != nil {
 		return nil, err
 	}
 	out := api.FaceChanges{Customers: []api.FaceChange{}, Threshold: found.Threshold, Compared: found.Compared, NotCompared: found.NotCompared}
+	out.Contradictions = opt.If(contradictions, contradictions != nil)
 	for _, one := range found.All {
 		out.Customers = append(out.Customers, api.FaceChange{Subject: one.Subject, EarlierSession: one.Earlier, Session: one.Later,
 			Similarity: one.Similarity, ApprovedAt: one.At, Reviewed: one.Reviewed})

@@ -344,7 +344,7 @@ func screeningResponse(r *screening.Result, test bool) *api.Screening {
 			Alert: h.Alert, Judgement: opt.Of(api.Judgement(h.Judged)),
 			Category: opt.Of(string(h.Category)), Pep: opt.Of(h.PEP), Group: opt.Of(h.Group),
 			Parts: []api.ScreeningPart{}, Listed: listEntryResponse(h.Entry, h.EntrySummary)}
-		one.Accepted, one.ReversalProposedBy = opt.Of(h.Accepted), opt.Of(h.ReversalBy)
+		one.Accepted, one.ReversalProposedBy, one.NewFacts = opt.Of(h.Accepted), opt.Of(h.ReversalBy), opt.Of(h.Beyond)
 		if !h.MonitoredAt.IsZero() {
 			one.MonitoredAt = opt.Time(h.MonitoredAt.UnixNano())
 		}

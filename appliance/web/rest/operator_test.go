@@ -23,7 +23,7 @@ func TestEveryMemberIsListedOrWithheld(t *testing.T) {
 		"Decision":         "nearest",
 		"CaseStep":         "note due_diligence",
 		"Result":           "chip challenge earlier_session monitored_customer likeness screening",
-		"ScreeningHit":     "judgement accepted reversal_proposed_by monitored_at",
+		"ScreeningHit":     "judgement new_facts accepted reversal_proposed_by monitored_at",
 		"ListEntry":        "remarks",
 		"Statistics":       "stored_bytes",
 		"StatisticsPeriod": "review_reasons rejection_reasons reviewer_reasons fraud_signals scores cost",

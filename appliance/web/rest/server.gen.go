@@ -329,7 +329,7 @@ type ServerInterface interface {
 	// CheckProvider Try an identity provider's settings without storing them
 	// (POST /v1/provider/check)
 	CheckProvider(w http.ResponseWriter, r *http.Request, params CheckProviderParams)
-	// GetFaceChanges List the customers whose approved verifications show different people
+	// GetFaceChanges List the approvals that contradict what is on file
 	// (GET /v1/reports/face-changes)
 	GetFaceChanges(w http.ResponseWriter, r *http.Request)
 	// GetSecurityReport The evidence for an ISO 27001 audit

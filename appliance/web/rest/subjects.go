@@ -17,7 +17,7 @@ func (s *Server) getSubject(r *request, id string) (*api.Subject, error) {
 	}
 	out := api.Subject{Id: u.Id, CreatedAt: timeFromNs(u.CreatedNs), ErasedAt: opt.Time(u.ErasedNs),
 		SubjectRef: opt.Of(u.Reference), Sessions: u.Sessions, OnHold: opt.Of(u.Held), Test: opt.Of(r.who.Test != "")}
-	out.Linked = opt.Slice(u.Linked)
+	out.Linked, out.Findings, out.LastScreenedAt = opt.Slice(u.Linked), opt.Slice(u.Findings), opt.Of(u.LastScreened)
 	if m := u.Monitoring; m != nil {
 		out.Monitoring = &api.Monitoring{Session: m.Id, State: m.State, Since: timeFromNs(m.CreatedNs), EndedAt: opt.Time(m.MonitoringEndedNs)}
 	}
@@ -30,6 +30,9 @@ func (s *Server) getSubject(r *request, id string) (*api.Subject, error) {
 	return &out, nil
 }
 
+const lostFinding = "a confirmed finding was erased too, and will not hold this person's next verification; " +
+	"if the face must stay known and is not on the blocklist yet, add a picture of it there"
+
 func (s *Server) eraseSubject(r *request, id string, params api.EraseSubjectParams) (*api.Erasure, error) {
 	if err := checkErasureReason(params.Reason); err != nil {
 		return nil, err
@@ -39,7 +42,7 @@ func (s *Server) eraseSubject(r *request, id string, params api.EraseSubjectPara
 		return nil, err
 	}
 	return &api.Erasure{Subject: u.Id, ErasedAt: timeFromNs(u.ErasedNs), EvidenceRemoved: &removed,
-		Linked: opt.Of(len(u.Linked)), Pending: []string{pendingErasure}}, nil
+		Linked: opt.Of(len(u.Linked)), Pending: []string{pendingErasure}, Warning: opt.If(lostFinding, u.LostFinding)}, nil
 }
 
 func (s *Server) getErasureCertificate(r *request, id string) (*api.ErasureCertificate, error) {

@@ -9,6 +9,8 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/standing"
+	"gatehouse/appliance/kyc/verification/records"
 
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/store/state"
@@ -59,10 +61,10 @@ Every [rule set](configuration.md#rule-set) must enforce these rules. Their own 
 
 ## Reasons that need no rule
 
-An alert gets the reason of its most serious category, in place of ‹` + ruleset.HitReason + `›. The face of another person's true match gives
+An alert gets the reason of its most serious category, in place of ‹` + ruleset.HitReason + `›. The face of another person's alert or true match gives
 ‹` + state.ReasonSameFace + `›. A case that compliance opens on a decision of the rules has ‹` + state.ReasonDoubted + `› or
 ‹` + state.ReasonAppealed + `›.`)
-	writeRules(p, rules, english, append(supplied, rules.DescribeImplicit()...))
+	writeRules(p, rules, english, slices.Concat(supplied, rules.DescribeImplicit(), standingReasons()))
 
 	p.text("## Refused pictures")
 	p.table("code", "text for the customer")
@@ -81,6 +83,18 @@ An alert gets the reason of its most serious category, in place of ‹` + rulese
 }
 
 // writeRules lists each reason once, with the conditions of all rules that give it.
+// standingReasons describes the reasons that come from what is on file, and not from a signal.
+func standingReasons() []ruleset.Description {
+	describe := func(code, text string) ruleset.Description {
+		return ruleset.Description{Reason: ruleset.Reason{Rule: records.StandingRule, Code: code, Outcome: ruleset.Review, Class: ruleset.NeedsReview, Text: text}}
+	}
+	return []ruleset.Description{
+		describe(state.ReasonSharedFinding, "the session has the reference, the face or the document of a finding; "+
+			"if that is confirmed, an approval takes two members of compliance"),
+		describe(standing.ReasonOtherHolder, "the document is on file with another face; an approval takes two people"),
+	}
+}
+
 func writeRules(p *page, rules *ruleset.Rules, english ruleset.CustomerLanguage, all []ruleset.Description) {
 	p.table("reason", "class", "case", "condition (rule)", "own text for the customer")
 	slices.SortStableFunc(all, func(a, b ruleset.Description) int { return cmp.Compare(a.Code, b.Code) })

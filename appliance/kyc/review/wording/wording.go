@@ -95,10 +95,12 @@ func Slot(slot string) string {
 func Step(action, outcome, reason string) string {
 	text := lookup([]Label{{state.StepDecide, State(outcome)}, {state.StepEscalate, "escalated to compliance"}, {state.StepReopen, "reopened the case"},
 		{state.StepRetake, "asked for other pictures"}, {state.StepIdentify, "entered an identity"},
-		{state.StepRevote, "judged an alert, which voids earlier votes"}}, action)
+		{state.StepRevote, "brought up a new finding, which voids earlier votes"}}, action)
 	switch reason {
 	case string(state.ListChanged):
 		return text + ": a screening list has changed"
+	case state.StepReasonFinding:
+		return text + ": the customer shares a finding"
 	case state.RecordTrueMatch:
 		return text + ": the customer is a true match in another session"
 	}

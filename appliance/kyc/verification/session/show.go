@@ -89,17 +89,24 @@ func (s *Service) loadSession(row *command.Session) (*Session, error) {
 	return out, nil
 }
 
-// explainLaterHit adds the reason why a session that the rules approved is not approved any
-// more: a screening list that was activated later names the person.
+// explainLaterHit adds the reason why a session that the rules approved is not approved any more: a later screening list
+// names the person, or a finding has reached them.
 func explainLaterHit(x *Session) {
-	d := x.Decision
-	if x.State != state.Approved && len(d.Reasons) == 0 && slices.ContainsFunc(x.Reasons, state.IsHitReason) {
-		d.Reasons = []records.Reason{{Rule: string(state.ListChanged), Signal: ruleset.NoHit, Outcome: state.InReview, Class: ruleset.NeedsReview,
-			Text: "a screening list that changed after the decision names somebody who could be this person"}}
-		if slices.Equal(x.Reasons, []string{state.ReasonSameFace}) {
-			d.Reasons[0].Rule, d.Reasons[0].Text = records.HeldRule, records.ListedFaceText
-		}
+	if x.State == state.Approved || len(x.Decision.Reasons) > 0 {
+		return
 	}
+	r := records.Reason{Signal: ruleset.NoHit, Outcome: state.InReview, Class: ruleset.NeedsReview}
+	switch {
+	case slices.Equal(x.Reasons, []string{state.ReasonSameFace}):
+		r.Rule, r.Text = records.HeldRule, records.ListedFaceText
+	case slices.ContainsFunc(x.Reasons, state.IsHitReason):
+		r.Rule, r.Text = string(state.ListChanged), "a screening list that changed after the decision names somebody who could be this person"
+	case slices.Contains(x.Reasons, state.ReasonSharedFinding):
+		r.Rule, r.Signal, r.Text = records.StandingRule, "", "a finding has reached this customer since the approval"
+	default:
+		return
+	}
+	x.Decision.Reasons = []records.Reason{r}
 }
 
 // caseVotes returns the ID of the case that decides a session and, once it is decided, the votes. Both are empty if there is no

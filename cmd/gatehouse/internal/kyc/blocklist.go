@@ -19,7 +19,7 @@ func BlocklistCommands() []cli.Command {
 Adds the largest face in a picture, or with --session the face of a decided session, to
 the blocklist. The picture is stored encrypted, for the next model migration, until the
 entry is removed. From now on, any verification that shows this face goes to review with
-the reason code blocklist.face. Earlier verifications are not checked again.
+the reason code blocklist.face. Each customer who has the face gets a case.
 
 The entry stays on the blocklist even if the session's subject is erased. The reason is
 a text of up to 1000 characters. It is personal data, so it is read from a file or

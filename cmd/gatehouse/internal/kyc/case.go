@@ -46,8 +46,9 @@ Example:
 	}, {
 		Name: "case show", Args: "CASE --purpose WHY", Online: true, Summary: "show a case with its notes",
 		Manual: `
-Prints the case, the reviewers' actions, their notes and the screening hits. Use
-'session get' to see the automatic decision, and 'session evidence' to get the pictures.
+Prints the case, the reviewers' actions, their notes, the screening hits, and each
+finding or conflict that stands against an approval. Use 'session get' to see the
+automatic decision, and 'session evidence' to get the pictures.
 The access and its purpose are logged before the node answers.
 
 Example:
@@ -81,6 +82,9 @@ each alert has been judged (see 'case judge').
 
 A true sanctions match cannot be approved. Any other true match needs two approvers. The
 first records the enhanced due diligence with --due-diligence-file.
+
+Two people must also approve in spite of a confirmed finding, or to replace a customer's
+face or whole identity. 'case show' says when that applies.
 
 Reasons to approve:
   same_person         the document is genuine and belongs to the person

@@ -1,6 +1,7 @@
 package kyc
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -43,7 +44,7 @@ func describeCase(c *api.Case) string {
 	w.Optional("reference", c.SubjectRef)
 	w.Field("session", c.Session)
 	if c.SameFaceAs != nil {
-		w.Field("same face as", *c.SameFaceAs+", a true match")
+		w.Field("same face as", *c.SameFaceAs+", a screening alert or true match")
 	}
 	if c.OtherSessions != nil {
 		w.Field("also decides", strings.Join(*c.OtherSessions, ", "))
@@ -61,6 +62,10 @@ func describeCase(c *api.Case) string {
 	w.Fieldf("priority", "%d, due %s", c.Priority, due)
 	if c.People > 1 {
 		w.Field("people", describeVoters(c))
+	}
+	w.FieldIf(cli.ValueOr(c.NeedsCompliance, false), "approval", "only by compliance")
+	for _, o := range cli.ValueOr(c.Objections, nil) {
+		w.Field("OBJECTION", describeObjection(o))
 	}
 	for _, m := range cli.ValueOr(c.EarlierMatches, nil) {
 		w.Field("EARLIER MATCH", m.Text+" See: gatehouse subject screening "+m.Subject+" --purpose review")
@@ -92,6 +97,13 @@ func describeCase(c *api.Case) string {
 	return w.String()
 }
 
+func describeObjection(o api.Objection) string {
+	if source := cmp.Or(o.BlocklistEntry, o.Session); source != nil {
+		return o.Text + " See " + *source
+	}
+	return o.Text
+}
+
 // describeVoters says who has yet to vote on a case that needs two people.
 func describeVoters(c *api.Case) string {
 	var votes []api.CaseOutcome
@@ -108,7 +120,7 @@ func describeVoters(c *api.Case) string {
 	case n == 2 && votes[0] != votes[1]:
 		return "one has approved and one has rejected; a third person decides"
 	case cli.ValueOr(c.Voted, false):
-		return "two people must agree; one has voted"
+		return "two people must agree; one has voted, and the case stays open until a second person decides"
 	}
 	return "two people must agree"
 }
@@ -165,6 +177,8 @@ func writeJudgement(w *cli.Text, h *api.ScreeningHit) {
 		w.Field("judgement", "true match")
 	case judged == api.JudgementOther:
 		w.Field("judgement", "false positive")
+	case cli.ValueOr(h.NewFacts, false):
+		w.Field("judgement", "none; the earlier false positive was on other facts")
 	}
 	if h.ReversalProposedBy != nil {
 		w.Field("reversal", "proposed by "+*h.ReversalProposedBy+"; a second person must judge it a false positive, too")

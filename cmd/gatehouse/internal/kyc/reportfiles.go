@@ -48,9 +48,12 @@ Example:
 		Flags:   o.out.define,
 		Purpose: true, Run: o.runSubject,
 	}, {
-		Name: "report faces", Online: true, Summary: "list the customers whose approved verifications show different people",
+		Name: "report faces", Online: true, Summary: "list the approvals that contradict a finding, an identity or a face on file",
 		Manual: `
-Compares each approved face with the customer's previous one, and prints the customers
+Prints each approval that contradicts a confirmed finding, or an identity, face or
+document on file, the most serious first. Run it once after an upgrade.
+
+Then compares each approved face with the customer's previous one, and prints the customers
 below the match threshold, the least similar first. Somebody else may have taken over
 such an account. It opens no cases.
 
@@ -135,6 +138,14 @@ func (o *reportOutput) save(c *cli.Call, download func(*client.Client, api.Repor
 
 func describeFaceChanges(r *api.FaceChanges) string {
 	var w cli.Text
+	if r.Contradictions == nil {
+		w.WriteString("Contradictions: not checked yet. Run this again once the upgrade is finalised, and has turned the earlier decisions into findings.\n\n")
+	} else {
+		for _, c := range *r.Contradictions {
+			w.Printf("%s  %s  %s\n", cli.OneLine(c.Subject), cli.OneLine(c.Session), cli.OneLine(describeObjection(c.Objection)))
+		}
+		w.Printf("Contradictions: %d.\n\n", len(*r.Contradictions))
+	}
 	for _, c := range r.Customers {
 		by := "the rules"
 		if c.Reviewed {

@@ -18,8 +18,8 @@ func SubjectCommands() []cli.Command {
 	return []cli.Command{{
 		Name: "subject get", Args: "SUBJECT --purpose WHY", Online: true, Summary: "show what is stored about a person",
 		Manual: `
-Prints your reference for the person and the person's sessions. The access and its
-purpose are logged before the node answers.
+Prints your reference for the person, their sessions and findings, and when they were
+last screened. The access and its purpose are logged before the node answers.
 
 Example:
   gatehouse subject get sub_06c2t0e6o1qk5f3b2a1s9d8f7g --purpose subject_request`,
@@ -101,6 +101,9 @@ the events under the subject's id, with outcomes and scores but no names, and ca
 be verified. A face on the blocklist stays until you remove it. A person on legal hold
 cannot be erased ('gatehouse hold list').
 
+Findings are erased too. Without --yes, the command erases nothing, names the confirmed
+ones, and shows how to keep the face on the blocklist.
+
 Example:
   gatehouse subject erase sub_06c2t0e6o1qk5f3b2a1s9d8f7g --reason subject_request --yes`,
 		Flags: func(fs *flag.FlagSet) {
@@ -131,7 +134,7 @@ func (o *subjectOptions) runExport(ctx context.Context, c *cli.Call, args []stri
 	if o.out == "" {
 		return cli.Usagef("requires --out FILE")
 	}
-	nameIdentities(ctx, c, args[0], c.Purpose)
+	nameIdentities(c, recordOf(ctx, c, args[0], c.Purpose))
 	return cli.SaveAndPrint(c, o.out, o.force, func(n *client.Client, w io.Writer) (*subjectExportResult, error) {
 		return &subjectExportResult{o.out}, n.ExportSubject(ctx, args[0], c.Purpose, w)
 	}, func(s *subjectExportResult) string {
@@ -155,7 +158,9 @@ func (o *subjectOptions) runRelationship(ctx context.Context, c *cli.Call, args 
 
 func (o *subjectOptions) runErase(ctx context.Context, c *cli.Call, args []string) error {
 	if api.ErasureReason(o.reason).Valid() {
-		nameIdentities(ctx, c, args[0], "compliance")
+		record := recordOf(ctx, c, args[0], "compliance")
+		nameIdentities(c, record)
+		o.nameFindings(c, record)
 	}
 	if !api.ErasureReason(o.reason).Valid() || !o.yes {
 		return cli.Usagef("requires --reason (subject_request, retention, error or legal) and --yes, because it cannot be undone")
@@ -187,6 +192,10 @@ func describeSubject(s *api.Subject) string {
 	}
 	w.FieldIf(cli.ValueOr(s.OnHold, false), "ON HOLD", "see 'gatehouse hold list'")
 	w.OptionalTime("erased", s.ErasedAt)
+	w.OptionalTime("last screened", s.LastScreenedAt)
+	for _, f := range cli.ValueOr(s.Findings, nil) {
+		w.Fieldf("FINDING", "%s Since %s, in %s", f.Text, cli.FormatTime(f.Since), cli.ValueOr(f.Session, "no session"))
+	}
 	w.Each("session", s.Sessions)
 	w.Each("same person", cli.ValueOr(s.Linked, nil))
 	return w.String()
@@ -202,6 +211,7 @@ func describeErasure(e *api.Erasure) string {
 		w.Field("linked", cli.Plural(*e.Linked, "other subject")+" of the same person erased too")
 	}
 	w.Each("pending", e.Pending)
+	w.Optional("WARNING", e.Warning)
 	return w.String()
 }
 
@@ -220,15 +230,33 @@ func describeSubjectMatches(m *api.SubjectMatches) string {
 	return w.String()
 }
 
-// nameIdentities says on standard error whom an erasure or a data copy covers, if that is more than one identity. It leaves
-// all errors to the call that follows, so that an earlier release's node, or damaged data, prevents neither.
-func nameIdentities(ctx context.Context, c *cli.Call, subject string, why api.Purpose) {
-	n, err := c.Node.Client()
-	if err != nil {
-		return
+// recordOf returns a customer's record, or an empty one. It leaves all errors to the erasure or data copy that follows, so
+// that an earlier release's node, or damaged data, prevents neither.
+func recordOf(ctx context.Context, c *cli.Call, subject string, why api.Purpose) *api.Customer {
+	if n, err := c.Node.Client(); err == nil {
+		if record, err := n.Customer(ctx, subject, why); err == nil {
+			return record
+		}
 	}
-	record, err := n.Customer(ctx, subject, why)
-	if err != nil || len(cli.ValueOr(record.Identities, nil)) < 2 {
+	return &api.Customer{}
+}
+
+// nameFindings says on standard error which confirmed findings an erasure deletes and, while there is time, how to keep the face.
+func (o *subjectOptions) nameFindings(c *cli.Call, record *api.Customer) {
+	for _, f := range cli.ValueOr(record.Findings, nil) {
+		if !f.Confirmed {
+			continue
+		}
+		fmt.Fprintln(c.Err, "Erasing deletes a confirmed finding.", cli.OneLine(f.Text))
+		if f.FaceSession != nil && !o.yes {
+			fmt.Fprintf(c.Err, "  If the face must stay known, first run: gatehouse blocklist add --session %s --reason-file FILE\n", cli.OneLine(*f.FaceSession))
+		}
+	}
+}
+
+// nameIdentities says on standard error whom an erasure or a data copy covers, if that is more than one identity.
+func nameIdentities(c *cli.Call, record *api.Customer) {
+	if len(cli.ValueOr(record.Identities, nil)) < 2 {
 		return
 	}
 	fmt.Fprintln(c.Err, "This record has several identities:")

@@ -1,0 +1,103 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/opt"
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/standing"
+	"gatehouse/store/state"
+	"gatehouse/ui"
+)
+
+// addObjections adds what stands against the approval of a case, and who must give it.
+func (v *requestContext) addObjections(p *ui.Case, c *review.Case, hits *screening.Result) error {
+	verdict, err := v.Reviews.Verdict(v.ctx(), c)
+	if err != nil {
+		return err
+	}
+	if p.Objections, err = v.objectionViews(c, verdict); err != nil {
+		return err
+	}
+	earlier, err := v.Reviews.EarlierMatches(v.ctx(), c, hits)
+	if err != nil {
+		return err
+	}
+	for _, m := range earlier {
+		o := ui.Objection{Title: "Earlier true match", Text: m.String() + " Judged by " + v.Staff.Name(v.who.Tenant, m.By) + ".", Customer: m.Subject}
+		if m.Why == screening.ExactHit {
+			o.Title = "Exact sanctions hit"
+		}
+		p.Objections = append(p.Objections, o)
+	}
+	if d := p.Decision; d != nil { // the headline need not say it too
+		d.Reasons = slices.DeleteFunc(d.Reasons, func(r ui.Reason) bool {
+			return slices.ContainsFunc(verdict.Objections, func(o standing.Objection) bool { return toSentence(o.Text) == r.Text })
+		})
+	}
+	p.NeedsTwo, p.NeedsCompliance = verdict.Second || len(earlier) > 0, verdict.Compliance
+	if first := c.Accepting(); first != nil && c.State == state.CaseOpen {
+		p.FirstApprover = v.actorName(first.By.GetId())
+	}
+	return nil
+}
+
+// objectionViews returns the objections of a verdict. A case that is decided, or was opened before command version 7, may
+// name a face that the verdict does not.
+func (v *requestContext) objectionViews(c *review.Case, verdict *standing.Verdict) (all []ui.Objection, err error) {
+	described, err := v.Subjects.Objections(verdict.Objections...)
+	if c.SameFaceAs != "" && !slices.ContainsFunc(described, func(o api.Objection) bool { return o.Reason == state.ReasonSameFace }) {
+		described = append(described, api.Objection{Reason: state.ReasonSameFace, Session: &c.SameFaceAs,
+			Text: "Somebody with this face had a screening alert or a true match when the case was opened."})
+	}
+	for _, o := range described {
+		view := ui.Objection{Title: review.ShortReason(o.Reason), Text: o.Text, Session: opt.Value(o.Session), Entry: opt.Value(o.BlocklistEntry)}
+		switch {
+		case view.Entry != "":
+			view.Title = "On the blocklist"
+		case o.Reason != state.ReasonSharedFinding:
+		case opt.Value(o.Confirmed):
+			view.Title = "Confirmed finding"
+		default:
+			view.Title = "Open finding"
+		}
+		all = append(all, view)
+	}
+	return all, err
+}
+
+// fitChoices removes the decisions and reasons that do not answer the objections of a case.
+func (v *requestContext) fitChoices(p *ui.Case, c *review.Case, hits *screening.Result) {
+	if p.NeedsCompliance && !v.who.HasRole(access.Compliance) {
+		p.Choices = slices.DeleteFunc(p.Choices, func(c ui.Choice) bool { return c.Value == approve })
+	}
+	isAboutLists := hits != nil && len(hits.Hits) > 0 || len(p.Screening.Events) > 0 || slices.ContainsFunc(c.Reasons, state.IsHitReason)
+	if len(p.Objections) > 0 && !isAboutLists && !p.Monitoring {
+		p.Approve = slices.DeleteFunc(p.Approve, func(o ui.Option) bool { return o.Value == "not_listed" || o.Value == state.ReasonMatchAccepted })
+	}
+}
+
+// comparedFace is a session or a blocklist entry that a case shows beside its applicant.
+type comparedFace struct{ id, title string }
+
+// maxComparedFaces limits the faces of objections on a page. A persistent impostor has dozens, which all have a link.
+const maxComparedFaces = 3
+
+// comparedFaces returns what a case is about besides its own session: the sources of its objections, and the approval in
+// which the customer had another identity or face.
+func comparedFaces(c *review.Case, objections []ui.Objection, seen *resultDetail) (all []comparedFace) {
+	add := func(id, title string) {
+		if id != "" && id != c.Session && !slices.ContainsFunc(all, func(o comparedFace) bool { return o.id == id }) {
+			all = append(all, comparedFace{id, title})
+		}
+	}
+	add(seen.EarlierSession, "This customer on file")
+	for _, o := range objections {
+		add(cmp.Or(o.Entry, o.Session), o.Title)
+	}
+	return all[:min(len(all), maxComparedFaces)]
+}
