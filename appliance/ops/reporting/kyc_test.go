@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/ops/auditlog"
@@ -68,8 +69,9 @@ func newBank(t *testing.T) *bank {
 		Policies: policies, Results: st})
 	log, err := auditlog.Open(auditlog.Config{Backend: st.Backend, Dir: t.TempDir()})
 	b.must(nil, err)
-	b.Service = reporting.New(reporting.Config{Store: st, Reviews: review.New(st, lists, policies, nil), Screening: lists, AuditLog: log,
-		Customers: customers.New(st, policies, lists, nil, nil, nil), Pictures: b, Names: b, Version: "test"})
+	people := &standing.Service{Store: st, Screening: lists, Policies: policies}
+	b.Service = reporting.New(reporting.Config{Store: st, Reviews: review.New(people), Screening: lists, AuditLog: log,
+		Customers: customers.New(people, nil, nil), Pictures: b, Names: b, Version: "test"})
 	b.subject = st.NewID(id.Subject)
 	return b
 }
