@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/standing"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine/picture/format"
@@ -48,6 +49,8 @@ type AttachmentInfo struct {
 	Name string `json:"name"`
 	// Internal keeps the file out of the customer's data copy, where it might reveal a suspicion.
 	Internal bool `json:"internal,omitempty"`
+	// Disclose says that the customer may get the file although IsInternalByDefault holds.
+	Disclose bool `json:"-"`
 }
 
 func attachmentPlace(evidence string) keys.FieldLocation {
@@ -79,6 +82,11 @@ func (s *Service) Attach(ctx context.Context, c access.Caller, session string, i
 	if err != nil {
 		return nil, err
 	}
+	if !info.Internal && !info.Disclose {
+		if info.Internal, err = s.IsInternalByDefault(c.Tenant, row.Id); err != nil {
+			return nil, err
+		}
+	}
 	in := bufio.NewReaderSize(file, sniffBytes)
 	head, _ := in.Peek(sniffBytes) // a read error comes again below
 	kind, ok := format.Detect(head)
@@ -103,6 +111,29 @@ func (s *Service) Attach(ctx context.Context, c access.Caller, session string, i
 	added.Reason = "added"
 	_, err = s.store.Propose(ctx, c, command.Type_ATTACH, &command.Attach{Session: row.Id, Evidence: e}, nil, added)
 	return &Attachment{info, e, row}, err
+}
+
+// IsInternalByDefault reports whether a session's files might tell the customer of a finding: one stands under their reference, or the
+// session has had or shared one.
+func (s *Service) IsInternalByDefault(tenant, session string) (bool, error) {
+	isShared := func(code string) bool {
+		return state.IsHitReason(code) || code == state.ReasonSharedFinding || code == "blocklist.face"
+	}
+	return state.Read(s.store.State, func(v *state.View) (bool, error) {
+		row, err := v.Session(tenant, session)
+		if err != nil {
+			return false, err
+		}
+		person, err1 := standing.Of(v, tenant, row.Subject)
+		own, err2 := v.Finding(row)
+		alerts, err3 := v.SessionRecords(row)
+		if err := errors.Join(err1, err2, err3); err != nil {
+			return false, err
+		}
+		c, _ := v.Case(tenant, session) // most have none
+		reasons := slices.Concat(row.Reasons, c.GetReasons())
+		return len(person.Findings) > 0 || own != nil || len(alerts) > 0 || slices.ContainsFunc(reasons, isShared), nil
+	})
 }
 
 func attachmentEvent(c access.Caller, action audit.Action, row *command.Session, e *command.Evidence) *command.Event {

@@ -15,6 +15,8 @@ type Scene struct {
 	Portrait, Selfie []float32 // the vectors of their templates
 	// DocumentFault and SelfieFault are names of specimens, Replayed, OtherGhost or empty.
 	DocumentFault, SelfieFault string
+	// Explain asks for the smallest change that would alter the decision. That decides nothing, and takes a quarter of the time.
+	Explain bool
 }
 
 // Faults of a scene for which there is no specimen.
@@ -39,7 +41,7 @@ func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.expected = in.Expected
+	r.expected, r.unexplained = in.Expected, !scene.Explain
 	if scene.SelfieFault == Replayed {
 		r.liveness.Live, r.liveness.Verdict = 0, face.Attack
 	}

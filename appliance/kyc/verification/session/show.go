@@ -57,7 +57,7 @@ func (s *Service) loadSession(row *command.Session) (*Session, error) {
 	}
 	if state.IsMonitoring(row) { // no rules have decided it
 		var err error
-		out.Case, out.Votes, err = s.CaseVotes(row.Tenant, row.Id)
+		out.Case, out.Votes, err = s.caseVotes(row.Tenant, row.Id)
 		return out, err
 	}
 	u, _, err := s.store.Subject(row.Tenant, row.Subject)
@@ -76,7 +76,7 @@ func (s *Service) loadSession(row *command.Session) (*Session, error) {
 	if err != nil {
 		return nil, problem.New(problem.Damaged, "the result of session %s cannot be read", row.Id).WithCause(err)
 	}
-	if out.Case, out.Votes, err = s.CaseVotes(row.Tenant, row.Id); err != nil {
+	if out.Case, out.Votes, err = s.caseVotes(row.Tenant, row.Id); err != nil {
 		return nil, err
 	}
 	if out.Decision, err = records.OpenDecision(u, row, result); err != nil {
@@ -89,22 +89,29 @@ func (s *Service) loadSession(row *command.Session) (*Session, error) {
 	return out, nil
 }
 
-// explainLaterHit adds the reason why a session that the rules approved is not approved any
-// more: a screening list that was activated later names the person.
+// explainLaterHit adds the reason why a session that the rules approved is not approved any more: a later screening list
+// names the person, or a finding has reached them.
 func explainLaterHit(x *Session) {
-	d := x.Decision
-	if x.State != state.Approved && len(d.Reasons) == 0 && slices.ContainsFunc(x.Reasons, state.IsHitReason) {
-		d.Reasons = []records.Reason{{Rule: string(state.ListChanged), Signal: ruleset.NoHit, Outcome: state.InReview, Class: ruleset.NeedsReview,
-			Text: "a screening list that changed after the decision names somebody who could be this person"}}
-		if slices.Equal(x.Reasons, []string{state.ReasonSameFace}) {
-			d.Reasons[0].Rule, d.Reasons[0].Text = records.HeldRule, records.ListedFaceText
-		}
+	if x.State == state.Approved || len(x.Decision.Reasons) > 0 {
+		return
 	}
+	r := records.Reason{Signal: ruleset.NoHit, Outcome: state.InReview, Class: ruleset.NeedsReview}
+	switch {
+	case slices.Equal(x.Reasons, []string{state.ReasonSameFace}):
+		r.Rule, r.Text = records.HeldRule, records.ListedFaceText
+	case slices.ContainsFunc(x.Reasons, state.IsHitReason):
+		r.Rule, r.Text = string(state.ListChanged), "a screening list that changed after the decision names somebody who could be this person"
+	case slices.Contains(x.Reasons, state.ReasonSharedFinding):
+		r.Rule, r.Signal, r.Text = records.StandingRule, "", "a finding has reached this customer since the approval"
+	default:
+		return
+	}
+	x.Decision.Reasons = []records.Reason{r}
 }
 
-// CaseVotes returns the ID of the case that decides a session and, once it is decided, the votes. Both are empty if there is no
+// caseVotes returns the ID of the case that decides a session and, once it is decided, the votes. Both are empty if there is no
 // case.
-func (s *Service) CaseVotes(tenant, session string) (id string, votes []*command.Step, err error) {
+func (s *Service) caseVotes(tenant, session string) (id string, votes []*command.Step, err error) {
 	err = s.store.State.View(func(v *state.View) error {
 		c, err := v.Case(tenant, session)
 		if errors.Is(err, state.ErrNotFound) {
