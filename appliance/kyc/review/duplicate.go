@@ -19,6 +19,9 @@ func (s *Service) FindDuplicate(c *command.Case) (subject string, err error) {
 		return "", err
 	}
 	result, err := state.Read(s.store.State, func(v *state.View) (*command.Result, error) { return v.Result(c.Tenant, c.Session) })
+	if errors.Is(err, state.ErrNotFound) { // a monitoring record
+		return "", nil
+	}
 	if err != nil {
 		return "", err
 	}

@@ -136,7 +136,7 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			"client", c.Client, "ms", took.Milliseconds(), "bytes", out.bytes)
 	}()
 	control := http.NewResponseController(out)
-	drain := sync.OnceFunc(func() { drainBody(control, r, c.Client != "") })
+	drain := sync.OnceFunc(func() { drainBody(control, r, c.Client != "", out.code) })
 	if console.OwnsPath(r.URL.Path) { // a page is larger than the response's buffer, so it would be sent before the drain
 		out.beforeError = drain
 	}
@@ -161,8 +161,10 @@ const maxAnonymousDrain = 16 << 20
 // reset during the upload, and curl before 8, httpx and Java's client would lose the response. The response is
 // sent only after drainBody returns, because Go's client stops sending once it has one and waits for the end
 // of the stream. A client that waits for 100 Continue sends no body.
-func drainBody(control *http.ResponseController, r *http.Request, known bool) {
-	if r.ProtoMajor < 2 || r.Header.Get("Expect") != "" || control.SetReadDeadline(time.Now().Add(bodyTimeout)) != nil {
+func drainBody(control *http.ResponseController, r *http.Request, known bool, status int) {
+	// Over HTTP/1, closing spares the upload. But a conflict is an everyday answer, such as for a customer who cannot be
+	// re-authenticated, and a client that reads only once it has sent everything must get it.
+	if r.ProtoMajor < 2 && status != http.StatusConflict || r.Header.Get("Expect") != "" || control.SetReadDeadline(time.Now().Add(bodyTimeout)) != nil {
 		return
 	}
 	most := int64(maxAnonymousDrain)
