@@ -125,7 +125,8 @@ func (w *world) listChanged(party string) {
 			continue
 		}
 		// A session that waits for new pictures is screened when it returns to review.
-		due := v.customer && v.state != state.Collecting && v.relationship != state.RelationshipEnded && v.approved.evidence(party) == v.evidence(party)
+		due := v.customer && v.state != state.Collecting && v.relationship != state.RelationshipEnded &&
+			some(v.approved, func(i identity) bool { return i.evidence(party) == v.evidence(party) })
 		if due && !w.old && !seen[v.person] {
 			seen[v.person] = true
 			at := w.record(v).LastScreened
@@ -169,10 +170,10 @@ func (w *world) cover(v *visit, party string, accepted bool) {
 }
 
 func (w *world) importedRow(v *visit, row identity) {
-	if only(w.owners(v), func(o *visit) bool { return row.isStrangerTo(o.approved) }) && !w.old {
+	if only(w.owners(v), func(o *visit) bool { return only(o.approved, row.isStrangerTo) }) && !w.old {
 		w.expect("B: a file replaces no identity", w.record(v).Name != row.name, "%s is now %s", v.reference, row.name)
 	} else {
-		v.read, v.approved, v.owns = row, row, true
+		v.read, v.approved, v.owns = row, []identity{row}, true
 	}
 	v.customer = true
 	w.named(v, row)
@@ -199,16 +200,22 @@ func (w *world) approvedByStaff(by verdict) {
 				w.cover(v, f.entry, true)
 			}
 		}
+		v.lookAlikes = nil
+		for _, o := range w.visits {
+			if by.reason == "other_on_file" && v.kind == state.KindIdentity && o.kind == v.kind && o.face == v.face && o.before.state == state.Approved {
+				v.lookAlikes = append(v.lookAlikes, o.subject)
+			}
+		}
 		w.approved(v)
 	}
 }
 
 func (w *world) approved(v *visit) {
 	w.end(func(f *finding) bool { return f.source == v.id && f.kind != alert && f.kind != blocked })
-	v.live = true
+	v.live, v.notLive = true, false
 	if v.kind == state.KindIdentity || v.kind == state.KindDocument {
-		v.customer, v.approved = true, v.identity()
-		v.owns = v.approved != identity{}
+		v.customer, v.approved = true, v.names
+		v.owns = len(v.names) > 0
 	}
 }
 
@@ -218,6 +225,7 @@ func (w *world) rejectedByStaff(decided *visit, by verdict) {
 		if slices.Contains(revokingReasons, by.reason) {
 			v.owns = false
 		}
+		v.disputed = v.disputed || v.notLive
 		if by.reason == "not_live" || by.reason == "other_person" && v.face == "" {
 			w.foundReplayed(v)
 		}
@@ -232,17 +240,13 @@ func (w *world) rejectedByStaff(decided *visit, by verdict) {
 	}
 }
 
-// foundReplayed takes the face out of a session's findings, rightly or not. It may stay in those that outweigh this verdict.
+// foundReplayed takes the face out of a session's findings, rightly or not.
 func (w *world) foundReplayed(v *visit) {
 	for _, f := range filter(w.findings, func(f *finding) bool { return f.source == v.id && f.kind != blocked }) {
-		if f.confirmed || f.kind == alert {
-			stays := *f
-			stays.certain = false
-			w.findings = append(w.findings, &stays)
-		}
+		v.disputed = v.disputed || f.confirmed || f.kind == alert
 		f.face = ""
 	}
-	v.live = false
+	v.notLive = true
 }
 
 func (w *world) reopened(v *visit) {
@@ -255,6 +259,21 @@ func (w *world) reopened(v *visit) {
 			if o.inCase && !o.before.inCase {
 				w.screen(o, party, possible)
 			}
+		}
+	}
+}
+
+// restored keeps what a detachment has left, because a restore repeats that. It may be as it was then, or as it is in newest.
+func (w *world) restored(newest memory) {
+	for _, v := range filter(w.visits, func(v *visit) bool { return v.kind == kept }) {
+		isKept := func(f *finding) bool { return f.source == v.id }
+		later := filter(newest.findings, isKept)
+		for _, f := range filter(w.findings, isKept) {
+			f.certain = f.certain && some(later, func(o *finding) bool { return o.certain && o.kind == f.kind && o.since == f.since && o.face == f.face })
+		}
+		for _, f := range later {
+			f.certain = false
+			w.findings = append(w.findings, f)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/stretchr/testify/require"
@@ -30,8 +31,8 @@ type conflicts struct{ name, identity, face, documentFace bool }
 func (m *model) conflicts(v *visit) (c conflicts) {
 	owners := m.owners(v)
 	if i := v.identity(); i.name != "" {
-		c.name = only(owners, func(o *visit) bool { return i.differsFrom(o.approved) })
-		c.identity = only(owners, func(o *visit) bool { return i.isStrangerTo(o.approved) })
+		c.name = only(owners, func(o *visit) bool { return only(o.approved, i.differsFrom) })
+		c.identity = only(owners, func(o *visit) bool { return only(o.approved, i.isStrangerTo) })
 	}
 	isOther := func(o *visit) bool { return o.look() != v.look() }
 	c.face = v.kind == state.KindIdentity && only(filter(owners, func(o *visit) bool { return o.face != "" }), isOther)
@@ -78,6 +79,13 @@ func (w *world) checkCauses(v *visit) {
 			rule = "G: an erased finding holds nobody"
 		}
 		w.expect(rule, some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held", v)
+	}
+	if v.has("duplicate.face") {
+		isNew := func(o *visit) bool {
+			isToldApart := func(own *visit) bool { return own.isCleared() && slices.Contains(own.lookAlikes, o.subject) }
+			return o.state == state.Approved && o.face == v.face && o.person != v.person && !some(w.visitsOf(v), isToldApart)
+		}
+		w.expect("F: a look-alike is reviewed once", some(w.visits, isNew), "%s is a duplicate of nobody new", v)
 	}
 	onFile := filter(w.recognisedAs(v), (*visit).mayOwn)
 	hasOtherFace := func(o *visit) bool { return o.look() != v.look() }
@@ -147,6 +155,9 @@ func (w *world) checkReach(v *visit) {
 	for _, f := range w.against(v) {
 		if f.confirmed && f.since == w.now && !w.mayBeVictim(v, f) && v.relationship != state.RelationshipEnded {
 			w.expect("A: a confirmed finding opens a case for each customer", w.hasCase(v) || !v.isCleared(), "%s shares %s", v, w.name(f))
+		}
+		if f.kind == alert && w.isOwn(v, f) && !w.mayBeVictim(v, f) {
+			w.expect("A: a customer's alert has a case", w.hasCase(v) || !v.isCleared(), "%s is approved in spite of %s", v, w.name(f))
 		}
 	}
 	if v.isCleared() || w.corrected == v.before.person {
@@ -218,7 +229,7 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 	for _, f := range w.findings {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
 		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })
-		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool { return o.customer && w.mayBeVictim(o, f) })
+		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool { return o.mayOwn() && w.mayBeVictim(o, f) })
 		isOverruled := some(f.overruled, func(o overruling) bool { return w.visit(o.in).person == v.person })
 		if !f.certain || !w.isOwn(v, f) || mayBeOthers || isOverruled {
 			continue

@@ -62,6 +62,8 @@ type visit struct {
 	passport, selfie         string     // as the story names them
 	face, portrait, document string     // what they show
 	live                     bool       // the selfie was live, or was approved
+	notLive                  bool       // so staff say
+	disputed                 bool       // and other verdicts or findings say otherwise
 	read, typed              identity   // the latest
 	names                    []identity // all that were read, typed or imported
 	shown                    []string   // all faces and documents
@@ -70,10 +72,11 @@ type visit struct {
 	differs bool     // from an identity or a face that was on file when it came
 	victims []string // the IDs of the approvals whose reference or document it has used with another face, or a replay
 
-	customer  bool     // it was approved or imported
-	owns      bool     // and that was not revoked as fraud or error
-	approved  identity // with which it was last approved or imported
-	successor string   // the ID of the visit that keeps its findings, once it is detached
+	customer   bool       // it was approved or imported
+	owns       bool       // and that was not revoked as fraud or error
+	approved   []identity // with which it was last approved or imported
+	lookAlikes []string   // the subjects from which its approval has told it apart
+	successor  string     // the ID of the visit that keeps its findings, once it is detached
 }
 
 // observed is what the product says about a visit.
@@ -187,6 +190,14 @@ func (m *model) raise(v *visit, kind string, isCertain bool) *finding {
 	if v.live && !v.wasRetaken && kind != similar {
 		f.face = v.face
 	}
+	for _, o := range m.findings { // a session has one open suspicion, for whatever reasons
+		if o.source == v.id && o.entry == "" && kind != alert && kind != fraud {
+			f.overruled = slices.Concat(f.overruled, o.overruled)
+		}
+	}
+	if v.notLive {
+		f.face = ""
+	}
 	return m.add(f)
 }
 
@@ -232,7 +243,7 @@ func (m *model) mayShare(v *visit, f *finding) bool {
 		if f.kind == blocked {
 			return v.wasRetaken && slices.Contains(v.shown, f.face) || source.wasRetaken && slices.Contains(source.shown, v.face)
 		}
-		attached := o == source && (o.wasRetaken || v.wasRetaken) || f.kind == alert && o.person == source.person && o.mayOwn()
+		attached := o == source && (o.wasRetaken || v.wasRetaken || o.disputed) || f.kind == alert && o.person == source.person && o.mayOwn()
 		return attached && some(o.shown, func(one string) bool { return one != "" && slices.Contains(v.shown, one) })
 	})
 }
@@ -253,7 +264,7 @@ func (m *model) mayBeVictim(v *visit, f *finding) bool {
 	if source == v || same(v.face, f.face) {
 		return false
 	}
-	return !source.live || source.differs || some(m.visitsOf(v), func(o *visit) bool { return o.customer && o.look() != "" && o.look() != source.look() })
+	return !source.live || source.notLive || source.differs || some(m.visitsOf(v), func(o *visit) bool { return o.customer && o.look() != "" && o.look() != source.look() })
 }
 
 // isOverruled reports whether staff have approved v's person in spite of a finding, in visits that count. Clearing a victim's

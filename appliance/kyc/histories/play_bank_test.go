@@ -100,7 +100,10 @@ func (w *world) restore(step) error {
 	}
 	w.bank.Cluster.Restore(w.backup.state)
 	w.bank.Restart()
+	newest := w.memory
 	w.memory, w.backup = w.backup.memory, nil
+	w.observe()
+	w.restored(newest)
 	w.corrected = everybody
 	for _, party := range slices.Sorted(maps.Keys(w.listed)) {
 		w.publish(party)

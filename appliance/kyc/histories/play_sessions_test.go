@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -26,7 +27,12 @@ func (w *world) apply(s step) error {
 	case s.words["PASSPORT"] == "":
 		v.kind = state.KindReauthentication
 	}
-	created, err := w.bank.TryCreate(session.Request{Kind: v.kind, Reference: v.reference})
+	created, err := w.bank.Sessions.Create(w.ctx, w.bank.Operator, session.Request{
+		Kind:      v.kind,
+		Reference: v.reference,
+		Consent:   &command.Consent{TextVersion: "2026-03", Channel: "branch", GivenAtNs: w.bank.Cluster.Now().UnixNano()},
+		Retakes:   !strings.HasSuffix(s.words["SELFIE"], "/replayed"), // or a replay would only be asked for another selfie
+	}, nil)
 	if err != nil {
 		w.checkRefusal(v, err)
 		return err
