@@ -62,7 +62,7 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 	if err != nil {
 		return nil, err
 	}
-	if w.v.sceneOf == nil { // it decides nothing, and would take a quarter of a simulated history's time
+	if !w.unexplained {
 		if r.Turn, err = rules.Counterfactual(ctx, r.Signals, d.Outcome); err != nil {
 			return nil, err
 		}

@@ -298,7 +298,8 @@ type verification struct {
 	minorsPortrait bool
 	matcher        *engine.Engine // compared the selfie with the face on file; nil otherwise
 
-	expected ExpectedIdentity
+	expected    ExpectedIdentity
+	unexplained bool // see Scene.Explain
 	// template and holder pass the selfie's template and the screening query to Run as soon as they are
 	// known. Each channel buffers one value.
 	template chan face.Template
