@@ -29,6 +29,8 @@ func (a *Alert) IsAbout(s *command.Session) bool {
 type Alerts struct {
 	Standing []*Alert
 	LatestNs int64 // of the person's newest alert or true match, whether or not it stands
+	// HasStranger means that somebody else has had an alert under the person's reference. LatestNs leaves those out.
+	HasStranger bool
 }
 
 // HasMatch reports whether a true match stands.
@@ -80,16 +82,35 @@ func loadAlerts(r scanner, tenant, subject string) (all Alerts, err error) {
 		if err != nil {
 			return all, err
 		}
-		if !IsStranger(s) {
+		isStranger, err := hasVictim(r, s)
+		if err != nil {
+			return all, err
+		}
+		all.HasStranger = all.HasStranger || isStranger
+		if !isStranger {
 			all.LatestNs = max(all.LatestNs, h.AtNs)
 		}
 		// A true match may have been judged in another case than the one that has raised it.
 		if a != nil && (slices.Contains(open, h) || a.Match.GetSame() && (isAlertRecord(h) || len(a.Sessions) == 0)) {
-			a.OfStranger = IsStranger(s) && (a.OfStranger || len(a.Sessions) == 0)
+			a.OfStranger = isStranger && (a.OfStranger || len(a.Sessions) == 0)
 			a.Sessions = append(a.Sessions, h.Session)
 		}
 	}
 	return all, nil
+}
+
+// hasVictim reports whether s, which may be nil, is a stranger's session under a reference that still has a customer's face on file.
+func hasVictim(r scanner, s *command.Session) (bool, error) {
+	if !IsStranger(s) {
+		return false, nil
+	}
+	for _, id := range sessionsOfPerson(r, s.Tenant, s.Subject) {
+		o, err := loadOptional[command.Session](r, sessions, key(s.Tenant, id))
+		if err != nil || o != nil && IsOnFile(o) && VerifiesPerson(o) {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 func isAlertRecord(h *command.ScreeningRecord) bool {

@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -70,7 +71,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	}
 
 	alike := filter(onFile, func(o *visit) bool { return same(o.face, v.face) && o.person != v.person })
-	isKnown := some(alike, func(o *visit) bool { return o.read.name != "" && !v.read.isStrangerTo(o.read) })
+	isKnown := some(alike, func(o *visit) bool { return !only(o.names, v.read.isStrangerTo) })
 	documents := map[string]bool{}
 	for _, o := range filter(w.visits, func(o *visit) bool { return same(o.face, v.face) && o.document != "" }) {
 		documents[o.document] = true
@@ -102,7 +103,7 @@ func (w *world) screen(v *visit, party string, isCertain bool) bool {
 	}
 	earlier := filter(w.findings, func(f *finding) bool { return f.entry == party && w.isOwn(v, f) })
 	f := w.raise(v, alert, isCertain && evidence > most)
-	f.entry = party
+	f.entry, f.key = party, party
 	for _, o := range earlier {
 		f.since = min(f.since, o.since)
 	}
@@ -124,8 +125,8 @@ func (w *world) listChanged(party string) {
 		if v.state == state.Erased {
 			continue
 		}
-		// A session that waits for new pictures is screened when it returns to review.
-		due := v.customer && v.state != state.Collecting && v.relationship != state.RelationshipEnded &&
+		isCustomer := v.customer && (v.owns || !some(w.visitsOf(v), (*visit).mayOwn)) // or it was somebody else under the reference
+		due := isCustomer && v.relationship != state.RelationshipEnded &&
 			some(v.approved, func(i identity) bool { return i.evidence(party) == v.evidence(party) })
 		if due && !w.old && !seen[v.person] {
 			seen[v.person] = true
@@ -155,10 +156,14 @@ func (w *world) judged(v *visit, party string, isMatch bool) {
 	w.judgements = filter(w.judgements, func(j *judgement) bool { return j.party != party || w.visit(j.source).person != v.person })
 	for _, o := range w.visitsOf(v) {
 		if o == v || o.evidence(party) > 0 {
-			f := w.raise(o, alert, o == v && w.listed[party] && v.evidence(party) > 0)
-			f.entry, f.confirmed = party, true
+			w.raiseMatch(o, party, o == v && w.listed[party] && v.evidence(party) > 0)
 		}
 	}
+}
+
+func (w *world) raiseMatch(v *visit, party string, isCertain bool) {
+	f := w.raise(v, alert, isCertain)
+	f.entry, f.key, f.confirmed = party, "match of "+party, true
 }
 
 func (w *world) cover(v *visit, party string, accepted bool) {
@@ -192,8 +197,9 @@ func (w *world) approvedByStaff(by verdict) {
 	}
 	for _, v := range all {
 		for _, f := range w.findings {
-			if w.shares(v, f) {
-				f.overruled = append(f.overruled, overruling{v.id, w.ways(v, f)})
+			v.overruled = append(v.overruled, overruling{key: f.key, ways: w.ways(v, f), sure: !w.old && !v.wasRetaken})
+			if w.mayShare(v, f) && (v.wasRetaken || f.kind == alert) {
+				v.overruled = append(v.overruled, overruling{key: f.key, ways: byFace | byDocument})
 			}
 			if f.kind == alert && w.isOwn(v, f) && by.reason == state.ReasonMatchAccepted {
 				f.certain = false // an acceptance can be revoked
@@ -263,8 +269,34 @@ func (w *world) reopened(v *visit) {
 	}
 }
 
+// separated takes in that v has left its person. Both may keep the judgements that they had together.
+func (w *world) separated(v *visit) {
+	w.corrected = v.before.person
+	w.observe()
+	together := filter(w.visits, func(o *visit) bool { return o.before.person == v.before.person || o.id == v.successor })
+	wasShared := func(id string) bool { return slices.Contains(together, w.visit(id)) }
+	judgements := filter(w.judgements, func(j *judgement) bool { return wasShared(j.source) })
+	matches := filter(w.findings, func(f *finding) bool { return f.kind == alert && f.confirmed && wasShared(f.source) })
+	for _, o := range filter(together, func(o *visit) bool { return o.state != state.Erased }) {
+		for _, j := range judgements {
+			j.least = 0
+			w.judgements = append(w.judgements, &judgement{source: o.id, party: j.party, most: j.most, accepted: j.accepted})
+			w.screen(o, j.party, possible)
+		}
+		for _, f := range matches {
+			w.raiseMatch(o, f.entry, possible)
+		}
+	}
+	for _, f := range w.findings {
+		if w.old && v.detached && f.kind != blocked && f.source == cmp.Or(v.successor, v.id) { // the old version keeps no face or document
+			f.certain = false
+		}
+	}
+}
+
 // restored keeps what a detachment has left, because a restore repeats that. It may be as it was then, or as it is in newest.
 func (w *world) restored(newest memory) {
+	w.end(func(f *finding) bool { return f.kind != blocked && w.visit(f.source).detached }) // what was left has been erased
 	for _, v := range filter(w.visits, func(v *visit) bool { return v.kind == kept }) {
 		isKept := func(f *finding) bool { return f.source == v.id }
 		later := filter(newest.findings, isKept)

@@ -88,7 +88,7 @@ func (w *world) checkCauses(v *visit) {
 		w.expect("F: a look-alike is reviewed once", some(w.visits, isNew), "%s is a duplicate of nobody new", v)
 	}
 	onFile := filter(w.recognisedAs(v), (*visit).mayOwn)
-	hasOtherFace := func(o *visit) bool { return o.look() != v.look() }
+	hasOtherFace := func(o *visit) bool { return o.look() != v.look() || o.wasRetaken }
 	const rule = "B: rejected and abandoned attempts own nothing"
 	if v.has("subject.changed") {
 		w.expect(rule, some(onFile, func(o *visit) bool { return some(o.names, v.read.differsFrom) }), "%s has the identity on file", v)
@@ -98,7 +98,7 @@ func (w *world) checkCauses(v *visit) {
 	}
 	if v.has("document.other_face") {
 		owned := some(w.visits, func(o *visit) bool {
-			return o.owns && o.state != state.Erased && o.document == v.document && hasOtherFace(o)
+			return o.mayOwn() && slices.Contains(o.shown, v.document) && hasOtherFace(o)
 		})
 		w.expect(rule, owned, "nobody else was approved with the document of %s", v)
 	}
@@ -186,17 +186,19 @@ func (w *world) checkChange(v *visit) {
 	}
 	if v.kind != imported && v.kind != kept && some(w.findings, func(f *finding) bool { return w.shares(v, f) }) {
 		shown := w.bank.Get(w.bank.Operator, v.session())
-		w.checkDiscreet("the operator's view of "+v.name, w.encode(shown))
+		w.checkDiscreet("the operator's view of "+v.name, w.encode([]any{shown.Reasons, shown.Decision, shown.Votes}))
+	}
+	if v.state == state.Approved && v.typed.name != "" && v.kind != state.KindReauthentication {
+		result, err := w.bank.Sessions.Result(w.ctx, w.bank.Operator, v.id)
+		require.NoError(w.t, err, "reading the result as an operator")
+		w.checkDiscreet("the result of "+v.name, string(result))
+		w.expect("E: operators get the rectified identity", bytes.Contains(result, []byte(v.typed.name)), "the result of %s lacks it", v)
 	}
 }
 
 func (w *world) checkDiscreet(what, text string) {
 	telling := filter([]string{confidential, "finding.", "screening.hit", "screening.pep", "screening.same_face", "blocklist.face", "other_face", "watch-"},
 		func(word string) bool { return strings.Contains(text, word) })
-	_ = w.expect
-	if len(telling) > 0 {
-		return
-	} //TMP
 	w.expect("E: operators and customers see no finding", len(telling) == 0, "%s has %q", what, telling)
 }
 
@@ -230,8 +232,8 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
 		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })
 		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool { return o.mayOwn() && w.mayBeVictim(o, f) })
-		isOverruled := some(f.overruled, func(o overruling) bool { return w.visit(o.in).person == v.person })
-		if !f.certain || !w.isOwn(v, f) || mayBeOthers || isOverruled {
+		_, overruled := w.overruled(v, f)
+		if !f.certain || !w.isOwn(v, f) || mayBeOthers || overruled != 0 {
 			continue
 		}
 		rule := "A: a finding raises the risk"

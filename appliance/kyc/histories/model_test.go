@@ -75,8 +75,9 @@ type visit struct {
 	customer   bool       // it was approved or imported
 	owns       bool       // and that was not revoked as fraud or error
 	approved   []identity // with which it was last approved or imported
-	lookAlikes []string   // the subjects from which its approval has told it apart
-	successor  string     // the ID of the visit that keeps its findings, once it is detached
+	overruled  []overruling
+	lookAlikes []string // the subjects from which its approval has told it apart
+	successor  string   // the ID of the visit that keeps its findings, once it is detached
 }
 
 // observed is what the product says about a visit.
@@ -139,13 +140,14 @@ type finding struct {
 	entry              string // the party of an alert, or the ID of a blocklist entry
 	face, document     string
 	certain, confirmed bool
-	since              int // the step in which it was raised or confirmed
-	overruled          []overruling
+	since              int    // the step in which it was raised or confirmed
+	key                string // equal for findings that one approval overrules together
 }
 
 // overruling is an approval by staff in spite of a finding.
 type overruling struct {
-	in   string // the ID of a visit
+	key  string
+	sure bool // the product has shown the finding to its approvers
 	ways int
 }
 
@@ -190,9 +192,10 @@ func (m *model) raise(v *visit, kind string, isCertain bool) *finding {
 	if v.live && !v.wasRetaken && kind != similar {
 		f.face = v.face
 	}
-	for _, o := range m.findings { // a session has one open suspicion, for whatever reasons
-		if o.source == v.id && o.entry == "" && kind != alert && kind != fraud {
-			f.overruled = slices.Concat(f.overruled, o.overruled)
+	f.key = fmt.Sprint(v.id, m.now)
+	for _, o := range m.findings { // a session has one suspicion, for whatever reasons
+		if o.source == v.id && o.entry == "" && (o.confirmed || !f.confirmed) {
+			f.key = o.key
 		}
 	}
 	if v.notLive {
@@ -248,14 +251,14 @@ func (m *model) mayShare(v *visit, f *finding) bool {
 	})
 }
 
-// isVictim reports whether v is of a customer whose reference or document the source of a finding has abused. Whoever holds
-// a listed document is no victim of its alert.
+// hasAbused reports whether a session has used the reference or the document of the customer who has v's face.
+func (m *model) hasAbused(by, v *visit) bool {
+	return !by.owns && !by.wasRetaken && some(m.owners(v), func(o *visit) bool { return slices.Contains(by.victims, o.id) && o.face == v.face })
+}
+
+// isVictim reports whether a finding is about somebody who has abused v. Whoever holds a listed document is no victim of its alert.
 func (m *model) isVictim(v *visit, f *finding) bool {
-	source := m.visit(f.source)
-	if source.owns || source.wasRetaken || v.face == f.face || f.kind == alert && same(v.document, f.document) {
-		return false
-	}
-	return some(m.owners(v), func(o *visit) bool { return slices.Contains(source.victims, o.id) && o.face == v.face })
+	return m.hasAbused(m.visit(f.source), v) && v.face != f.face && (f.kind != alert || v.evidence(f.entry) == 0)
 }
 
 // mayBeVictim reports whether anything suggests that a finding is about somebody else than v.
@@ -267,19 +270,22 @@ func (m *model) mayBeVictim(v *visit, f *finding) bool {
 	return !source.live || source.notLive || source.differs || some(m.visitsOf(v), func(o *visit) bool { return o.customer && o.look() != "" && o.look() != source.look() })
 }
 
-// isOverruled reports whether staff have approved v's person in spite of a finding, in visits that count. Clearing a victim's
-// reference and document does not clear the impostor's face.
-func (m *model) isOverruled(v *visit, f *finding, counts func(*visit) bool) bool {
-	left := m.ways(v, f)
-	for _, o := range f.overruled {
-		if in := m.visit(o.in); in.person == v.person && counts(in) {
-			left &^= o.ways
+// overruled returns the ways of sharing a finding that staff have surely overruled for v's person, and those that they may have.
+// Clearing a victim's reference and document does not clear the impostor's face.
+func (m *model) overruled(v *visit, f *finding) (surely, maybe int) {
+	for _, in := range m.visitsOf(v) {
+		for _, o := range in.overruled {
+			if o.key != f.key {
+				continue
+			}
+			maybe |= o.ways
+			if o.sure && in.isCleared() {
+				surely |= o.ways
+			}
 		}
 	}
-	return left == 0 && m.shares(v, f)
+	return surely, maybe
 }
-
-func anyVisit(*visit) bool { return true }
 
 // against returns the findings that must hold v.
 func (m *model) against(v *visit) []*finding {
@@ -287,17 +293,26 @@ func (m *model) against(v *visit) []*finding {
 		if v.kind == state.KindReauthentication && !same(v.face, f.face) && f.source != v.id {
 			return false
 		}
-		return f.certain && m.shares(v, f) && !m.isOverruled(v, f, anyVisit)
+		_, overruled := m.overruled(v, f)
+		return f.certain && m.ways(v, f)&^overruled != 0 || f.certain && f.kind == alert && f.source == v.id
 	})
 }
 
 // mayHold reports whether a finding is a fair cause to hold v.
 func (m *model) mayHold(v *visit, f *finding) bool {
-	if f.certain && !v.wasRetaken && m.isOverruled(v, f, (*visit).isCleared) {
+	overruled, _ := m.overruled(v, f)
+	isExact := f.certain && f.kind != alert && !v.wasRetaken && !m.visit(f.source).wasRetaken && !m.visit(f.source).disputed
+	if isExact && m.shares(v, f) && m.ways(v, f)&^overruled == 0 {
 		return false
 	}
 	if v.kind == state.KindReauthentication && m.isVictim(v, f) {
 		return false
+	}
+	hasAlerted := func(o *visit) bool {
+		return o.evidence(f.entry) > 0 && (v.kind != state.KindReauthentication || !m.hasAbused(o, v))
+	}
+	if f.kind == alert && f.confirmed && some(m.recognisedAs(v), hasAlerted) { // the two may be one person
+		return true
 	}
 	return m.mayShare(v, f) || some(m.recognisedAs(v), func(o *visit) bool { return m.isOwn(o, f) })
 }

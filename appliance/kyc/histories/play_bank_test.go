@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/appliance/kyc/screening"
 )
 
 // This file plays what happens to the whole bank: lists, time, backups and the upgrade.
@@ -60,15 +59,6 @@ func (w *world) publish(party string) {
 	w.bank.ActivateFile("watch-"+party, name, file)
 	w.settle()
 	w.listChanged(party)
-}
-
-func (w *world) lookUp(s step) error {
-	query := screening.NameRequest{Name: identityOf(s.words["LISTED"]).name}
-	result, _, err := w.bank.Screening.ScreenName(w.ctx, w.bank.Operator, query, nil)
-	if err == nil {
-		w.expect("E: a list's reason is confidential", !strings.Contains(w.encode(result), confidential), "an operator has read it")
-	}
-	return err
 }
 
 // wait lets the last day pass in parts, because nothing is deleted for a day after the clock has jumped.

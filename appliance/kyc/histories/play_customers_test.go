@@ -54,13 +54,16 @@ func (w *world) detach(s step) error {
 	if _, err := w.bank.Subjects.Detach(w.ctx, w.bank.Officer, s.visit.id, state.StepApprove, nil); err != nil {
 		return err
 	}
-	w.corrected = s.visit.person
+	w.separated(s.visit)
 	return nil
 }
 
 func (w *world) unlink(s step) error {
-	w.corrected = s.visit.person
-	return w.bank.Subjects.Unlink(w.ctx, w.bank.Officer, s.visit.subject, nil)
+	err := w.bank.Subjects.Unlink(w.ctx, w.bank.Officer, s.visit.subject, nil)
+	if err == nil {
+		w.separated(s.visit)
+	}
+	return err
 }
 
 func (w *world) block(s step) error {
@@ -69,7 +72,7 @@ func (w *world) block(s step) error {
 	}
 	entry, err := w.bank.Faces.Block(w.ctx, w.bank.Officer, faces.Sample{Session: s.visit.id}, confidential, nil)
 	if err == nil {
-		w.add(&finding{kind: blocked, source: s.visit.id, entry: entry.Id, face: s.visit.face, certain: true, confirmed: true})
+		w.add(&finding{kind: blocked, source: s.visit.id, entry: entry.Id, key: entry.Id, face: s.visit.face, certain: true, confirmed: true})
 	}
 	return err
 }
@@ -129,9 +132,9 @@ func (w *world) liftHold(s step) error {
 }
 
 func (w *world) erase(s step) error {
-if some(w.findings, func(f *finding) bool { return f.certain && f.confirmed && w.isOwn(s.visit, f) }) {
-w.expect("G: whoever erases a confirmed finding is told", w.record(s.visit).Standing.HasConfirmed(), "the record of %s has none", s.visit)
-}
+	if some(w.findings, func(f *finding) bool { return f.certain && f.confirmed && w.isOwn(s.visit, f) }) {
+		w.expect("G: whoever erases a confirmed finding is told", w.record(s.visit).Standing.HasConfirmed(), "the record of %s has none", s.visit)
+	}
 	_, _, err := w.bank.Subjects.Erase(w.ctx, w.bank.Officer, s.visit.subject, "subject_request")
 	if err != nil {
 		return err

@@ -119,21 +119,21 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 	case state.ReasonMatchAccepted:
 		d.Diligence = confidential
 	}
-	if _, err := w.bank.Reviews.Decide(w.ctx, by, of, d, nil); err != nil {
-		return err
-	}
-	_, votes, err := w.bank.Sessions.CaseVotes(kyctest.Bank, s.visit.id)
-	if err != nil || len(votes) == 0 {
+	c, err := w.bank.Reviews.Decide(w.ctx, by, of, d, nil)
+	if err != nil || c.State != state.CaseDecided {
 		return err
 	}
 	verdict := verdict{reason: d.Reason}
-	for _, vote := range votes {
+	for _, vote := range state.Votes(c.Case) {
 		if vote.Outcome == d.Outcome {
 			verdict.people++
 			verdict.officers += strings.Count(vote.By.GetId(), "officer")
 		}
 	}
 	w.observe()
+	if s.visit.person != s.visit.before.person && s.visit.person == s.visit.subject {
+		defer w.separated(s.visit)
+	}
 	if d.Outcome == state.Approved {
 		w.approvedByStaff(verdict)
 	} else {

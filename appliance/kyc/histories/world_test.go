@@ -229,6 +229,7 @@ func (w *world) observe() {
 					*v = *from
 					v.id, v.name, v.kind, from.successor = row.Id, from.name+"-kept", kept, row.Id
 					v.customer, v.owns, v.before = false, false, observed{}
+					v.overruled = nil
 				}
 				w.visits = append(w.visits, v)
 			}

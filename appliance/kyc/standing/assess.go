@@ -129,6 +129,9 @@ func (s *Service) checkClearance(ctx context.Context, r *Assessment) error {
 		return err
 	}
 	r.Delisted = delisted
+	if state.IsReauthentication(x) && r.own[0].onlyStrangersAlerted {
+		return nil
+	}
 	waits := len(c.Unconfirmed) > 0 || slices.ContainsFunc(c.Earlier, func(m state.EarlierMatch) bool { return m.OfOther && c.OpenIn == "" })
 	if waits && r.Basis != nil || r.Basis == nil && !c.IsClear() {
 		r.Objections = append(r.Objections, Objection{Reason: screening.HitReason, Text: ownAlertText, Compliance: r.Basis != nil})

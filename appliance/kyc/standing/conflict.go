@@ -59,8 +59,12 @@ func identityKeys(session string, d measurement.Difference) []string {
 }
 
 func (s *Service) checkIdentity(r *Assessment, onFile []*command.Session) error {
-	if r.applicant.replaces {
-		r.conflict(Objection{Reason: ReasonOtherIdentity, Text: "the entered identity replaces both the name and the date of birth", Second: true})
+	retaken, err := s.differenceBeforeRetake(r.applicant, r.applicant.Session)
+	if err != nil {
+		return err
+	}
+	if r.applicant.replaces || retaken == measurement.OtherIdentity {
+		r.conflict(Objection{Reason: ReasonOtherIdentity, Text: "the new identity replaces both the name and the date of birth", Second: true})
 	}
 	if r.Basis == nil {
 		onFile = legacyIdentities(onFile)
@@ -111,7 +115,36 @@ func (s *Service) difference(a *Applicant, x *command.Session) (worst measuremen
 			}
 		}
 	}
-	return worst, len(forms) > 0, nil
+	retaken, err := s.differenceBeforeRetake(a, x)
+	return max(worst, retaken), len(forms) > 0, err
+}
+
+// differenceBeforeRetake compares the applicant with the earlier documents of a session that has got new pictures since its
+// approval. They stay on file until the new ones are approved.
+func (s *Service) differenceBeforeRetake(a *Applicant, x *command.Session) (worst measurement.Difference, err error) {
+	if !x.Past.GetApproved() || x.State == state.Approved {
+		return worst, nil
+	}
+	c, err := s.caseOf(x)
+	since := c.GetSteps()[min(int(x.Past.Steps), len(c.GetSteps())):]
+	if !slices.ContainsFunc(since, func(step *command.Step) bool { return step.Action == state.StepRetake }) {
+		return worst, err
+	}
+	u, err1 := s.Store.SubjectKey(x.Tenant, x.Subject)
+	earlier, err2 := state.Read(s.Store.State, func(v *state.View) ([]*command.Result, error) { return v.PreviousResults(x.Tenant, x.Id) })
+	if err := errors.Join(err1, err2); err != nil {
+		return worst, err
+	}
+	for _, result := range earlier {
+		d, err := records.OpenDocument(u, result)
+		if err != nil {
+			return worst, err
+		}
+		for _, own := range a.Identities {
+			worst = max(worst, measurement.Differ(own, measurement.IdentityOf(d)))
+		}
+	}
+	return worst, nil
 }
 
 // checkFace compares the selfie with the best face on file that is still kept.

@@ -105,11 +105,11 @@ func (s *Service) isKnownHolder(r *Assessment) (bool, error) {
 	return false, nil
 }
 
-// keepMarkedFace keeps the face that a finding is attached to when a reviewer has asked for new pictures. Otherwise somebody
-// else's selfie would free it, and take the finding.
+// keepMarkedFace keeps the face that is on file, or that a finding is attached to, when a reviewer has asked for new pictures.
+// Otherwise somebody else's selfie would take its place.
 func (s *Service) keepMarkedFace(ctx context.Context, r *Assessment, cmd *command.Complete) error {
 	x := r.applicant.Session
-	if !r.own[0].marksFace(x.Id) {
+	if !r.own[0].marksFace(x.Id) && !(state.IsOnFile(x) && state.VerifiesPerson(x)) {
 		return nil
 	}
 	k, err := s.compare(ctx, r.applicant, x, false)
@@ -212,7 +212,7 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 	case err != nil:
 		return err
 	case v.isSwapped:
-		return problem.New(problem.CaseClosed, "the new selfie shows another person than the one that is under suspicion").
+		return problem.New(problem.CaseClosed, "the new selfie shows another person than the one before it").
 			WithAdvice("ask for another selfie, or reject the case and start a new session")
 	case v.Compliance && !c.HasRole(access.Compliance):
 		return problem.New(problem.Forbidden, "the case shares a finding that only compliance can judge").WithAdvice("escalate the case")

@@ -69,6 +69,7 @@ func (p *Standing) addAlerts(v *state.View, u *command.Subject) error {
 		return err
 	}
 	p.LastFinding = timeOf(alerts.LatestNs)
+	p.onlyStrangersAlerted = alerts.HasStranger && alerts.LatestNs == 0
 	for _, a := range alerts.Standing {
 		f := &Finding{Kind: Alert, Confirmed: a.Match.GetSame(), Since: timeOf(a.SinceNs), Subject: u.Id, List: a.List, Entry: a.Entry,
 			OfStranger: a.OfStranger, compliance: true, alert: a}

@@ -41,7 +41,8 @@ type Standing struct {
 	// LastFinding is when the newest of those arose, even if it has ended. It is zero if there was none.
 	LastFinding time.Time
 
-	weighed map[string]bool // the keys in Past.weighed
+	weighed              map[string]bool // the keys in Past.weighed
+	onlyStrangersAlerted bool            // so no judgement under the reference is about the customer
 }
 
 // Of returns the standing of the person to whom a subject belongs. It reads only that person's rows.
