@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -70,7 +71,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	}
 
 	alike := filter(onFile, func(o *visit) bool { return same(o.face, v.face) && o.person != v.person })
-	isKnown := some(alike, func(o *visit) bool { return o.read.name != "" && !v.read.isStrangerTo(o.read) })
+	isKnown := some(alike, func(o *visit) bool { return !only(o.names, v.read.isStrangerTo) })
 	documents := map[string]bool{}
 	for _, o := range filter(w.visits, func(o *visit) bool { return same(o.face, v.face) && o.document != "" }) {
 		documents[o.document] = true
@@ -102,7 +103,7 @@ func (w *world) screen(v *visit, party string, isCertain bool) bool {
 	}
 	earlier := filter(w.findings, func(f *finding) bool { return f.entry == party && w.isOwn(v, f) })
 	f := w.raise(v, alert, isCertain && evidence > most)
-	f.entry = party
+	f.entry, f.key = party, party
 	for _, o := range earlier {
 		f.since = min(f.since, o.since)
 	}
@@ -124,8 +125,9 @@ func (w *world) listChanged(party string) {
 		if v.state == state.Erased {
 			continue
 		}
-		// A session that waits for new pictures is screened when it returns to review.
-		due := v.customer && v.state != state.Collecting && v.relationship != state.RelationshipEnded && v.approved.evidence(party) == v.evidence(party)
+		isCustomer := v.customer && (v.owns || !some(w.visitsOf(v), (*visit).mayOwn)) // or it was somebody else under the reference
+		due := isCustomer && v.relationship != state.RelationshipEnded &&
+			some(v.approved, func(i identity) bool { return i.evidence(party) == v.evidence(party) })
 		if due && !w.old && !seen[v.person] {
 			seen[v.person] = true
 			at := w.record(v).LastScreened
@@ -154,10 +156,14 @@ func (w *world) judged(v *visit, party string, isMatch bool) {
 	w.judgements = filter(w.judgements, func(j *judgement) bool { return j.party != party || w.visit(j.source).person != v.person })
 	for _, o := range w.visitsOf(v) {
 		if o == v || o.evidence(party) > 0 {
-			f := w.raise(o, alert, o == v && w.listed[party] && v.evidence(party) > 0)
-			f.entry, f.confirmed = party, true
+			w.raiseMatch(o, party, o == v && w.listed[party] && v.evidence(party) > 0)
 		}
 	}
+}
+
+func (w *world) raiseMatch(v *visit, party string, isCertain bool) {
+	f := w.raise(v, alert, isCertain)
+	f.entry, f.key, f.confirmed = party, "match of "+party, true
 }
 
 func (w *world) cover(v *visit, party string, accepted bool) {
@@ -169,10 +175,10 @@ func (w *world) cover(v *visit, party string, accepted bool) {
 }
 
 func (w *world) importedRow(v *visit, row identity) {
-	if only(w.owners(v), func(o *visit) bool { return row.isStrangerTo(o.approved) }) && !w.old {
+	if only(w.owners(v), func(o *visit) bool { return only(o.approved, row.isStrangerTo) }) && !w.old {
 		w.expect("B: a file replaces no identity", w.record(v).Name != row.name, "%s is now %s", v.reference, row.name)
 	} else {
-		v.read, v.approved, v.owns = row, row, true
+		v.read, v.approved, v.owns = row, []identity{row}, true
 	}
 	v.customer = true
 	w.named(v, row)
@@ -191,12 +197,19 @@ func (w *world) approvedByStaff(by verdict) {
 	}
 	for _, v := range all {
 		for _, f := range w.findings {
-			if w.shares(v, f) {
-				f.overruled = append(f.overruled, overruling{v.id, w.ways(v, f)})
+			v.overruled = append(v.overruled, overruling{key: f.key, ways: w.ways(v, f), sure: !w.old && !v.wasRetaken})
+			if w.mayShare(v, f) && (v.wasRetaken || f.kind == alert) {
+				v.overruled = append(v.overruled, overruling{key: f.key, ways: byFace | byDocument})
 			}
 			if f.kind == alert && w.isOwn(v, f) && by.reason == state.ReasonMatchAccepted {
 				f.certain = false // an acceptance can be revoked
 				w.cover(v, f.entry, true)
+			}
+		}
+		v.lookAlikes = nil
+		for _, o := range w.visits {
+			if by.reason == "other_on_file" && v.kind == state.KindIdentity && o.kind == v.kind && o.face == v.face && o.before.state == state.Approved {
+				v.lookAlikes = append(v.lookAlikes, o.subject)
 			}
 		}
 		w.approved(v)
@@ -205,10 +218,10 @@ func (w *world) approvedByStaff(by verdict) {
 
 func (w *world) approved(v *visit) {
 	w.end(func(f *finding) bool { return f.source == v.id && f.kind != alert && f.kind != blocked })
-	v.live = true
+	v.live, v.notLive = true, false
 	if v.kind == state.KindIdentity || v.kind == state.KindDocument {
-		v.customer, v.approved = true, v.identity()
-		v.owns = v.approved != identity{}
+		v.customer, v.approved = true, v.names
+		v.owns = len(v.names) > 0
 	}
 }
 
@@ -218,6 +231,7 @@ func (w *world) rejectedByStaff(decided *visit, by verdict) {
 		if slices.Contains(revokingReasons, by.reason) {
 			v.owns = false
 		}
+		v.disputed = v.disputed || v.notLive
 		if by.reason == "not_live" || by.reason == "other_person" && v.face == "" {
 			w.foundReplayed(v)
 		}
@@ -232,17 +246,13 @@ func (w *world) rejectedByStaff(decided *visit, by verdict) {
 	}
 }
 
-// foundReplayed takes the face out of a session's findings, rightly or not. It may stay in those that outweigh this verdict.
+// foundReplayed takes the face out of a session's findings, rightly or not.
 func (w *world) foundReplayed(v *visit) {
 	for _, f := range filter(w.findings, func(f *finding) bool { return f.source == v.id && f.kind != blocked }) {
-		if f.confirmed || f.kind == alert {
-			stays := *f
-			stays.certain = false
-			w.findings = append(w.findings, &stays)
-		}
+		v.disputed = v.disputed || f.confirmed || f.kind == alert
 		f.face = ""
 	}
-	v.live = false
+	v.notLive = true
 }
 
 func (w *world) reopened(v *visit) {
@@ -255,6 +265,47 @@ func (w *world) reopened(v *visit) {
 			if o.inCase && !o.before.inCase {
 				w.screen(o, party, possible)
 			}
+		}
+	}
+}
+
+// separated takes in that v has left its person. Both may keep the judgements that they had together.
+func (w *world) separated(v *visit) {
+	w.corrected = v.before.person
+	w.observe()
+	together := filter(w.visits, func(o *visit) bool { return o.before.person == v.before.person || o.id == v.successor })
+	wasShared := func(id string) bool { return slices.Contains(together, w.visit(id)) }
+	judgements := filter(w.judgements, func(j *judgement) bool { return wasShared(j.source) })
+	matches := filter(w.findings, func(f *finding) bool { return f.kind == alert && f.confirmed && wasShared(f.source) })
+	for _, o := range filter(together, func(o *visit) bool { return o.state != state.Erased }) {
+		for _, j := range judgements {
+			j.least = 0
+			w.judgements = append(w.judgements, &judgement{source: o.id, party: j.party, most: j.most, accepted: j.accepted})
+			w.screen(o, j.party, possible)
+		}
+		for _, f := range matches {
+			w.raiseMatch(o, f.entry, possible)
+		}
+	}
+	for _, f := range w.findings {
+		if w.old && v.detached && f.kind != blocked && f.source == cmp.Or(v.successor, v.id) { // the old version keeps no face or document
+			f.certain = false
+		}
+	}
+}
+
+// restored keeps what a detachment has left, because a restore repeats that. It may be as it was then, or as it is in newest.
+func (w *world) restored(newest memory) {
+	w.end(func(f *finding) bool { return f.kind != blocked && w.visit(f.source).detached }) // what was left has been erased
+	for _, v := range filter(w.visits, func(v *visit) bool { return v.kind == kept }) {
+		isKept := func(f *finding) bool { return f.source == v.id }
+		later := filter(newest.findings, isKept)
+		for _, f := range filter(w.findings, isKept) {
+			f.certain = f.certain && some(later, func(o *finding) bool { return o.certain && o.kind == f.kind && o.since == f.since && o.face == f.face })
+		}
+		for _, f := range later {
+			f.certain = false
+			w.findings = append(w.findings, f)
 		}
 	}
 }

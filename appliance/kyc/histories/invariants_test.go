@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/stretchr/testify/require"
@@ -30,8 +31,8 @@ type conflicts struct{ name, identity, face, documentFace bool }
 func (m *model) conflicts(v *visit) (c conflicts) {
 	owners := m.owners(v)
 	if i := v.identity(); i.name != "" {
-		c.name = only(owners, func(o *visit) bool { return i.differsFrom(o.approved) })
-		c.identity = only(owners, func(o *visit) bool { return i.isStrangerTo(o.approved) })
+		c.name = only(owners, func(o *visit) bool { return only(o.approved, i.differsFrom) })
+		c.identity = only(owners, func(o *visit) bool { return only(o.approved, i.isStrangerTo) })
 	}
 	isOther := func(o *visit) bool { return o.look() != v.look() }
 	c.face = v.kind == state.KindIdentity && only(filter(owners, func(o *visit) bool { return o.face != "" }), isOther)
@@ -79,8 +80,15 @@ func (w *world) checkCauses(v *visit) {
 		}
 		w.expect(rule, some(w.findings, func(f *finding) bool { return w.mayHold(v, f) }), "%s is held", v)
 	}
+	if v.has("duplicate.face") {
+		isNew := func(o *visit) bool {
+			isToldApart := func(own *visit) bool { return own.isCleared() && slices.Contains(own.lookAlikes, o.subject) }
+			return o.state == state.Approved && o.face == v.face && o.person != v.person && !some(w.visitsOf(v), isToldApart)
+		}
+		w.expect("F: a look-alike is reviewed once", some(w.visits, isNew), "%s is a duplicate of nobody new", v)
+	}
 	onFile := filter(w.recognisedAs(v), (*visit).mayOwn)
-	hasOtherFace := func(o *visit) bool { return o.look() != v.look() }
+	hasOtherFace := func(o *visit) bool { return o.look() != v.look() || o.wasRetaken }
 	const rule = "B: rejected and abandoned attempts own nothing"
 	if v.has("subject.changed") {
 		w.expect(rule, some(onFile, func(o *visit) bool { return some(o.names, v.read.differsFrom) }), "%s has the identity on file", v)
@@ -90,7 +98,7 @@ func (w *world) checkCauses(v *visit) {
 	}
 	if v.has("document.other_face") {
 		owned := some(w.visits, func(o *visit) bool {
-			return o.owns && o.state != state.Erased && o.document == v.document && hasOtherFace(o)
+			return o.mayOwn() && slices.Contains(o.shown, v.document) && hasOtherFace(o)
 		})
 		w.expect(rule, owned, "nobody else was approved with the document of %s", v)
 	}
@@ -148,6 +156,9 @@ func (w *world) checkReach(v *visit) {
 		if f.confirmed && f.since == w.now && !w.mayBeVictim(v, f) && v.relationship != state.RelationshipEnded {
 			w.expect("A: a confirmed finding opens a case for each customer", w.hasCase(v) || !v.isCleared(), "%s shares %s", v, w.name(f))
 		}
+		if f.kind == alert && w.isOwn(v, f) && !w.mayBeVictim(v, f) {
+			w.expect("A: a customer's alert has a case", w.hasCase(v) || !v.isCleared(), "%s is approved in spite of %s", v, w.name(f))
+		}
 	}
 	if v.isCleared() || w.corrected == v.before.person {
 		return
@@ -175,17 +186,19 @@ func (w *world) checkChange(v *visit) {
 	}
 	if v.kind != imported && v.kind != kept && some(w.findings, func(f *finding) bool { return w.shares(v, f) }) {
 		shown := w.bank.Get(w.bank.Operator, v.session())
-		w.checkDiscreet("the operator's view of "+v.name, w.encode(shown))
+		w.checkDiscreet("the operator's view of "+v.name, w.encode([]any{shown.Reasons, shown.Decision, shown.Votes}))
+	}
+	if v.state == state.Approved && v.typed.name != "" && v.kind != state.KindReauthentication {
+		result, err := w.bank.Sessions.Result(w.ctx, w.bank.Operator, v.id)
+		require.NoError(w.t, err, "reading the result as an operator")
+		w.checkDiscreet("the result of "+v.name, string(result))
+		w.expect("E: operators get the rectified identity", bytes.Contains(result, []byte(v.typed.name)), "the result of %s lacks it", v)
 	}
 }
 
 func (w *world) checkDiscreet(what, text string) {
 	telling := filter([]string{confidential, "finding.", "screening.hit", "screening.pep", "screening.same_face", "blocklist.face", "other_face", "watch-"},
 		func(word string) bool { return strings.Contains(text, word) })
-	_ = w.expect
-	if len(telling) > 0 {
-		return
-	} //TMP
 	w.expect("E: operators and customers see no finding", len(telling) == 0, "%s has %q", what, telling)
 }
 
@@ -218,9 +231,9 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 	for _, f := range w.findings {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }
 		hasCause = hasCause || !only(faces, isVictim) && some(w.visitsOf(v), func(o *visit) bool { return w.shares(o, f) })
-		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool { return o.customer && w.mayBeVictim(o, f) })
-		isOverruled := some(f.overruled, func(o overruling) bool { return w.visit(o.in).person == v.person })
-		if !f.certain || !w.isOwn(v, f) || mayBeOthers || isOverruled {
+		mayBeOthers := some(w.visitsOf(v), func(o *visit) bool { return o.mayOwn() && w.mayBeVictim(o, f) })
+		_, overruled := w.overruled(v, f)
+		if !f.certain || !w.isOwn(v, f) || mayBeOthers || overruled != 0 {
 			continue
 		}
 		rule := "A: a finding raises the risk"

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -26,7 +27,12 @@ func (w *world) apply(s step) error {
 	case s.words["PASSPORT"] == "":
 		v.kind = state.KindReauthentication
 	}
-	created, err := w.bank.TryCreate(session.Request{Kind: v.kind, Reference: v.reference})
+	created, err := w.bank.Sessions.Create(w.ctx, w.bank.Operator, session.Request{
+		Kind:      v.kind,
+		Reference: v.reference,
+		Consent:   &command.Consent{TextVersion: "2026-03", Channel: "branch", GivenAtNs: w.bank.Cluster.Now().UnixNano()},
+		Retakes:   !strings.HasSuffix(s.words["SELFIE"], "/replayed"), // or a replay would only be asked for another selfie
+	}, nil)
 	if err != nil {
 		w.checkRefusal(v, err)
 		return err
@@ -113,21 +119,21 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 	case state.ReasonMatchAccepted:
 		d.Diligence = confidential
 	}
-	if _, err := w.bank.Reviews.Decide(w.ctx, by, of, d, nil); err != nil {
-		return err
-	}
-	_, votes, err := w.bank.Sessions.CaseVotes(kyctest.Bank, s.visit.id)
-	if err != nil || len(votes) == 0 {
+	c, err := w.bank.Reviews.Decide(w.ctx, by, of, d, nil)
+	if err != nil || c.State != state.CaseDecided {
 		return err
 	}
 	verdict := verdict{reason: d.Reason}
-	for _, vote := range votes {
+	for _, vote := range state.Votes(c.Case) {
 		if vote.Outcome == d.Outcome {
 			verdict.people++
 			verdict.officers += strings.Count(vote.By.GetId(), "officer")
 		}
 	}
 	w.observe()
+	if s.visit.person != s.visit.before.person && s.visit.person == s.visit.subject {
+		defer w.separated(s.visit)
+	}
 	if d.Outcome == state.Approved {
 		w.approvedByStaff(verdict)
 	} else {
