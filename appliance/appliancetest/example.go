@@ -187,7 +187,7 @@ func (c *Client) Prepare(t testing.TB, r access.Route, of string) {
 	if r.Operation == "abandonTenantImport" {
 		c.CutImport(t, UnfinishedImport, EmptyExport(t, UnfinishedImport))
 	}
-	decision := map[string]string{"outcome": "approved", "reason": "same_person"}
+	decision := map[string]string{"outcome": "rejected", "reason": "withdrawn"} // approving the entered identity would take two people
 	for _, step := range map[string][]string{"decideCase": {"claim"}, "enterIdentity": {"reopen", "claim"},
 		"escalateCase": {"claim"}, "reopenCase": {"claim", "decision"}, "retakeCase": {"claim"}}[r.Operation] {
 		body := map[string]*Body{"decision": JSON(decision), "reopen": JSON(`{}`)}[step]

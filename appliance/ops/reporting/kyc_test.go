@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/customers"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/policy/ruleset"
@@ -60,6 +61,11 @@ func (b *bank) ActorName(_, actor string) string {
 	return strings.ToUpper(strings.TrimPrefix(actor, "cli_"))
 }
 
+// noSelfies keeps no face, so that nothing is searched for.
+type noSelfies struct{}
+
+func (noSelfies) SelfieOf(context.Context, *command.Session) (*faces.Probe, error) { return nil, nil }
+
 func newBank(t *testing.T) *bank {
 	b := &bank{Cluster: kyctest.New(t), t: t}
 	st := b.Cluster.Store
@@ -69,7 +75,7 @@ func newBank(t *testing.T) *bank {
 		Policies: policies, Results: st})
 	log, err := auditlog.Open(auditlog.Config{Backend: st.Backend, Dir: t.TempDir()})
 	b.must(nil, err)
-	people := &standing.Service{Store: st, Screening: lists, Policies: policies}
+	people := &standing.Service{Store: st, Screening: lists, Policies: policies, Faces: noSelfies{}}
 	b.Service = reporting.New(reporting.Config{Store: st, Reviews: review.New(people), Screening: lists, AuditLog: log,
 		Customers: customers.New(people, nil, nil), Pictures: b, Names: b, Version: "test"})
 	b.subject = st.NewID(id.Subject)

@@ -56,7 +56,7 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 		p.Lease, p.Second = time.Unix(0, c.LeaseNs).Sub(v.Now()), c.Voted
 		p.FirstOfTwo = isFirstOfTwo(c)
 		p.MayBlock = mayBlock && !p.FirstOfTwo
-		v.addChoices(p, s)
+		v.addChoices(p, s, c)
 		v.fitChoices(p, c, screened)
 		v.who.Purpose = "review" // the claim is the purpose
 		read, err := v.addEvidence(p, s, c)

@@ -24,7 +24,7 @@ const (
 )
 
 // addChoices adds the possible decisions and their reasons to the page.
-func (v *requestContext) addChoices(p *ui.Case, s *session.Session) {
+func (v *requestContext) addChoices(p *ui.Case, s *session.Session, c *review.Case) {
 	p.Choices = []ui.Choice{{Value: approve, Name: "Approve", Key: "a"}, {Value: reject, Name: "Reject", Key: "r"},
 		{Value: askAgain, Name: "Request resubmission", Key: "n"}}
 	if p.Queue != queueName(state.QueueCompliance) {
@@ -34,7 +34,10 @@ func (v *requestContext) addChoices(p *ui.Case, s *session.Session) {
 	if p.Monitoring { // there are no pictures to ask for
 		p.Choices = slices.DeleteFunc(p.Choices, func(c ui.Choice) bool { return c.Value == askAgain })
 		if only, _ := v.Reviews.DecidesOnlyMonitoring(s.Tenant, s.Id); only { // after an error, the decision itself refuses the others
-			unfit := func(o ui.Option) bool { return o.Value != "" && !review.FitsMonitoring(o.Value) }
+			shares := slices.Contains(c.Reasons, state.ReasonSharedFinding)
+			unfit := func(o ui.Option) bool {
+				return o.Value != "" && !review.FitsMonitoring(o.Value) && !(shares && o.Value == "confirmed")
+			}
 			p.Approve, p.Reject = slices.DeleteFunc(p.Approve, unfit), slices.DeleteFunc(p.Reject, unfit)
 		}
 	}

@@ -63,7 +63,7 @@ func TestCaseByKeys(t *testing.T) {
 	if said := evaluate[string](b, `document.getElementById("status").textContent + scrollY`); said != "Case …"+first[len(first)-8:]+" was approved.0" {
 		t.Errorf("it says %q", said)
 	}
-	b.press("r", "g", "1", "Ctrl+Enter")
+	b.press("r", "g", "8", "Ctrl+Enter") // a rejection for fraud would reopen the first, who has the same face
 	b.waitFor(`location.pathname === "/console/queue"`)
 	for one, want := range map[string]string{first: "approved", second: "rejected"} {
 		if got := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, one), nil).Text(t, "state"); got != want {

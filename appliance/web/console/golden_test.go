@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/web/console"
@@ -97,6 +98,9 @@ func fixedPages() map[string]ui.Page {
 	return map[string]ui.Page{
 		"openCluster": &ui.Cluster{Whole: true, At: at, From: "one", Verdict: ui.AtRisk, Why: "this is the only voting node.",
 			Nodes: []ui.Node{{Name: "one", ID: "one", Role: "leader", State: "healthy", Well: true}}},
+		"contradictions": &ui.FaceChanges{Threshold: "0.46", Contradictions: []api.Contradiction{ // only an upgrade leaves any
+			{Subject: "sub_1", Session: "ses_2", Objection: api.Objection{Text: "This document is on file with another face.", Session: new("ses_1")}},
+			{Subject: "sub_2", Session: "ses_3", Objection: api.Objection{Text: "This face is on the blocklist.", BlocklistEntry: new("blk_1")}}}},
 		"openGalleries": &ui.Galleries{Model: "model", MayChange: true, Lists: []ui.Gallery{{Name: "Customers", Faces: 2, Graph: "none"}}},
 		"openModels": &ui.Models{Stage: "shadow", Other: "next", Packs: []ui.ModelPack{{Role: "Active", Name: "old"}, {Role: "Next", Name: "next"}},
 			Nodes: []ui.ModelNode{{Name: "one", Missing: []string{"", "loading"}}}, Progress: &ui.Recomputation{Faces: 2, Done: 1, Waiting: 1},

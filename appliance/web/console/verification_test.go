@@ -126,16 +126,17 @@ func checkDailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	const export = "/console/sessions/export"
 	p.post(t, export, nil).want(t, 400)
 	p.post(t, export, url.Values{"purpose": {"audit"}, "after": {"2026-02-01"}, "before": {"2026-01-01"}}).want(t, 400)
-	file := p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"approved"}, "separator": {"semicolon"}}).want(t, 200).page
+	// The blocklist entry has sent the session back to review.
+	file := p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"review"}, "separator": {"semicolon"}}).want(t, 200).page
 	r := csv.NewReader(strings.NewReader(file))
 	r.Comma = ';'
 	rows, err := r.ReadAll()
-	require.NoError(t, err, "the approved sessions are %q", rows)
-	require.Len(t, rows, 2, "the approved sessions are %q: rows", rows)
-	assert.Equal(t, session, rows[1][0], "the approved sessions are %q: rows[1][0]", rows)
-	assert.Equal(t, "'=K-1 <b>", rows[1][2], "the approved sessions are %q: rows[1][2]", rows)
-	assert.Equal(t, "2025-03-02T00:00:00Z", rows[1][10], "the approved sessions are %q: rows[1][10]", rows)
-	assert.Equal(t, "paper", rows[1][11], "the approved sessions are %q: rows[1][11]", rows)
+	require.NoError(t, err, "the sessions in review are %q", rows)
+	require.Len(t, rows, 2, "the sessions in review are %q: rows", rows)
+	assert.Equal(t, session, rows[1][0], "the sessions in review are %q: rows[1][0]", rows)
+	assert.Equal(t, "'=K-1 <b>", rows[1][2], "the sessions in review are %q: rows[1][2]", rows)
+	assert.Equal(t, "2025-03-02T00:00:00Z", rows[1][10], "the sessions in review are %q: rows[1][10]", rows)
+	assert.Equal(t, "paper", rows[1][11], "the sessions in review are %q: rows[1][11]", rows)
 	p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"erased"}}).want(t, 200).has(t, ",erased,identity\r\n")
 	p.get(t, "/console/audit/trust").want(t, 200).has(t, string(home.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body))
 	p.get(t, "/console/audit/checkpoint").want(t, 200).has(t, "\n— ")

@@ -105,7 +105,7 @@ Reasons to reject:
   withdrawn           the person has withdrawn the application
 
 A customer from a file was not verified, so only not_listed, match_accepted, listed,
-not_established and withdrawn apply.
+not_established and withdrawn apply, and confirmed if they share a finding.
 
 A note for colleagues is personal data, so it is read from a file or stdin, and stored
 encrypted.
