@@ -27,7 +27,8 @@ CHAOS_TESTS  := $(addprefix chaos-,generator backup sweeps journeys races releas
 MEASUREMENTS := eval $(addprefix eval-,zones screening clients) gpu-check bench $(addprefix bench-,console gallery audit cluster scale spike soak)
 
 .PHONY: gatehouse run install cluster deps assets manual generate references lint-quick lint quick test test-full test-times fuzz $(MEASUREMENTS) \
-	chaos $(CHAOS_TESTS) chaos-faults chaos-standby release reproduce cuda-pack field field-install field-peers field-release field-packages clean
+	chaos $(CHAOS_TESTS) chaos-histories chaos-faults chaos-standby release reproduce cuda-pack \
+	field field-install field-peers field-release field-packages clean
 
 # Go knows what the program is made of, and links it only if any of that has changed. Without the tag, it embeds no assets.
 gatehouse: assets manual
@@ -88,7 +89,11 @@ $(MEASUREMENTS): gatehouse
 	go run -tags embed ./cmd/eval $@ $(EARLIER:%=--release %) $(DURATION:%=--duration %) $(ROWS:%=--rows %)
 
 # Takes several hours on two cores; chaos-generator and chaos-standby are the longest parts.
-chaos: $(CHAOS_TESTS) chaos-faults chaos-standby
+chaos: $(CHAOS_TESTS) chaos-histories chaos-faults chaos-standby
+
+# Checks the invariants on findings in 20,000 random histories, or HISTORIES from SEED on, and that each fails without its guard.
+chaos-histories: assets
+	GATEHOUSE_TEST_TIER=chaos go test -timeout 3h -count 1 -v ./appliance/kyc/histories
 
 # Kills a node 200 times at random moments, then injects faults into three nodes (needs root).
 chaos-faults: gatehouse

@@ -133,7 +133,7 @@ func (a *applier) raiseHit(h *command.Raised, p *command.RepeatScreening, event 
 	if err := a.recordRaisedHit(s, RecordMonitoringAlert, h); err != nil {
 		return false, err
 	}
-	if s.State == InReview {
+	if hasUndecidedCase(s) {
 		if err := a.addReason(s.Id, reason, triage); err != nil {
 			return false, err
 		}
@@ -261,6 +261,9 @@ func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 	c, err := a.loadCase(h.Session)
 	if err != nil || c.State != CaseOpen && c.State != CaseJoined || hasReviewStarted(c) ||
 		slices.Contains(c.Reasons, ReasonSameFace) || slices.Contains(c.Reasons, ReasonSharedFinding) || a.caseStandsAlone(c) {
+		return true, err
+	}
+	if f, err := loadOptional[command.Finding](a, findings, key(c.Tenant, c.Subject, c.Session)); err != nil || Stands(f) { // only people end it
 		return true, err
 	}
 	if held, err := a.hasUnacceptedMatch(c.Subject); err != nil || held {

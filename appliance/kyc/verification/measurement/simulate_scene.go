@@ -3,17 +3,27 @@ package measurement
 import (
 	"crypto/sha256"
 
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/face"
 )
 
 // Scene says what the pictures of a simulated verification show.
 type Scene struct {
 	Holder           mrz.Fields
 	Portrait, Selfie []float32 // the vectors of their templates
-	// DocumentFault and SelfieFault are names of specimens, or empty.
+	// DocumentFault and SelfieFault are names of specimens, Replayed, OtherGhost or empty.
 	DocumentFault, SelfieFault string
+	// Explain asks for the smallest change that would alter the decision. That decides nothing, and takes a quarter of the time.
+	Explain bool
 }
+
+// Faults of a scene for which there is no specimen.
+const (
+	Replayed   = "liveness.attack" // the selfie shows a screen
+	OtherGhost = "document.ghost"  // the portrait was replaced, and the ghost portrait was not
+)
 
 // WithScenes returns a copy of v whose Start and CheckSelfie run no model, and take the evidence to show what sceneOf
 // says. It is for package banktest. A node must never call it, because it would approve anybody.
@@ -31,7 +41,13 @@ func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.expected = in.Expected
+	r.expected, r.unexplained = in.Expected, !scene.Explain
+	if scene.SelfieFault == Replayed {
+		r.liveness.Live, r.liveness.Verdict = 0, face.Attack
+	}
+	if scene.DocumentFault == OtherGhost {
+		r.overrides[ruleset.Ghost] = false
+	}
 	r.dropPartOutOfScope()
 	run := newRun(r.verification, func() {}, r.result)
 	r.holder <- []match.Query{HolderQuery(r.document)}
@@ -44,6 +60,9 @@ func (v *Verifier) simulateScene(in Evidence) (*Run, error) {
 		} else {
 			err = r.compareWithFile()
 		}
+	}
+	if r.portrait != nil { // last, because compareFaces overwrites the vector
+		r.portrait.template.Vector = scene.Portrait
 	}
 	run.finish(err)
 	return run, nil
