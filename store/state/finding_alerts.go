@@ -33,9 +33,9 @@ type Alerts struct {
 	HasStranger bool
 }
 
-// HasMatch reports whether a true match stands.
-func (all Alerts) HasMatch() bool {
-	return slices.ContainsFunc(all.Standing, func(a *Alert) bool { return a.Match.GetSame() })
+// hasMatchAbout reports whether a true match stands that is attached to a session.
+func (all Alerts) hasMatchAbout(s *command.Session) bool {
+	return slices.ContainsFunc(all.Standing, func(a *Alert) bool { return a.Match.GetSame() && a.IsAbout(s) })
 }
 
 // AreOfStrangers reports whether there are alerts, and none of them is the customer's own.

@@ -54,8 +54,12 @@ func IsOnFile(s *command.Session) bool {
 	return !IsReauthentication(s) && (s.State == Approved || s.Past.GetApproved() && !s.Past.Revoked)
 }
 
-// IsStranger reports whether somebody else than the customer has come under the reference of a session.
-func IsStranger(s *command.Session) bool { return s.GetMarks().GetOtherFace() && !IsOnFile(s) }
+// IsStranger reports whether somebody else than the customer has come under the reference of a session: with another face, or with
+// another identity behind a replay of the customer's.
+func IsStranger(s *command.Session) bool {
+	m := s.GetMarks()
+	return (m.GetOtherFace() || m.GetReplayed() && m.OtherIdentity) && !IsOnFile(s)
+}
 
 // ShowsPresenter reports whether a session's selfie is the face of whoever came, so that a finding may be attached to it.
 // f is the session's own finding, or nil.
@@ -90,7 +94,7 @@ func (r *Ruling) Approve(steps int, weighed []string) {
 	r.end()
 }
 
-// Reject applies the votes that have rejected a session. isMatch means that the person is a true match, which is the
+// Reject applies the votes that have rejected a session. isMatch means that a true match is about it, which is the
 // finding behind a rejection as listed.
 func (r *Ruling) Reject(s *command.Session, votes []*command.Step, isMatch bool) {
 	last := votes[len(votes)-1]
@@ -219,7 +223,7 @@ func (a *applier) ruleOnCase(s *command.Session, c *command.Case, outcome string
 		case outcome == Approved:
 			r.Approve(len(c.Steps), votes[len(votes)-1].Weighed)
 		default:
-			r.Reject(s, votes, alerts.HasMatch())
+			r.Reject(s, votes, alerts.hasMatchAbout(s))
 		}
 	})
 }

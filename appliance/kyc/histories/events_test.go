@@ -15,7 +15,7 @@ func (w *world) submitted(v *visit) {
 	name, documentFault, _ := strings.Cut(v.passport, "/")
 	who, selfieFault, _ := strings.Cut(v.selfie, "/")
 	v.face, v.portrait, v.live = passports[who].Face, passports[name].Face, selfieFault != "replayed"
-	v.document = ""
+	v.document, v.day = "", w.days
 	if name != "" && documentFault != "blurred" {
 		v.read, v.document = identityOf(name), passports[name].Number
 		w.named(v, v.read)
@@ -188,6 +188,7 @@ func (w *world) importedRow(v *visit, row identity) {
 type verdict struct {
 	reason           string
 	people, officers int // who voted for the outcome
+	agreeing         int // who gave the reason
 }
 
 func (w *world) approvedByStaff(by verdict) {
@@ -218,7 +219,7 @@ func (w *world) approvedByStaff(by verdict) {
 
 func (w *world) approved(v *visit) {
 	w.end(func(f *finding) bool { return f.source == v.id && f.kind != alert && f.kind != blocked })
-	v.live, v.notLive = true, false
+	v.live, v.notLive = v.live || v.kind == state.KindIdentity, false
 	if v.kind == state.KindIdentity || v.kind == state.KindDocument {
 		v.customer, v.approved = true, v.names
 		v.owns = len(v.names) > 0
@@ -236,12 +237,37 @@ func (w *world) rejectedByStaff(decided *visit, by verdict) {
 			w.foundReplayed(v)
 		}
 		switch {
+		case by.reason == "listed" && some(w.findings, func(f *finding) bool {
+			return f.kind == alert && f.confirmed && w.isOwn(v, f) && (v.owns || v.evidence(f.entry) > 0)
+		}):
+			w.raise(v, fraud, possible) // the true match is the finding
 		case slices.Contains(fraudReasons, by.reason):
 			w.raise(v, fraud, v == decided && w.find(v, fraud) == nil)
 		case by.reason == "document_not_valid":
-			w.end(func(f *finding) bool {
-				return f.source == v.id && (f.kind == doubt || f.kind == reached || f.kind == fraud && by.people > 1)
-			})
+			w.foundNotValid(v, by.agreeing > 1)
+		}
+	}
+}
+
+// foundNotValid ends a doubt, and also a rejection for fraud if two people agree.
+func (w *world) foundNotValid(v *visit, byTwo bool) {
+	isOwn := func(f *finding) bool { return f.source == v.id && f.entry == "" }
+	isDoubt := func(f *finding) bool { return f.kind == doubt || f.kind == reached }
+	own := filter(w.findings, isOwn)
+	if only(own, isDoubt) || byTwo && some(own, func(f *finding) bool { return f.certain && f.confirmed }) {
+		w.end(isOwn)
+	}
+	for _, f := range own {
+		f.certain = f.certain && !isDoubt(f) && (!byTwo || w.find(v, fraud) == nil)
+	}
+}
+
+// upgraded takes in that the sessions of the old version have been filed.
+func (w *world) upgraded() {
+	w.finalised = w.now
+	for _, f := range w.findings {
+		if f.kind != blocked {
+			w.loseOldFace(f)
 		}
 	}
 }

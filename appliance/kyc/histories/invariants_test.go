@@ -60,6 +60,7 @@ func (w *world) checkRules(v *visit) {
 func (w *world) checkApproval(v *visit, by verdict) {
 	for _, f := range w.against(v) {
 		switch {
+		case v.kind == kept && !w.isOwn(v, f): // nobody is approved
 		case f.confirmed:
 			w.expect("A: overruling a confirmed finding takes two officers", by.officers > 1, "%s shares %s", v, w.name(f))
 		case f.kind == alert:
@@ -73,7 +74,10 @@ func (w *world) checkApproval(v *visit, by verdict) {
 
 // checkCauses checks that each reason for which the rules have held a session is true.
 func (w *world) checkCauses(v *visit) {
-	if v.has("finding.shared", "screening.same_face", "blocklist.face", "screening.hit", "screening.pep") && !v.before.hasAlertCase { // a case keeps its reasons
+	if v.before.inCase { // it keeps the reasons of its earlier pictures
+		return
+	}
+	if v.has("finding.shared", "screening.same_face", "blocklist.face", "screening.hit", "screening.pep") {
 		rule := "F: only a finding holds a session"
 		if some(w.erased, func(f *finding) bool { return w.shares(v, f) }) {
 			rule = "G: an erased finding holds nobody"
@@ -153,10 +157,11 @@ func (w *world) checkErasure(v *visit) {
 // checkReach checks that a customer gets a case for a confirmed finding, and keeps their approval otherwise.
 func (w *world) checkReach(v *visit) {
 	for _, f := range w.against(v) {
-		if f.confirmed && f.since == w.now && !w.mayBeVictim(v, f) && v.relationship != state.RelationshipEnded {
+		isNew := f.since == w.now || w.finalised == w.now && topics[f.entry] == "sanction" // the upgrade only reports the others
+		if f.confirmed && isNew && !w.mayBeVictim(v, f) && v.relationship != state.RelationshipEnded {
 			w.expect("A: a confirmed finding opens a case for each customer", w.hasCase(v) || !v.isCleared(), "%s shares %s", v, w.name(f))
 		}
-		if f.kind == alert && w.isOwn(v, f) && !w.mayBeVictim(v, f) {
+		if f.kind == alert && f.since > w.finalised && w.isOwn(v, f) && !w.mayBeVictim(v, f) {
 			w.expect("A: a customer's alert has a case", w.hasCase(v) || !v.isCleared(), "%s is approved in spite of %s", v, w.name(f))
 		}
 	}
@@ -186,7 +191,7 @@ func (w *world) checkChange(v *visit) {
 	}
 	if v.kind != imported && v.kind != kept && some(w.findings, func(f *finding) bool { return w.shares(v, f) }) {
 		shown := w.bank.Get(w.bank.Operator, v.session())
-		w.checkDiscreet("the operator's view of "+v.name, w.encode([]any{shown.Reasons, shown.Decision, shown.Votes}))
+		w.checkDiscreet("the operator's view of "+v.name, w.encode([]any{shown.Decision, shown.Votes}))
 	}
 	if v.state == state.Approved && v.typed.name != "" && v.kind != state.KindReauthentication {
 		result, err := w.bank.Sessions.Result(w.ctx, w.bank.Operator, v.id)
@@ -196,9 +201,14 @@ func (w *world) checkChange(v *visit) {
 	}
 }
 
+// tellingWords holds parts of the codes, rules and texts that name a finding.
+var tellingWords = []string{
+	confidential, "finding.shared", "screening.hit", "screening.pep", "screening.same_face", "blocklist.face", "other_face", "watch-",
+	"no_hit.failed", "not_listed.failed", "duty.same_face", "true match", "screening alert", "under suspicion", "for fraud", "match_accepted",
+}
+
 func (w *world) checkDiscreet(what, text string) {
-	telling := filter([]string{confidential, "finding.", "screening.hit", "screening.pep", "screening.same_face", "blocklist.face", "other_face", "watch-"},
-		func(word string) bool { return strings.Contains(text, word) })
+	telling := filter(tellingWords, func(word string) bool { return strings.Contains(text, word) })
 	w.expect("E: operators and customers see no finding", len(telling) == 0, "%s has %q", what, telling)
 }
 

@@ -15,11 +15,12 @@ import (
 type model struct {
 	memory
 	now, days int // the number of the step, and the days that have passed
+	finalised int // the step of the upgrade
 
 	listed   map[string]bool // by party
 	entryIDs map[string]int  // how often a party's entry has got a new ID
 	gone     map[string]bool // the IDs of erased sessions and of removed blocklist entries
-	held     map[string]bool // by subject
+	held     map[string]bool // by subject; false once it was lifted, which a restore may undo
 	lowered  map[string]int  // the step in which a subject was last rated low
 }
 
@@ -59,11 +60,12 @@ type visit struct {
 	observed
 	before observed // at the start of the step
 
+	day                      int        // on which it was submitted
 	passport, selfie         string     // as the story names them
 	face, portrait, document string     // what they show
 	live                     bool       // the selfie was live, or was approved
 	notLive                  bool       // so staff say
-	disputed                 bool       // and other verdicts or findings say otherwise
+	disputed                 bool       // its findings may or may not have the face
 	read, typed              identity   // the latest
 	names                    []identity // all that were read, typed or imported
 	shown                    []string   // all faces and documents
@@ -201,7 +203,15 @@ func (m *model) raise(v *visit, kind string, isCertain bool) *finding {
 	if v.notLive {
 		f.face = ""
 	}
+	m.loseOldFace(f)
 	return m.add(f)
+}
+
+// loseOldFace allows for a finding that arises after retention has deleted the selfie.
+func (m *model) loseOldFace(f *finding) {
+	if v := m.visit(f.source); f.face != "" && m.days-v.day >= pictureDays && v.before.state != state.Approved {
+		f.face, v.disputed = "", true
+	}
 }
 
 func (m *model) end(ends func(*finding) bool) { m.findings = slices.DeleteFunc(m.findings, ends) }

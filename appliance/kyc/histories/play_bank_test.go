@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/store/state"
 )
 
 // This file plays what happens to the whole bank: lists, time, backups and the upgrade.
@@ -61,25 +62,40 @@ func (w *world) publish(party string) {
 	w.listChanged(party)
 }
 
-// wait lets the last day pass in parts, because nothing is deleted for a day after the clock has jumped.
+// passDays lets the last day pass in parts, because nothing is deleted for a day after the clock has jumped.
+func (s *stage) passDays(c *kyctest.Cluster, days int) {
+	for _, hours := range []int{24*days - 26, 13, 13} {
+		c.Advance(time.Duration(hours) * time.Hour)
+		require.NoError(s, errorOf(c.Tick(s.Context())), "ticking")
+		require.NoError(s, errorOf(c.ProcessDue(s.Context())), "processing what is due")
+	}
+}
+
 func (w *world) wait(s step) error {
 	days, err := strconv.Atoi(s.words["DAYS"])
 	require.NoError(w.t, err, "the number of days")
-	for _, hours := range []int{24*days - 26, 13, 13} {
-		w.bank.Cluster.Advance(time.Duration(hours) * time.Hour)
-		require.NoError(w.t, errorOf(w.bank.Cluster.Tick(w.ctx)), "ticking")
-	}
+	w.t.passDays(w.bank.Cluster, days)
 	w.days += days
+	w.settle()
+	for _, v := range w.visits {
+		isKept := func(o *visit) bool {
+			return o.before.inCase || o.before.state == state.Collecting || o.kind == imported || len(w.held) > 0
+		}
+		if days > retentionDays && v.before.state != state.Erased && v.relationship != state.RelationshipActive && !some(w.visitsOf(v), isKept) {
+			w.expect("G: retention ends", v.state == state.Erased, "%s is %s", v, v.state)
+		}
+	}
 	return nil
 }
 
 type backup struct {
 	state  kyctest.Backup
 	memory memory
+	old    bool
 }
 
 func (w *world) backUp(step) error {
-	w.backup = &backup{w.bank.Cluster.Backup(), w.memory.clone()}
+	w.backup = &backup{w.bank.Cluster.Backup(), w.memory.clone(), w.old}
 	return nil
 }
 
@@ -90,10 +106,13 @@ func (w *world) restore(step) error {
 	}
 	w.bank.Cluster.Restore(w.backup.state)
 	w.bank.Restart()
-	newest := w.memory
+	newest, wasOld := w.memory, w.backup.old
 	w.memory, w.backup = w.backup.memory, nil
 	w.observe()
 	w.restored(newest)
+	if wasOld {
+		w.upgraded()
+	}
 	w.corrected = everybody
 	for _, party := range slices.Sorted(maps.Keys(w.listed)) {
 		w.publish(party)
@@ -107,5 +126,6 @@ func (w *world) finalise(step) error {
 	}
 	w.bank.Cluster.Finalise()
 	w.old = false
+	w.upgraded()
 	return nil
 }

@@ -125,7 +125,7 @@ func (w *world) liftHold(s step) error {
 	_, err := w.bank.Retention.LiftHold(w.ctx, w.bank.Officer, s.visit.subject)
 	if err == nil {
 		for _, v := range w.visitsOf(s.visit) {
-			delete(w.held, v.subject)
+			w.held[v.subject] = false
 		}
 	}
 	return err

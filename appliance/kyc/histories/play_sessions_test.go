@@ -127,6 +127,9 @@ func (w *world) vote(by access.Caller, of string, s step) error {
 	for _, vote := range state.Votes(c.Case) {
 		if vote.Outcome == d.Outcome {
 			verdict.people++
+			if vote.Reason == d.Reason {
+				verdict.agreeing++
+			}
 			verdict.officers += strings.Count(vote.By.GetId(), "officer")
 		}
 	}
@@ -156,8 +159,13 @@ func partyOf(h screening.Hit) string { return strings.TrimRight(h.Entry, "-01234
 
 func (w *world) judge(by access.Caller, of string, s step) error {
 	err := errImpossible
+	seen := map[string]bool{}
 	for _, hit := range w.alerts(s.visit) {
-		j := review.Judgement{List: hit.List, Entry: hit.Entry, Judgement: s.words["JUDGEMENT"], Rationale: confidential}
+		if seen[hit.Group] {
+			continue
+		}
+		seen[hit.Group] = true
+		j := review.Judgement{Group: hit.Group, Judgement: s.words["JUDGEMENT"], Rationale: confidential}
 		var result *screening.Result
 		if result, err = w.bank.Reviews.Judge(w.ctx, by, of, j, nil); err != nil {
 			return err

@@ -98,6 +98,7 @@ func (s *stage) newBank(version uint32, rules string) *emptyBank {
 	periods := &command.Periods{Pictures: 12, Templates: 60, Results: 60}
 	require.NoError(s, errorOf(b.Retention.Propose(s.Context(), b.Officer, periods)), "proposing retention periods")
 	require.NoError(s, errorOf(b.Retention.Approve(s.Context(), b.SecondOfficer, periods, nil)), "approving them")
+	s.passDays(b.Cluster, 2) // until they take effect
 	return &emptyBank{b, b.Cluster.Backup()}
 }
 

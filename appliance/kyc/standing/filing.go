@@ -92,8 +92,8 @@ func (s *Service) fill(ctx context.Context, f *command.Filing, x *command.Sessio
 		return err
 	}
 	x = proto.CloneOf(x)
-	x.Marks = f.Marks
-	replayCase(r, x, c, weighed, slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Kind == Alert && f.Confirmed }))
+	x.Marks, x.Past = f.Marks, r.Past
+	replayCase(r, x, c, weighed, slices.ContainsFunc(p.Findings, func(f *Finding) bool { return f.Kind == Alert && f.Confirmed && f.alert.IsAbout(x) }))
 	f.Past, f.Finding = r.Past, r.Finding
 	return nil
 }
