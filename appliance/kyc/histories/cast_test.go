@@ -81,10 +81,12 @@ func identityOf(word string) identity {
 	return identity{p.Name(), p.Birth, p.Number}
 }
 
-func (i identity) differsFrom(o identity) bool  { return i.name != o.name || i.hasOtherBirth(o) }
-func (i identity) isStrangerTo(o identity) bool { return i.name != o.name && i.hasOtherBirth(o) }
-func (i identity) hasOtherBirth(o identity) bool {
-	return i.birth != "" && o.birth != "" && i.birth != o.birth
+func (i identity) differsFrom(o identity) bool { return i.name != o.name }
+
+// isStrangerTo reports whether the whole identity differs. Only the respelled name shares a word with another, the first.
+func (i identity) isStrangerTo(o identity) bool {
+	given, _, _ := strings.Cut(i.name, " ")
+	return !strings.HasPrefix(o.name, given)
 }
 
 // evidence returns how many of the name, the date of birth and the number agree with a party's entry. In this cast, each

@@ -104,6 +104,7 @@ func (w *world) screen(v *visit, party string, isCertain bool) bool {
 	earlier := filter(w.findings, func(f *finding) bool { return f.entry == party && w.isOwn(v, f) })
 	f := w.raise(v, alert, isCertain && evidence > most)
 	f.entry, f.key = party, party
+	f.hidden = w.old && most > 0
 	for _, o := range earlier {
 		f.since = min(f.since, o.since)
 	}
@@ -175,9 +176,11 @@ func (w *world) cover(v *visit, party string, accepted bool) {
 }
 
 func (w *world) importedRow(v *visit, row identity) {
-	if only(w.owners(v), func(o *visit) bool { return only(o.approved, row.isStrangerTo) }) && !w.old {
-		w.expect("B: a file replaces no identity", w.record(v).Name != row.name, "%s is now %s", v.reference, row.name)
-	} else {
+	isStranger := only(w.owners(v), func(o *visit) bool { return only(o.approved, row.isStrangerTo) })
+	if isStranger {
+		w.expect("B: a file replaces no identity", w.record(v).Name != row.name || v.read.name == row.name, "%s is now %s", v.reference, row.name)
+	}
+	if w.old || !v.customer || !row.isStrangerTo(v.read) {
 		v.read, v.approved, v.owns = row, []identity{row}, true
 	}
 	v.customer = true
@@ -197,23 +200,33 @@ func (w *world) approvedByStaff(by verdict) {
 		w.checkApproval(v, by)
 	}
 	for _, v := range all {
-		for _, f := range w.findings {
-			v.overruled = append(v.overruled, overruling{key: f.key, ways: w.ways(v, f), sure: !w.old && !v.wasRetaken})
-			if w.mayShare(v, f) && (v.wasRetaken || f.kind == alert) {
-				v.overruled = append(v.overruled, overruling{key: f.key, ways: byFace | byDocument})
-			}
-			if f.kind == alert && w.isOwn(v, f) && by.reason == state.ReasonMatchAccepted {
-				f.certain = false // an acceptance can be revoked
-				w.cover(v, f.entry, true)
-			}
-		}
-		v.lookAlikes = nil
-		for _, o := range w.visits {
-			if by.reason == "other_on_file" && v.kind == state.KindIdentity && o.kind == v.kind && o.face == v.face && o.before.state == state.Approved {
-				v.lookAlikes = append(v.lookAlikes, o.subject)
-			}
-		}
+		w.overrule(v, by.reason)
 		w.approved(v)
+	}
+}
+
+// overrule notes the findings and the look-alikes in view of which staff have approved a session.
+func (w *world) overrule(v *visit, reason string) {
+	isInformed := !w.old && !v.wasRetaken && !w.isFaded(v)
+	against := w.against(v)
+	for _, f := range w.findings {
+		v.overruled = append(v.overruled, overruling{key: f.key, ways: w.ways(v, f), sure: isInformed && slices.Contains(against, f)})
+		if w.mayShare(v, f) && (v.wasRetaken || f.kind == alert) {
+			v.overruled = append(v.overruled, overruling{key: f.key, ways: byFace | byDocument})
+		}
+		if f.kind == alert && w.isOwn(v, f) && reason == state.ReasonMatchAccepted {
+			f.certain = false // an acceptance can be revoked
+			w.cover(v, f.entry, true)
+		}
+	}
+	v.lookAlikes = nil
+	if reason != "other_on_file" || v.kind != state.KindIdentity || !isInformed {
+		return
+	}
+	for _, o := range w.visits {
+		if o.kind == v.kind && o.face == v.face && o.before.state == state.Approved && o.before.person != v.before.person {
+			v.lookAlikes = append(v.lookAlikes, o.subject)
+		}
 	}
 }
 
@@ -230,7 +243,7 @@ func (w *world) approved(v *visit) {
 func (w *world) rejectedByStaff(decided *visit, by verdict) {
 	for _, v := range filter(w.visits, func(v *visit) bool { return v.state == state.Rejected && v.before.state != state.Rejected }) {
 		if slices.Contains(revokingReasons, by.reason) {
-			v.owns = false
+			v.owns, v.overruled = v.owns && v.kind == imported, nil
 		}
 		v.disputed = v.disputed || v.notLive
 		if by.reason == "not_live" || by.reason == "other_person" && v.face == "" {
@@ -266,6 +279,9 @@ func (w *world) foundNotValid(v *visit, byTwo bool) {
 func (w *world) upgraded() {
 	w.finalised = w.now
 	for _, f := range w.findings {
+		if f.hidden && (topics[f.entry] != "sanction" || !w.visit(f.source).isCleared()) { // a report or its case shows it
+			f.certain = false
+		}
 		if f.kind != blocked {
 			w.loseOldFace(f)
 		}

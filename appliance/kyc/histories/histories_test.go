@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -41,11 +42,12 @@ func TestRandomHistories(t *testing.T) {
 	n = numberFromEnv(t, "HISTORIES", n)
 	total := &tally{counts: map[string]int{}, failed: map[string][]uint64{}}
 	t.Cleanup(func() { t.Logf("%d histories from seed %d\n%s", n, from, total) })
+	hasStopped := func() bool { return t.Failed() && flag.Lookup("test.failfast").Value.String() == "true" }
 	for start := from; start < from+n; start += perStage {
 		t.Run(fmt.Sprint(start), func(t *testing.T) {
 			t.Parallel()
 			s := newStage(t)
-			for seed := start; seed < min(start+perStage, from+n); seed++ {
+			for seed := start; seed < min(start+perStage, from+n) && !hasStopped(); seed++ {
 				clear(s.counts)
 				story, broken := s.invent(seed)
 				if total.add(seed, s.counts, broken) {

@@ -142,6 +142,7 @@ type finding struct {
 	entry              string // the party of an alert, or the ID of a blocklist entry
 	face, document     string
 	certain, confirmed bool
+	hidden             bool   // by a false positive on weaker facts, in the old version
 	since              int    // the step in which it was raised or confirmed
 	key                string // equal for findings that one approval overrules together
 }
@@ -207,9 +208,14 @@ func (m *model) raise(v *visit, kind string, isCertain bool) *finding {
 	return m.add(f)
 }
 
+// isFaded reports whether retention may have deleted a session's selfie and its template.
+func (m *model) isFaded(v *visit) bool {
+	return m.days-v.day >= pictureDays && (v.before.state != state.Approved || v.kind != state.KindIdentity)
+}
+
 // loseOldFace allows for a finding that arises after retention has deleted the selfie.
 func (m *model) loseOldFace(f *finding) {
-	if v := m.visit(f.source); f.face != "" && m.days-v.day >= pictureDays && v.before.state != state.Approved {
+	if v := m.visit(f.source); f.face != "" && m.isFaded(v) {
 		f.face, v.disputed = "", true
 	}
 }
@@ -304,6 +310,9 @@ func (m *model) against(v *visit) []*finding {
 			return false
 		}
 		_, overruled := m.overruled(v, f)
+		if m.isFaded(v) {
+			overruled |= byFace
+		}
 		return f.certain && m.ways(v, f)&^overruled != 0 || f.certain && f.kind == alert && f.source == v.id
 	})
 }

@@ -72,7 +72,7 @@ func (w *world) block(s step) error {
 	}
 	entry, err := w.bank.Faces.Block(w.ctx, w.bank.Officer, faces.Sample{Session: s.visit.id}, confidential, nil)
 	if err == nil {
-		w.add(&finding{kind: blocked, source: s.visit.id, entry: entry.Id, key: entry.Id, face: s.visit.face, certain: true, confirmed: true})
+		w.add(&finding{kind: blocked, source: s.visit.id, entry: entry.Id, key: entry.Id, face: s.visit.face, certain: !s.visit.wasRetaken, confirmed: true})
 	}
 	return err
 }

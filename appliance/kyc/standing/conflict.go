@@ -69,17 +69,25 @@ func (s *Service) checkIdentity(r *Assessment, onFile []*command.Session) error 
 	if r.Basis == nil {
 		onFile = legacyIdentities(onFile)
 	}
-	for _, x := range onFile {
+	differences, closest := make([]measurement.Difference, len(onFile)), measurement.OtherIdentity
+	for i, x := range onFile {
 		d, isNamed, err := s.difference(r.applicant, x)
 		if err != nil {
 			return err
 		}
-		if isNamed && r.KnownIdentity == nil {
-			r.KnownIdentity = &measurement.KnownIdentity{}
+		if isNamed {
+			differences[i], closest, r.KnownIdentity = d, min(closest, d), &measurement.KnownIdentity{}
 		}
+	}
+	for i, x := range onFile {
+		d := differences[i]
 		o := Objection{Reason: ReasonOtherIdentity, Text: "this reference is on file with another name or date of birth", Session: x.Id, keys: identityKeys(x.Id, d)}
 		if d == measurement.OtherIdentity {
 			o.Text, o.Second = "this reference is on file with a wholly different identity", true
+		}
+		// People have replaced an identity with another that is on file, and not with whichever comes next.
+		if d == closest && !state.IsOnFile(r.applicant.Session) && r.isWeighed(o.keys[0]) {
+			o.keys = nil
 		}
 		if d != measurement.SameIdentity && r.conflict(o) {
 			r.KnownIdentity.Session = cmp.Or(r.KnownIdentity.Session, x.Id)
