@@ -9,8 +9,8 @@
 //	F  Honest people are not punished.
 //	G  Erasure stays erasure.
 //
-// The model knows who is who, and follows docs/compliance/findings.md. It must never read the product's findings or
-// call its standing logic. It does not predict decisions, but bounds them from both sides: what certainly speaks
+// The model knows who is who, and follows docs/compliance/findings.md. It must never take its expectations from the
+// product's standing logic. It does not predict decisions, but bounds them from both sides: what certainly speaks
 // against a session must hold it, and whatever holds a session must have a cause.
 //
 // A history is a story with one sentence for each step. A failing one is shrunk and printed. Add it to

@@ -232,6 +232,7 @@ func (w *world) overrule(v *visit, reason string) {
 
 func (w *world) approved(v *visit) {
 	w.end(func(f *finding) bool { return f.source == v.id && f.kind != alert && f.kind != blocked })
+	v.faceless = w.isFaded(v) || w.old && w.days-v.day >= applicantDays
 	v.live, v.notLive = v.live || v.kind == state.KindIdentity, false
 	if v.kind == state.KindIdentity || v.kind == state.KindDocument {
 		v.customer, v.approved = true, v.names

@@ -34,11 +34,10 @@ func (m *model) conflicts(v *visit) (c conflicts) {
 		c.name = only(owners, func(o *visit) bool { return only(o.approved, i.differsFrom) })
 		c.identity = only(owners, func(o *visit) bool { return only(o.approved, i.isStrangerTo) })
 	}
-	isOther := func(o *visit) bool { return o.look() != v.look() }
+	isOther := func(o *visit) bool { return o.look() != v.look() && !m.isFaded(o) && !m.isFaded(v) && !o.wasRetaken }
 	c.face = v.kind == state.KindIdentity && only(filter(owners, func(o *visit) bool { return o.face != "" }), isOther)
 	holders := filter(m.visits, func(o *visit) bool { return o.owns && o.state != state.Erased && same(o.document, v.document) })
-	hasNoTemplate := func(o *visit) bool { return o.face == "" }
-	c.documentFace = only(holders, isOther) && (m.days < pictureDays || !some(append(holders, v), hasNoTemplate))
+	c.documentFace = only(holders, isOther)
 	return c
 }
 
@@ -111,14 +110,14 @@ func (w *world) checkCauses(v *visit) {
 func (w *world) checkRefusal(v *visit, err error) {
 	if errors.Is(err, problem.New(problem.NoFaceOnFile, "")) && !strings.Contains(err.Error(), "consent") {
 		verified := some(w.visits, func(o *visit) bool {
-			return o.reference == v.reference && o.kind == state.KindIdentity && o.state == state.Approved
+			return o.reference == v.reference && o.kind == state.KindIdentity && o.state == state.Approved && !o.faceless
 		})
 		w.expect("F: a verified customer can re-authenticate", !verified || w.days > retentionDays, "%s has no face on file", v.reference)
 	}
 }
 
-// These are a little less than the retention period of pictures, and that of templates and results.
-const pictureDays, retentionDays = 360, 5 * 360
+// These are a little less than the retention periods of applicants' templates, of pictures, and of everything else.
+const applicantDays, pictureDays, retentionDays = 29, 360, 5 * 360
 
 // checkStep checks what must hold after every step. named may be nil.
 func (w *world) checkStep(named *visit) {

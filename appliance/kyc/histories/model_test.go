@@ -78,6 +78,7 @@ type visit struct {
 	owns       bool       // and that was not revoked as fraud or error
 	approved   []identity // with which it was last approved or imported
 	overruled  []overruling
+	faceless   bool     // it was approved after its template may have been deleted
 	lookAlikes []string // the subjects from which its approval has told it apart
 	successor  string   // the ID of the visit that keeps its findings, once it is detached
 }
@@ -210,7 +211,7 @@ func (m *model) raise(v *visit, kind string, isCertain bool) *finding {
 
 // isFaded reports whether retention may have deleted a session's selfie and its template.
 func (m *model) isFaded(v *visit) bool {
-	return m.days-v.day >= pictureDays && (v.before.state != state.Approved || v.kind != state.KindIdentity)
+	return v.faceless || m.days-v.day >= pictureDays && (v.before.state != state.Approved || v.kind != state.KindIdentity)
 }
 
 // loseOldFace allows for a finding that arises after retention has deleted the selfie.
@@ -269,7 +270,8 @@ func (m *model) mayShare(v *visit, f *finding) bool {
 
 // hasAbused reports whether a session has used the reference or the document of the customer who has v's face.
 func (m *model) hasAbused(by, v *visit) bool {
-	return !by.owns && !by.wasRetaken && some(m.owners(v), func(o *visit) bool { return slices.Contains(by.victims, o.id) && o.face == v.face })
+	return !by.owns && !by.wasRetaken &&
+		some(m.owners(v), func(o *visit) bool { return slices.Contains(by.victims, o.id) && o.face == v.face && !m.isFaded(o) })
 }
 
 // isVictim reports whether a finding is about somebody who has abused v. Whoever holds a listed document is no victim of its alert.
@@ -283,7 +285,8 @@ func (m *model) mayBeVictim(v *visit, f *finding) bool {
 	if source == v || same(v.face, f.face) {
 		return false
 	}
-	return !source.live || source.notLive || source.differs || some(m.visitsOf(v), func(o *visit) bool { return o.customer && o.look() != "" && o.look() != source.look() })
+	return !source.live || source.notLive || source.wasRetaken || source.differs ||
+		some(m.visitsOf(v), func(o *visit) bool { return o.customer && o.look() != "" && o.look() != source.look() })
 }
 
 // overruled returns the ways of sharing a finding that staff have surely overruled for v's person, and those that they may have.

@@ -132,6 +132,7 @@ type Verdict struct {
 	bases               []*command.Basis
 	weighed, lookAlikes []string
 	isSwapped           bool
+	verifications       []*command.Session // whose faces the approval puts on file
 }
 
 // AssessCase assesses a session in review together with those that follow its case. sameAs is a subject that the approval would
@@ -199,6 +200,7 @@ func (v *Verdict) add(r *Assessment, sessions []string) {
 		}
 	}
 	if found := r.applicant.Found; found != nil && state.VerifiesPerson(x) {
+		v.verifications = append(v.verifications, x)
 		for _, c := range found.Subjects.Candidates {
 			v.lookAlikes = append(v.lookAlikes, state.LookAlikeKey(c.Subject))
 		}
@@ -218,6 +220,11 @@ func (s *Service) Weigh(ctx context.Context, c access.Caller, p *command.DecideC
 		return problem.New(problem.Forbidden, "the case shares a finding that only compliance can judge").WithAdvice("escalate the case")
 	case p.Reason == state.ReasonOtherOnFile:
 		v.weighed = append(v.weighed, v.lookAlikes...)
+	}
+	for _, x := range v.verifications { // a template may have expired before an appeal, and no finding would reach that customer's face
+		if err := s.enrolFace(ctx, x); err != nil {
+			return err
+		}
 	}
 	slices.Sort(v.weighed)
 	p.Bases, p.Weighed, p.Second, p.Compliance = v.bases, slices.Compact(v.weighed), v.Second, v.Compliance

@@ -125,22 +125,33 @@ func (s *Service) propose(ctx context.Context, tenant string, t command.Type, pa
 // applicant's may have expired before its finding arose.
 func (s *Service) enrolFaces(ctx context.Context, p *Standing) error {
 	for _, x := range p.Sessions {
-		if !p.marksFace(x.Id) || s.hasTemplate(x) {
+		if !p.marksFace(x.Id) {
 			continue
 		}
-		u, err := s.Store.SubjectKey(x.Tenant, x.Subject)
-		if err != nil {
-			return err
-		}
-		t, err := s.sealFace(ctx, x, u, x.Id)
-		if t != nil {
-			err = s.propose(ctx, x.Tenant, command.Type_FOLLOW_UP, &command.FollowUp{Template: t})
-		}
-		if err != nil && !records.IsUnreadable(err) {
+		if err := s.enrolFace(ctx, x); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// enrolFace stores a session's template if that is missing and the selfie is still kept.
+func (s *Service) enrolFace(ctx context.Context, x *command.Session) error {
+	if s.hasTemplate(x) {
+		return nil
+	}
+	u, err := s.Store.SubjectKey(x.Tenant, x.Subject)
+	if err != nil {
+		return err
+	}
+	t, err := s.sealFace(ctx, x, u, x.Id)
+	if t != nil {
+		err = s.propose(ctx, x.Tenant, command.Type_FOLLOW_UP, &command.FollowUp{Template: t})
+	}
+	if records.IsUnreadable(err) {
+		return nil
+	}
+	return err
 }
 
 // similar returns the other people's sessions that have the selfie of one of some sessions or blocklist entries.
