@@ -47,10 +47,10 @@ func (w *world) compareWithFile(v *visit) {
 	v.victims = nil
 	for _, o := range filter(w.visits, (*visit).mayOwn) {
 		isOwn := slices.Contains(w.recognisedAs(v), o)
-		if o == v || !isOwn && !same(o.document, v.document) {
+		if o == v || !isOwn && !o.hasShown(v.document) {
 			continue
 		}
-		v.differs = v.differs || o.look() != "" && o.look() != v.look() || v.read.name != "" && some(o.names, v.read.differsFrom)
+		v.differs = v.differs || o.wasRetaken || o.look() != "" && o.look() != v.look() || v.read.name != "" && some(o.names, v.read.differsFrom)
 		if o.face != "" && v.face != "" && o.id < v.id && (!v.live || isOwn && c.face || !isOwn && o.face != v.face) {
 			v.victims = append(v.victims, o.id)
 		}
@@ -62,11 +62,12 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	onFile := filter(w.visits, func(o *visit) bool { return o != v && o.mayOwn() })
 	own := filter(w.recognisedAs(v), (*visit).mayOwn)
 	mayBeMistyped := some(own, func(o *visit) bool { return some(o.names, v.read.differsFrom) })
-	hasOtherFace := func(o *visit) bool { return o.face != "" && o.face != v.look() }
+	hasOtherFace := func(o *visit) bool { return o.face != "" && o.face != v.look() || o.wasRetaken }
 	switch {
 	case isSuspect, v.has("subject.other_face") && !mayBeMistyped, v.has("document.other_face") && !strings.HasSuffix(v.selfie, "/doubtful"):
 		w.raise(v, suspicion, certain)
-	case some(own, hasOtherFace) && (w.old || !w.conflicts(v).name), some(onFile, func(o *visit) bool { return same(o.document, v.document) && o.look() != v.look() }):
+	case some(own, hasOtherFace) && (w.old || !w.conflicts(v).name),
+some(onFile, func(o *visit) bool { return o.hasShown(v.document) && (o.look() != v.look() || o.wasRetaken) }):
 		w.raise(v, suspicion, possible)
 	}
 
@@ -79,7 +80,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	switch {
 	case v.has("blocklist.face", "duplicate.attempts"), v.has("duplicate.face") && !isKnown:
 		w.raise(v, similar, certain)
-	case some(alike, func(o *visit) bool { return v.read.name != o.read.name }), len(documents) > 2, w.old:
+	case some(alike, func(o *visit) bool { return v.read.name != o.read.name || o.read.name == "" || o.wasRetaken }), len(documents) > 2, w.old:
 		w.raise(v, similar, possible)
 	}
 }
@@ -236,7 +237,7 @@ func (w *world) approved(v *visit) {
 	v.live, v.notLive = v.live || v.kind == state.KindIdentity, false
 	if v.kind == state.KindIdentity || v.kind == state.KindDocument {
 		v.customer, v.approved = true, v.names
-		v.owns = len(v.names) > 0
+v.owns = true
 	}
 }
 

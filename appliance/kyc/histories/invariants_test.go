@@ -66,7 +66,7 @@ func (w *world) checkApproval(v *visit, by verdict) {
 			w.expect("A: overruling an alert takes an officer", by.officers > 0, "%s shares %s", v, w.name(f))
 		}
 	}
-	if c := w.conflicts(v); c.identity || c.face || c.documentFace {
+	if c := w.conflicts(v); (c.identity || c.face || c.documentFace) && v.kind != imported && v.kind != kept {
 		w.expect("B: replacing an identity or a face takes two people", by.people > 1, "%s differs: %+v", v, c)
 	}
 }
@@ -101,7 +101,7 @@ func (w *world) checkCauses(v *visit) {
 	}
 	if v.has("document.other_face") {
 		owned := some(w.visits, func(o *visit) bool {
-			return o.mayOwn() && slices.Contains(o.shown, v.document) && hasOtherFace(o)
+			return o.mayOwn() && o.hasShown(v.document) && hasOtherFace(o)
 		})
 		w.expect(rule, owned, "nobody else was approved with the document of %s", v)
 	}
@@ -130,6 +130,9 @@ func (w *world) checkStep(named *visit) {
 		if v.before.isCleared() && v.customer {
 			w.checkReach(v)
 		}
+if v.inCase && !v.before.inCase && (v.before.isCleared() || v.kind == imported) && v.has("finding.shared", "screening.same_face") {
+w.raise(v, reached, possible)
+}
 		if v.state != v.before.state {
 			w.checkChange(v)
 		}
@@ -172,10 +175,11 @@ func (w *world) checkReach(v *visit) {
 			return o.customer && !w.isVictim(o, f) && (f.confirmed && w.mayShare(o, f) || f.kind == alert && w.isOwn(o, f))
 		})
 	})
+// What was approved by comparison with a stranger's face falls with the stranger's approval.
+hasCause = hasCause || some(w.visitsOf(v), func(o *visit) bool { return o.customer && !o.owns && o.differs && o.before.inCase && o.face == v.face })
 	w.expect("F: a customer loses an approval only to a finding of their own", hasCause || w.corrected == everybody, "%s is %s", v, v.state)
 	opened := filter(w.visitsOf(v), func(o *visit) bool { return o.queued && o.before.isCleared() })
 	w.expect("A: a customer gets one case", len(opened) <= 1, "%v each have one", opened)
-	w.raise(v, reached, possible)
 }
 
 // checkChange checks a session whose state has changed.

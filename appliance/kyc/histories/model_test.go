@@ -102,6 +102,8 @@ func (v *visit) look() string { return cmp.Or(v.face, v.portrait) }
 // mayOwn reports whether later sessions may be compared with a visit. That includes imported rows that name nobody.
 func (v *visit) mayOwn() bool { return v.state != state.Erased && (v.owns || v.kind == imported) }
 
+func (v *visit) hasShown(faceOrDocument string) bool { return faceOrDocument != "" && slices.Contains(v.shown, faceOrDocument) }
+
 func (v *visit) identity() identity { return cmp.Or(v.typed, v.read) }
 
 func (v *visit) evidence(party string) (most int) {
@@ -261,10 +263,10 @@ func (m *model) mayShare(v *visit, f *finding) bool {
 	source := m.visit(f.source)
 	return some(m.visits, func(o *visit) bool {
 		if f.kind == blocked {
-			return v.wasRetaken && slices.Contains(v.shown, f.face) || source.wasRetaken && slices.Contains(source.shown, v.face)
+			return v.wasRetaken && v.hasShown(f.face) || source.wasRetaken && source.hasShown(v.face)
 		}
 		attached := o == source && (o.wasRetaken || v.wasRetaken || o.disputed) || f.kind == alert && o.person == source.person && o.mayOwn()
-		return attached && some(o.shown, func(one string) bool { return one != "" && slices.Contains(v.shown, one) })
+		return attached && some(o.shown, v.hasShown)
 	})
 }
 
