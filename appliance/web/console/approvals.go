@@ -126,6 +126,9 @@ func (v *requestContext) describeCaseRequest(a *ui.Approval, r *approval.Request
 		a.Title, a.Icon, a.Text = "Second review", "queue", "One reviewer has decided. A second must decide without seeing that decision."
 	case approval.Acceptance:
 		a.Title, a.Icon, a.Text = "Accept a true match", "shield", "The customer is, or was judged to be, a true match on a watchlist, and would be approved."
+		if !slices.ContainsFunc(r.Reasons, state.IsHitReason) {
+			a.Title, a.Icon, a.Text = "Second approval", "flag", "One person has approved in spite of a finding, or of a conflict with what is on file."
+		}
 	case approval.Reversal:
 		a.Title, a.Icon, a.Text = "Reverse a true match", "shield", "A true match on a watchlist would become a false positive."
 	}

@@ -60,6 +60,7 @@ func TestForgerReturns(t *testing.T) {
 	next := carla.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303).header.Get("Location")
 	carla.get(t, next).want(t, 200).has(t, "is still open", "Shares a finding")
 	dora := newUser(t, n, home, "Dora", access.Compliance)
+	dora.get(t, "/console/approvals").want(t, 200).has(t, "in spite of a finding")
 	dora.post(t, at+"/claim", nil).want(t, 303)
 	dora.get(t, at).want(t, 200).has(t, "<bdi>Carla</bdi> has approved")
 

@@ -104,7 +104,7 @@ func TestBlockedFace(t *testing.T) {
 	page := p.get(t, at).want(t, 200).page
 	assert.Contains(t, page, "On the blocklist", "the entry is not beside the face")
 	assert.Contains(t, page, "tried stolen cards", "the entry is not beside the face")
-	_, customer, _ := strings.Cut(page, "On file as a customer")
+	_, customer, _ := strings.Cut(page, "<h2>Open finding") // the entry has reached the customer on file
 	p.get(t, find(t, customer, `src="(/console/sessions/[^"]+)"`), "Sec-Fetch-Dest: image").want(t, 200)
 	p.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"blocklisted"}}).want(t, 303)
 	page = p.get(t, at).want(t, 200).page

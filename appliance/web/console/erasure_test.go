@@ -25,7 +25,7 @@ func TestBlockedThenErased(t *testing.T) {
 	p.post(t, at+"/claim", nil).want(t, 303)
 	p.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"several_identities"}, "note": {"Tanaka"}, "blocklist": {"on"}}).want(t, 303)
 	p.get(t, "/console/blocklist").want(t, 200).has(t, "The person has tried").lacks(t, "Tanaka")
-	p.post(t, "/console/sessions/export", url.Values{"purpose": {"audit"}}).want(t, 200).has(t, ",rejected,review,", ",approved,approved,")
+	p.post(t, "/console/sessions/export", url.Values{"purpose": {"audit"}}).want(t, 200).has(t, ",rejected,review,", ",review,approved,")
 	p.get(t, "/console/sessions/"+session).want(t, 200).has(t, "<bdi>Carla</bdi></b>: rejected")
 	branch.get(t, "/console/sessions/"+session).want(t, 200).has(t, "Rejected: The identity could not be established").lacks(t, "Carla")
 	branch.get(t, "/console/customers/"+first).want(t, 403).has(t, "Reviewer", "Compliance officer").lacks(t, "{subject}", "credential")
@@ -38,7 +38,8 @@ func TestBlockedThenErased(t *testing.T) {
 	erase := func(subject string) (before, after *response) {
 		at := "/console/customers/" + subject + "/erase"
 		before = p.get(t, at).want(t, 200)
-		return before, p.get(t, p.post(t, at, url.Values{"reason": {"error"}, "confirm": {subject}}).want(t, 303).header.Get("Location")).want(t, 200)
+		form := url.Values{"reason": {"error"}, "confirm": {subject}, "seen": {find(t, before.page, `name="seen" value="(.*?)"`)}}
+		return before, p.get(t, p.post(t, at, form).want(t, 303).header.Get("Location")).want(t, 200)
 	}
 	const stays = "face stays on the blocklist"
 	before, after := erase(key.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200).Text(t, "subject"))
@@ -51,6 +52,17 @@ func TestBlockedThenErased(t *testing.T) {
 
 	at = "/console/cases/" + id.WithKind(id.Case, again)
 	p.post(t, at+"/claim", nil).want(t, 303)
-	p.get(t, at).want(t, 200).has(t, `On the blocklist: <a href="/console/blocklist">`, "The person has tried", "entry was made from has been erased",
-		"matched has since been erased")
+	p.get(t, at).want(t, 200).has(t, `On the blocklist: <a href="/console/blocklist">`, "The person has tried", "entry was made from has been erased")
+}
+
+func TestDuplicateOfAnErasedCustomer(t *testing.T) {
+	testtier.Full(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home, e := n.Tenant(t), appliancetest.Evidence(t)
+	first := home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, e.Document, e.Selfie)).Want(t, 200)
+	p, at := newUser(t, n, home, "Carla", access.Compliance), "/console/cases/"+newDuplicateCase(t, home)
+	home.Key(t, access.Compliance).Do(t, "DELETE", "/v1/subjects/"+first.Text(t, "subject")+"?reason=error", nil).Want(t, 200)
+	p.post(t, at+"/claim", nil).want(t, 303)
+	p.get(t, at).want(t, 200).has(t, "matched has since been erased")
 }

@@ -18,6 +18,7 @@ func TestAnotherFaceInTheConsole(t *testing.T) {
 	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	p, branch := newUser(t, n, home, "Carla", access.Compliance), *home.Key(t, access.Operator)
+	second := newUser(t, n, home, "Dora", access.Compliance)
 	branch.Released = true // so that a selfie that equals the portrait goes to review, not to a retake
 	verify := func(portrait, selfie string) string {
 		form := appliancetest.VerificationFormOf(t, "K-1", appliancetest.PassportOf(t, portrait, 7), enginetest.Asset(t, "samples/"+selfie+".jpg"))
@@ -31,7 +32,6 @@ func TestAnotherFaceInTheConsole(t *testing.T) {
 	p.post(t, at+"/claim", nil).want(t, 303)
 	p.get(t, at).want(t, 200).has(t, "does not match the face on file", customer+"/pictures/face", stranger+"/pictures/face")
 	p.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303)
-	second := newUser(t, n, home, "Dora", access.Compliance)
 	second.post(t, at+"/claim", nil).want(t, 303)
 	second.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303)
 	p.get(t, report).want(t, 200).has(t, "/console/sessions/"+customer, "/console/sessions/"+stranger, "By a reviewer")

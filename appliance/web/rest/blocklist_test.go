@@ -40,13 +40,8 @@ func TestBlockedFaceIsFound(t *testing.T) {
 	assert.Equal(t, "review", made.Text(t, "state"), "a blocked face: state")
 	assert.Equal(t, "review", made.Text(t, "decision.outcome"), "a blocked face: decision.outcome")
 	assert.NotContains(t, string(made.Body), "not_listed", "a blocked face")
-	first := *op // a client of the first release sees no change
-	first.Released = true
-	for _, c := range []*appliancetest.Client{&first, officer} {
-		if a := c.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200); !strings.Contains(string(a.Body), `"face.not_listed.failed"`) {
-			t.Errorf("a blocked face: %s", a.Body)
-		}
-	}
+	assert.Contains(t, string(officer.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200).Body), "face.not_listed.failed", "what compliance sees")
+	assert.NotContains(t, string(firstVersion(op).Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200).Body), "not_listed", "what an operator sees in version 1")
 	f := search(t, officer, p.Selfie)
 	c := f.Blocklist.Candidates
 	assert.Equal(t, "found", f.Blocklist.Outcome, "Blocklist.Outcome")

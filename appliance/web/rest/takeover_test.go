@@ -90,7 +90,9 @@ func TestFaceChangesAreReported(t *testing.T) {
 	c := newBranchOffice(t, appliancetest.NodeOf(t).Home)
 	c.approve(c.officer, c.verify("K-1", 7, "biden", "biden"), "confirmed") // the samples have only one picture of him
 	stranger := c.wantSession(c.verify("K-1", 7, "obama", "obama2"), "review", "duty.same_face")
+	second := c.tenant.NewKey(t, access.Reviewer)
 	c.approve(c.officer, stranger, "confirmed")
+	c.approve(second, stranger, "confirmed")
 	var report api.FaceChanges
 	c.officer.Do(t, "GET", "/v1/reports/face-changes", nil).Want(t, 200).JSON(t, &report)
 	require.Len(t, report.Customers, 1, "customers with another face")

@@ -57,7 +57,7 @@ func (s *Service) loadSession(row *command.Session) (*Session, error) {
 	}
 	if state.IsMonitoring(row) { // no rules have decided it
 		var err error
-		out.Case, out.Votes, err = s.caseVotes(row.Tenant, row.Id)
+		out.Case, out.Votes, err = s.CaseVotes(row.Tenant, row.Id)
 		return out, err
 	}
 	u, _, err := s.store.Subject(row.Tenant, row.Subject)
@@ -76,7 +76,7 @@ func (s *Service) loadSession(row *command.Session) (*Session, error) {
 	if err != nil {
 		return nil, problem.New(problem.Damaged, "the result of session %s cannot be read", row.Id).WithCause(err)
 	}
-	if out.Case, out.Votes, err = s.caseVotes(row.Tenant, row.Id); err != nil {
+	if out.Case, out.Votes, err = s.CaseVotes(row.Tenant, row.Id); err != nil {
 		return nil, err
 	}
 	if out.Decision, err = records.OpenDecision(u, row, result); err != nil {
@@ -109,9 +109,9 @@ func explainLaterHit(x *Session) {
 	x.Decision.Reasons = []records.Reason{r}
 }
 
-// caseVotes returns the ID of the case that decides a session and, once it is decided, the votes. Both are empty if there is no
+// CaseVotes returns the ID of the case that decides a session and, once it is decided, the votes. Both are empty if there is no
 // case.
-func (s *Service) caseVotes(tenant, session string) (id string, votes []*command.Step, err error) {
+func (s *Service) CaseVotes(tenant, session string) (id string, votes []*command.Step, err error) {
 	err = s.store.State.View(func(v *state.View) error {
 		c, err := v.Case(tenant, session)
 		if errors.Is(err, state.ErrNotFound) {
