@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/appliance/kyc/screening"
 )
 
 // This file plays what happens to the whole bank: lists, time, backups and the upgrade.
@@ -62,15 +61,6 @@ func (w *world) publish(party string) {
 	w.listChanged(party)
 }
 
-func (w *world) lookUp(s step) error {
-	query := screening.NameRequest{Name: identityOf(s.words["LISTED"]).name}
-	result, _, err := w.bank.Screening.ScreenName(w.ctx, w.bank.Operator, query, nil)
-	if err == nil {
-		w.expect("E: a list's reason is confidential", !strings.Contains(w.encode(result), confidential), "an operator has read it")
-	}
-	return err
-}
-
 // wait lets the last day pass in parts, because nothing is deleted for a day after the clock has jumped.
 func (w *world) wait(s step) error {
 	days, err := strconv.Atoi(s.words["DAYS"])
@@ -100,7 +90,10 @@ func (w *world) restore(step) error {
 	}
 	w.bank.Cluster.Restore(w.backup.state)
 	w.bank.Restart()
+	newest := w.memory
 	w.memory, w.backup = w.backup.memory, nil
+	w.observe()
+	w.restored(newest)
 	w.corrected = everybody
 	for _, party := range slices.Sorted(maps.Keys(w.listed)) {
 		w.publish(party)
