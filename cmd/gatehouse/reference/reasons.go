@@ -86,7 +86,8 @@ An alert gets the reason of its most serious category, in place of ‹` + rulese
 // standingReasons describes the reasons that come from what is on file, and not from a signal.
 func standingReasons() []ruleset.Description {
 	describe := func(code, text string) ruleset.Description {
-		return ruleset.Description{Reason: ruleset.Reason{Rule: records.StandingRule, Code: code, Outcome: ruleset.Review, Class: ruleset.NeedsReview, Text: text}}
+		return ruleset.Description{Reason: ruleset.Reason{Rule: records.StandingRule, Code: code, Outcome: ruleset.Review,
+			Class: ruleset.NeedsReview, Text: text}}
 	}
 	return []ruleset.Description{
 		describe(state.ReasonSharedFinding, "the session has the reference, the face or the document of a finding; "+

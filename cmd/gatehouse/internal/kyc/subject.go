@@ -249,7 +249,8 @@ func (o *subjectOptions) nameFindings(c *cli.Call, record *api.Customer) {
 		}
 		fmt.Fprintln(c.Err, "Erasing deletes a confirmed finding.", cli.OneLine(f.Text))
 		if f.FaceSession != nil && !o.yes {
-			fmt.Fprintf(c.Err, "  If the face must stay known, first run: gatehouse blocklist add --session %s --reason-file FILE\n", cli.OneLine(*f.FaceSession))
+			fmt.Fprintf(c.Err, "  If the face must stay known, first run: gatehouse blocklist add --session %s --reason-file FILE\n",
+				cli.OneLine(*f.FaceSession))
 		}
 	}
 }
