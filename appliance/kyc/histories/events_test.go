@@ -67,7 +67,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	case isSuspect, v.has("subject.other_face") && !mayBeMistyped, v.has("document.other_face") && !strings.HasSuffix(v.selfie, "/doubtful"):
 		w.raise(v, suspicion, certain)
 	case some(own, hasOtherFace) && (w.old || !w.conflicts(v).name),
-some(onFile, func(o *visit) bool { return o.hasShown(v.document) && (o.look() != v.look() || o.wasRetaken) }):
+		some(onFile, func(o *visit) bool { return o.hasShown(v.document) && (o.look() != v.look() || o.wasRetaken) }):
 		w.raise(v, suspicion, possible)
 	}
 
@@ -237,7 +237,7 @@ func (w *world) approved(v *visit) {
 	v.live, v.notLive = v.live || v.kind == state.KindIdentity, false
 	if v.kind == state.KindIdentity || v.kind == state.KindDocument {
 		v.customer, v.approved = true, v.names
-v.owns = true
+		v.owns = true
 	}
 }
 

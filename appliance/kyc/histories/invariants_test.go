@@ -130,9 +130,9 @@ func (w *world) checkStep(named *visit) {
 		if v.before.isCleared() && v.customer {
 			w.checkReach(v)
 		}
-if v.inCase && !v.before.inCase && (v.before.isCleared() || v.kind == imported) && v.has("finding.shared", "screening.same_face") {
-w.raise(v, reached, possible)
-}
+		if v.inCase && !v.before.inCase && (v.before.isCleared() || v.kind == imported) && v.has("finding.shared", "screening.same_face") {
+			w.raise(v, reached, possible)
+		}
 		if v.state != v.before.state {
 			w.checkChange(v)
 		}
@@ -175,8 +175,8 @@ func (w *world) checkReach(v *visit) {
 			return o.customer && !w.isVictim(o, f) && (f.confirmed && w.mayShare(o, f) || f.kind == alert && w.isOwn(o, f))
 		})
 	})
-// What was approved by comparison with a stranger's face falls with the stranger's approval.
-hasCause = hasCause || some(w.visitsOf(v), func(o *visit) bool { return o.customer && !o.owns && o.differs && o.before.inCase && o.face == v.face })
+	// What was approved by comparison with a stranger's face falls with the stranger's approval.
+	hasCause = hasCause || some(w.visitsOf(v), func(o *visit) bool { return o.customer && !o.owns && o.differs && o.before.inCase && o.face == v.face })
 	w.expect("F: a customer loses an approval only to a finding of their own", hasCause || w.corrected == everybody, "%s is %s", v, v.state)
 	opened := filter(w.visitsOf(v), func(o *visit) bool { return o.queued && o.before.isCleared() })
 	w.expect("A: a customer gets one case", len(opened) <= 1, "%v each have one", opened)

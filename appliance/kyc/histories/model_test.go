@@ -102,7 +102,9 @@ func (v *visit) look() string { return cmp.Or(v.face, v.portrait) }
 // mayOwn reports whether later sessions may be compared with a visit. That includes imported rows that name nobody.
 func (v *visit) mayOwn() bool { return v.state != state.Erased && (v.owns || v.kind == imported) }
 
-func (v *visit) hasShown(faceOrDocument string) bool { return faceOrDocument != "" && slices.Contains(v.shown, faceOrDocument) }
+func (v *visit) hasShown(faceOrDocument string) bool {
+	return faceOrDocument != "" && slices.Contains(v.shown, faceOrDocument)
+}
 
 func (v *visit) identity() identity { return cmp.Or(v.typed, v.read) }
 

@@ -231,9 +231,9 @@ func (w *world) observe() {
 					v.id, v.name, v.kind, from.successor = row.Id, from.name+"-kept", kept, row.Id
 					v.customer, v.owns, v.before = false, false, observed{}
 					v.overruled = nil
-if w.old { // the old version keeps only the name
-v.face, v.document = "", ""
-}
+					if w.old { // the old version keeps only the name
+						v.face, v.document = "", ""
+					}
 				}
 				w.visits = append(w.visits, v)
 			}

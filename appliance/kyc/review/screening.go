@@ -8,7 +8,6 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/standing"
 	"gatehouse/store/command"
@@ -121,11 +120,13 @@ func (s *Service) Clearance(ctx context.Context, c *Case) (*state.Clearance, err
 }
 
 // Verdict returns what stands against the approval of a case that Get has returned, and what that approval takes. It leaves a case
-// readable while a gallery or a list is being loaded, when nobody can be approved.
+// readable while a gallery, a list or a picture is not, so that it can still be rejected.
 func (s *Service) Verdict(ctx context.Context, c *Case) (*standing.Verdict, error) {
 	v, err := s.standing.AssessCase(ctx, c.Tenant, append([]string{c.Session}, c.Followers...), "")
-	if errors.Is(err, faces.ErrLoading) || errors.Is(err, faces.ErrTenantLoading) || errors.Is(err, screening.ErrLoading) {
-		return &standing.Verdict{}, nil
+	if err != nil && ctx.Err() == nil {
+		s.store.Log.Warn("the findings of a case cannot be compared", "case", c.ID, "error", err)
+		unknown := standing.Objection{Reason: "duplicate.not_searched", Text: "the findings cannot be compared at present, so the case cannot be approved"}
+		return &standing.Verdict{Objections: []standing.Objection{unknown}}, nil
 	}
 	return v, err
 }

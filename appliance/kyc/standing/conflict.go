@@ -212,7 +212,7 @@ func (s *Service) checkHolder(ctx context.Context, r *Assessment) error {
 	var holders []*command.Session
 	for i, p := range slices.Concat(r.own, r.others) {
 		at := slices.IndexFunc(p.OnFile, func(x *command.Session) bool {
-			return x.Id != a.Session.Id && slices.ContainsFunc(a.Documents, func(d []byte) bool { return state.HasDocument(x, d) })
+			return x.Id != a.Session.Id && slices.ContainsFunc(a.Documents, func(d []byte) bool { return holds(x, d) })
 		})
 		if at >= 0 && (i >= len(r.own) || r.KnownFace == nil) { // checkFace has seen to the person's own
 			holders = append(holders, p.OnFile[at])
@@ -241,4 +241,13 @@ func (s *Service) checkHolder(ctx context.Context, r *Assessment) error {
 		r.conflict(o)
 	}
 	return nil
+}
+
+// holds reports whether a session on file stands for the holder of a document. A reopened document check that has
+// got another document does not, because that has replaced the approved portrait.
+func holds(x *command.Session, document []byte) bool {
+	if all := x.Marks.GetDocuments(); len(all) > 1 && x.State != state.Approved && x.Kind == state.KindDocument {
+		return false
+	}
+	return state.HasDocument(x, document)
 }

@@ -265,7 +265,11 @@ func (c *collector) addCase(row *command.Case) error {
 			break
 		}
 		if state.IsFirstApproval(vote) {
-			c.add(about(Acceptance), vote.By, vote.AtNs, "judgeHit")
+			operation := "judgeHit" // which only compliance may do
+			if row.Desk == state.QueueReview {
+				operation = "decideCase"
+			}
+			c.add(about(Acceptance), vote.By, vote.AtNs, operation)
 			break
 		}
 	}
