@@ -30,7 +30,8 @@ func (g *generator) addStanding(s *command.Session, p *command.Complete) {
 
 func (g *generator) followUpMove() {
 	s := g.pick(state.Approved, state.Monitored, state.InReview, state.Rejected)
-	p := &command.FollowUp{Reason: oneOf(g, state.ReasonSharedFinding, state.ReasonSameFace, "screening.hit"), Triage: &command.Triage{Priority: 2, WithinNs: day}}
+	p := &command.FollowUp{Reason: oneOf(g, state.ReasonSharedFinding, state.ReasonSameFace, "screening.hit"),
+		Triage: &command.Triage{Priority: 2, WithinNs: day}}
 	g.view(func(v *state.View) {
 		if due := v.FollowUps("ten_a", "", 1); len(due) > 0 {
 			p.Finished, p.Revision = due[0].Subject, due[0].Revision

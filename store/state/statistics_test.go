@@ -93,7 +93,8 @@ func TestStatisticsEqualARecount(t *testing.T) {
 	milestones := []state.Counter{state.CountStarted, state.CountExpired, state.CountFailed, state.CountRetaken, state.CountApproved,
 		state.CountReview, state.CountRejected, state.CountReviewApproved, state.CountReviewRejected}
 	seen := map[state.Counter]uint64{}
-	for seed := range uint64(12) {
+	isUnseen := func(c state.Counter) bool { return seen[c] == 0 }
+	for seed := uint64(0); seed < 12 || seed < 60 && slices.ContainsFunc(milestones, isUnseen); seed++ { // a new move changes every history
 		g := newGenerator(t, seed)
 		g.lenient, g.noRestore = true, true // TestGenerator runs Check
 		g.kind = ""                         // a load test deletes the rows that the recount reads

@@ -81,7 +81,8 @@ func (s *Service) checkIdentity(r *Assessment, onFile []*command.Session) error 
 	}
 	for i, x := range onFile {
 		d := differences[i]
-		o := Objection{Reason: ReasonOtherIdentity, Text: "this reference is on file with another name or date of birth", Session: x.Id, keys: identityKeys(x.Id, d)}
+		o := Objection{Reason: ReasonOtherIdentity, Text: "this reference is on file with another name or date of birth", Session: x.Id,
+			keys: identityKeys(x.Id, d)}
 		if d == measurement.OtherIdentity {
 			o.Text, o.Second = "this reference is on file with a wholly different identity", true
 		}
@@ -234,7 +235,8 @@ func (s *Service) checkHolder(ctx context.Context, r *Assessment) error {
 		if !differs && (k == nil || !k.Unreadable && k.Comparison.Match) {
 			continue
 		}
-		o := Objection{Reason: ReasonOtherHolder, Text: "this document is on file with another face", Session: x.Id, Second: true, keys: []string{"holder/" + x.Id}}
+		o := Objection{Reason: ReasonOtherHolder, Text: "this document is on file with another face", Session: x.Id, Second: true,
+			keys: []string{"holder/" + x.Id}}
 		if !state.VerifiesPerson(a.Session) { // nothing else would stop a third face
 			o.keys = []string{faceKey(a.Session, x.Id)}
 		}

@@ -109,7 +109,8 @@ func (p *Standing) addFraud(v *state.View) error {
 			continue
 		}
 		f := &Finding{Kind: Fraud, Confirmed: row.State == state.FindingConfirmed, Since: timeOf(row.SinceNs), Subject: x.Subject, Source: x.Id,
-			key: fmt.Sprintf("%s/%s/%d", row.Origin, row.State, row.SinceNs), compliance: row.Compliance, documents: x.Marks.GetDocuments(), session: x, row: row}
+			key: fmt.Sprintf("%s/%s/%d", row.Origin, row.State, row.SinceNs), compliance: row.Compliance,
+			documents: x.Marks.GetDocuments(), session: x, row: row}
 		if row.Face && state.ShowsPresenter(x, row) {
 			f.faces = append(f.faces, x)
 		}
