@@ -37,7 +37,7 @@ func (c *testCluster) testDraining(t *testing.T) {
 	for i := range 4 {
 		op := ops[i%3]
 		id := fillWithSpecimens(t, op)
-		op.Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Want(t, 202)
+		op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
 		all = append(all, id)
 	}
 	for _, id := range all {

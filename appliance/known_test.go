@@ -57,8 +57,7 @@ func TestTwoPersonsWithOneReference(t *testing.T) {
 	assert.Equal(t, []string{"subject.reference.failed"}, rules, "rules")
 }
 
-// Submitting somebody else's passport by mistake raises no suspicion: the right one is accepted under any
-// reference. A third document goes to review.
+// After somebody else's passport, the right one is reviewed once, and is no duplicate. A third document is named as such.
 func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 	testtier.Full(t)
 	testtier.Sequential(t)
@@ -70,12 +69,14 @@ func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 	state, got := verifyCustomer(t, home, "customer 1", wrong, p.Selfie)
 	assert.Equal(t, "rejected", state, "somebody else's passport: state")
 	assert.Contains(t, got, "face.possible_match.failed", "somebody else's passport")
-	if state, rules := verifyCustomer(t, home, "customer 2", p.Document, p.Selfie); state != "approved" {
-		t.Errorf("the right one: %s %v", state, rules)
-	}
-	if state, rules := verifyCustomer(t, home, "customer 3", p.Document, p.Selfie); !isDuplicate(state, rules) {
-		t.Errorf("under another name, once approved: %s %v", state, rules)
-	}
+	state, got = verifyCustomer(t, home, "customer 2", p.Document, p.Selfie)
+	assert.Equal(t, "review", state, "the right one: state")
+	assert.Equal(t, []string{"standing"}, got, "the right one: rules")
+	reviewer := home.Key(t, access.Reviewer)
+	claimed := reviewer.Do(t, "POST", "/v1/cases/next", nil).Want(t, 200).Text(t, "id")
+	reviewer.Do(t, "POST", "/v1/cases/"+claimed+"/decision", appliancetest.JSON(map[string]string{"outcome": "approved", "reason": "same_person"})).Want(t, 200)
+	_, got = verifyCustomer(t, home, "customer 3", p.Document, p.Selfie)
+	assert.Contains(t, got, "face.unique.failed", "under another reference, once approved")
 
 	// A returning person without a reference is recognised by face and document together, and is erased as
 	// one subject.
@@ -104,5 +105,5 @@ func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 	}
 	state, got = verifyCustomer(t, home, "", p.Document, p.Selfie)
 	assert.Equal(t, "review", state, "a third document: state")
-	assert.Equal(t, []string{"face.attempts.failed"}, got, "a third document: rules")
+	assert.Equal(t, []string{"face.attempts.failed", "standing"}, got, "a third document: rules")
 }

@@ -255,7 +255,8 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.GetState() != Approved && s.GetState() != Rejected {
+	keepsFinding := s.GetAlertsOf() != "" && a.get(findings, findingKey(s)) != nil // of a detached session, which can still be appealed
+	if s.GetState() != Approved && s.GetState() != Rejected && !keepsFinding {
 		return a.loadCase(session) // which says why there is none
 	}
 	if live, err := a.isLiveSubject(s.Subject); err != nil || !live {
@@ -264,7 +265,7 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 	a.answer.Id = CaseID(session)
 	c := &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, State: CaseDecided, Desk: QueueCompliance, Reasons: []string{ReasonDoubted},
 		Triage: &command.Triage{Priority: 2, WithinNs: int64(30 * time.Minute), Desk: QueueCompliance}}
-	if s.State == Rejected { // nobody is let in meanwhile, so it is not urgent
+	if s.State == Rejected || keepsFinding { // nobody is let in meanwhile, so it is not urgent
 		c.Reasons = append([]string{ReasonAppealed}, slices.DeleteFunc(s.Reasons, func(code string) bool { return code == "" })...)
 		c.Triage.Priority, c.Triage.WithinNs = lowestPriority, int64(defaultReviewTime)
 	}

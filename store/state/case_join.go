@@ -301,7 +301,7 @@ func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) 
 // unrejectedCases returns a case for each other session of c's person that is approved or in review. For an
 // approved session that had none, it makes one, to hold the decision.
 func (a *applier) unrejectedCases(c *command.Case) (all []*command.Case, err error) {
-	if is, err := a.isAboutStranger(c); is || err != nil {
+	if is, err := a.mayBeAboutStranger(c); is || err != nil {
 		return nil, err
 	}
 	for _, id := range sessionsOfPerson(a, c.Tenant, c.Subject) {

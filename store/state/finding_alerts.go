@@ -104,6 +104,10 @@ func hasVictim(r scanner, s *command.Session) (bool, error) {
 	if !IsStranger(s) {
 		return false, nil
 	}
+	return hasFaceOnFile(r, s)
+}
+
+func hasFaceOnFile(r scanner, s *command.Session) (bool, error) {
 	for _, id := range sessionsOfPerson(r, s.Tenant, s.Subject) {
 		o, err := loadOptional[command.Session](r, sessions, key(s.Tenant, id))
 		if err != nil || o != nil && IsOnFile(o) && VerifiesPerson(o) {
@@ -152,6 +156,21 @@ func (a *applier) isAboutStranger(c *command.Case) (bool, error) {
 	s, err1 := loadOptional[command.Session](a, sessions, key(c.Tenant, c.Session))
 	alerts, err2 := loadAlerts(a, c.Tenant, c.Subject)
 	return IsStranger(s) && (len(alerts.Standing) == 0 || alerts.AreOfStrangers()), errors.Join(err1, err2)
+}
+
+// mayBeAboutStranger is like isAboutStranger, but also holds for another identity under the reference of a customer without a face on
+// file. Nobody can tell an alias from a mistyped reference there, so that customer needs a decision of their own.
+func (a *applier) mayBeAboutStranger(c *command.Case) (bool, error) {
+	s, err := loadOptional[command.Session](a, sessions, key(c.Tenant, c.Session))
+	if err != nil {
+		return false, err
+	}
+	if s.GetMarks().GetOtherIdentity() && !IsOnFile(s) {
+		if has, err := hasFaceOnFile(a, s); !has {
+			return err == nil, err
+		}
+	}
+	return a.isAboutStranger(c)
 }
 
 // ScreenedThrough returns the session whose case gets the alerts that rescreening finds for s, or nil if s is not rescreened.

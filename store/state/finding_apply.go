@@ -193,6 +193,9 @@ func (a *applier) ruleOnCompletion(s *command.Session, p *command.Complete) erro
 	} else if err := a.mark(s, p.Marks); err != nil {
 		return err
 	}
+	if len(p.Alerts) > 0 { // a true match may have got a new face or document
+		a.requestFollowUp(s.Tenant, s.Subject)
+	}
 	return a.rule(s, func(r *Ruling) {
 		if p.Outcome == Approved {
 			r.Approve(0, nil)

@@ -62,7 +62,7 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	onFile := filter(w.visits, func(o *visit) bool { return o != v && o.mayOwn() })
 	own := filter(w.recognisedAs(v), (*visit).mayOwn)
 	mayBeMistyped := some(own, func(o *visit) bool { return some(o.names, v.read.differsFrom) })
-	hasOtherFace := func(o *visit) bool { return o.face != "" && o.face != v.look() || o.wasRetaken }
+	hasOtherFace := func(o *visit) bool { return o.look() != "" && o.look() != v.look() || o.wasRetaken }
 	switch {
 	case isSuspect, v.has("subject.other_face") && !mayBeMistyped, v.has("document.other_face") && !strings.HasSuffix(v.selfie, "/doubtful"):
 		w.raise(v, suspicion, certain)
@@ -108,6 +108,9 @@ func (w *world) screen(v *visit, party string, isCertain bool) bool {
 	f.hidden = w.old && most > 0
 	for _, o := range earlier {
 		f.since = min(f.since, o.since)
+	}
+	if some(earlier, func(o *finding) bool { return o.confirmed }) { // the true match now has this face and document too
+		w.raiseMatch(v, party, possible)
 	}
 	if most > 0 && f.certain {
 		w.observe()

@@ -36,6 +36,7 @@ func (m *model) conflicts(v *visit) (c conflicts) {
 	}
 	isOther := func(o *visit) bool { return o.look() != v.look() && !m.isFaded(o) && !m.isFaded(v) && !o.wasRetaken }
 	c.face = v.kind == state.KindIdentity && only(filter(owners, func(o *visit) bool { return o.face != "" }), isOther)
+	c.face = c.face || v.kind != state.KindReauthentication && only(filter(owners, func(o *visit) bool { return o.look() != "" }), isOther)
 	holders := filter(m.visits, func(o *visit) bool { return o.owns && o.state != state.Erased && same(o.document, v.document) })
 	c.documentFace = only(holders, isOther)
 	return c
@@ -239,7 +240,7 @@ func (w *world) checkRisk(v *visit, r *customers.Record) {
 			lowered = max(lowered, w.lowered[o.subject])
 		}
 	}
-	hasCause := false
+	hasCause := some(w.judgements, func(j *judgement) bool { return j.accepted && w.visit(j.source).person == v.person }) // rightly or not
 	faces := filter(w.owners(v), func(o *visit) bool { return o.face != "" })
 	for _, f := range w.findings {
 		isVictim := func(o *visit) bool { return w.isVictim(o, f) }

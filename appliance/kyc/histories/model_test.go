@@ -280,6 +280,9 @@ func (m *model) hasAbused(by, v *visit) bool {
 
 // isVictim reports whether a finding is about somebody who has abused v. Whoever holds a listed document is no victim of its alert.
 func (m *model) isVictim(v *visit, f *finding) bool {
+	if source := m.visit(f.source); f.kind == alert && source.face == v.face && source.read.evidence(f.entry) == 0 {
+		return false // staff have typed the listed name beside the customer's own face
+	}
 	return m.hasAbused(m.visit(f.source), v) && v.face != f.face && (f.kind != alert || v.evidence(f.entry) == 0)
 }
 

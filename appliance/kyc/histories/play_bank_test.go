@@ -107,7 +107,7 @@ func (w *world) restore(step) error {
 	w.bank.Cluster.Restore(w.backup.state)
 	w.bank.Restart()
 	newest, wasOld := w.memory, w.backup.old
-	w.memory, w.backup = w.backup.memory, nil
+	w.memory, w.backup, w.wasRestored = w.backup.memory, nil, true
 	w.observe()
 	w.restored(newest)
 	if wasOld {

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/screening/batch"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -146,6 +147,15 @@ func (w *world) erase(s step) error {
 }
 
 func (w *world) copyData(s step) error {
+	for _, v := range w.visitsOf(s.visit) {
+		row := w.bank.Cluster.Session(v.id)
+		isGone := func(e *command.Evidence) bool {
+			return errorOf(w.bank.Cluster.Store.ReadEvidence(w.ctx, row, e)) != nil
+		}
+		if w.wasRestored && some(row.Evidence, isGone) { // these backups have no pictures
+			return errImpossible
+		}
+	}
 	for name, content := range w.bank.DataCopy(s.visit.session()) {
 		w.checkDiscreet("the data copy's "+name, content)
 	}

@@ -158,12 +158,13 @@ func (s *stage) shrink(story []string, broken *violation) ([]string, *violation)
 // world is one history: the bank, and what the model knows of it.
 type world struct {
 	model
-	t      *stage
-	ctx    context.Context
-	bank   *banktest.Bank
-	story  []string
-	old    bool
-	backup *backup
+	t           *stage
+	ctx         context.Context
+	bank        *banktest.Bank
+	story       []string
+	old         bool
+	backup      *backup
+	wasRestored bool
 	// corrected is the person whose sessions staff have reopened or moved in this step, or everybody.
 	corrected string
 }

@@ -122,7 +122,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 		e := s.voteEvent(c, row)
 		values := []audit.Opening{{Field: "outcome", Value: d.Outcome}, {Field: "reason", Value: d.Reason}}
 		if d.Outcome == state.Approved {
-			if err := cmp.Or(s.addClearance(ctx, row, d, p), s.standing.Weigh(ctx, c, p)); err != nil {
+			if err := cmp.Or(s.addClearance(ctx, row, d, p), s.weigh(ctx, c, p)); err != nil {
 				return nil, err
 			}
 		}
@@ -146,6 +146,23 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 	}
 }
 
+// weigh asks the standing about an approval. A caller who has not claimed the case is told that first.
+func (s *Service) weigh(ctx context.Context, c access.Caller, p *command.DecideCase) error {
+	refusal := s.standing.Weigh(ctx, c, p)
+	if refusal == nil {
+		return nil
+	}
+	switch row, now, err := s.loadCase(c.Tenant, state.CaseID(p.Session)); {
+	case err != nil:
+		return err
+	case row.LeaseNs <= now:
+		return proposal.Refusal(state.NotClaimed)
+	case row.Holder.GetId() != c.Client:
+		return proposal.Refusal(state.CaseClaimed)
+	}
+	return refusal
+}
+
 // Escalate passes a case that the caller has claimed to compliance.
 func (s *Service) Escalate(ctx context.Context, c access.Caller, of, note string, idem *proposal.Idempotency) (*Case, error) {
 	row, _, err := s.loadCase(c.Tenant, of)
@@ -165,7 +182,8 @@ func (s *Service) Escalate(ctx context.Context, c access.Caller, of, note string
 func (s *Service) Reopen(ctx context.Context, c access.Caller, of, note string, idem *proposal.Idempotency) (*Case, error) {
 	row, _, err := s.loadCase(c.Tenant, of)
 	if err != nil && id.Check(id.Case, of) == nil { // a decision by the rules gets its case now
-		if x, none := s.store.Session(c.Tenant, id.WithKind(id.Session, of)); none == nil && (x.State == state.Approved || x.State == state.Rejected) {
+		if x, none := s.store.Session(c.Tenant, id.WithKind(id.Session, of)); none == nil &&
+			(x.State == state.Approved || x.State == state.Rejected || x.AlertsOf != "" && x.State == state.Unmonitored) {
 			err = s.store.RequireCustomerRecords("a decision of the rules cannot be reopened")
 			row = &command.Case{Tenant: c.Tenant, Session: x.Id, Subject: x.Subject, Desk: state.QueueCompliance}
 		}

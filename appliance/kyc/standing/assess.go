@@ -45,6 +45,7 @@ type Assessment struct {
 	others          []*Standing // of those who have a similar face, or have presented the document
 	matching        []measurement.Candidate
 	isTest, isFiled bool
+	otherPortrait   bool // checkPortrait has found a mismatch
 }
 
 // Assess returns what stands against the approval of a session. It reads the rows of its person and of those who share its

@@ -35,7 +35,7 @@ func (s *Service) checkFile(ctx context.Context, r *Assessment) error {
 	}
 	// What came after a session's own approval was compared with it then.
 	onFile = slices.DeleteFunc(append(onFile, r.applicant.with...), func(o *command.Session) bool { return o.Id == x.Id || state.IsOnFile(x) && o.Id > x.Id })
-	return errors.Join(s.checkIdentity(r, onFile), s.checkFace(ctx, r, onFile), s.checkHolder(ctx, r))
+	return errors.Join(s.checkIdentity(r, onFile), s.checkFace(ctx, r, onFile), s.checkPortrait(ctx, r, onFile), s.checkHolder(ctx, r))
 }
 
 // conflict adds an objection, unless people have weighed its first key. It reports whether it did.
@@ -183,6 +183,44 @@ func (s *Service) checkFace(ctx context.Context, r *Assessment, onFile []*comman
 	return nil
 }
 
+// checkPortrait is checkFace where one of the two sessions is a document check. A portrait may be ten years old, so only a clear
+// mismatch counts.
+func (s *Service) checkPortrait(ctx context.Context, r *Assessment, onFile []*command.Session) error {
+	onFile = slices.DeleteFunc(slices.Clone(onFile), state.IsMonitoring)
+	if len(onFile) == 0 || r.Basis == nil || r.KnownFace != nil && r.KnownFace.Comparison != nil {
+		return nil
+	}
+	a, err := s.withPortrait(ctx, r.applicant)
+	if err != nil {
+		return err
+	}
+	for _, x := range onFile[:min(len(onFile), maxHolders)] {
+		k, err := s.compareOnFile(ctx, a, x)
+		if err != nil {
+			return err
+		}
+		if k == nil {
+			continue
+		}
+		r.otherPortrait = !k.Unreadable && !k.Comparison.Match && !k.Comparison.Review
+		if k.Unreadable || r.otherPortrait {
+			r.conflict(Objection{Reason: ReasonOtherFace, Text: "this reference is on file with another face", Session: x.Id, Second: true,
+				keys: []string{faceKey(a.Session, x.Id)}})
+		}
+		break
+	}
+	return nil
+}
+
+// withPortrait returns the applicant of a document check in review with its portrait, and any other as it is.
+func (s *Service) withPortrait(ctx context.Context, a *Applicant) (*Applicant, error) {
+	if a.Face != nil || a.Session.Kind != state.KindDocument || a.Session.State != state.InReview {
+		return a, nil
+	}
+	portrait, err := s.portraitOf(ctx, a.Session)
+	return &Applicant{Session: a.Session, Face: portrait}, err
+}
+
 // faceKey returns the key which says that two people have approved the selfie of x although it is not that of another session.
 // It holds for no other selfie.
 func faceKey(x *command.Session, other string) string {
@@ -219,12 +257,12 @@ func (s *Service) checkHolder(ctx context.Context, r *Assessment) error {
 			holders = append(holders, p.OnFile[at])
 		}
 	}
-	if len(holders) > 0 && a.Face == nil && a.Session.Kind == state.KindDocument && a.Session.State == state.InReview {
-		portrait, err := s.portraitOf(ctx, a.Session) // a holder may have been approved since the rules compared it
-		if err != nil {
-			return err
-		}
-		a = &Applicant{Session: a.Session, Face: portrait}
+	if len(holders) == 0 {
+		return nil
+	}
+	a, err := s.withPortrait(ctx, a)
+	if err != nil {
+		return err
 	}
 	for _, x := range records.ByTrust(holders)[:min(len(holders), maxHolders)] {
 		k, err := s.compareOnFile(ctx, a, x)

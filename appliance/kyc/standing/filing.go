@@ -204,6 +204,8 @@ func replayCase(r *state.Ruling, x *command.Session, c *command.Case, weighed []
 	}
 	if c.GetState() == state.CaseDecided {
 		conclude(c.Steps)
+	} else if c.GetSameFaceAs() != "" && r.Past.Approved {
+		r.Suspect(&command.Finding{Compliance: true}, c.OpenedNs)
 	}
 	if x.State == state.Approved {
 		r.Approve(len(c.GetSteps()), nil)

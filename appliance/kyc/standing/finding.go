@@ -152,7 +152,7 @@ func (p *Standing) addBlocked(v *state.View, u *command.Subject) error {
 func (p *Standing) add(f *Finding) {
 	switch p.Findings = append(p.Findings, f); {
 	case f.OfStranger || f.Overruled:
-	case f.Confirmed || f.Kind == Alert:
+	case f.Confirmed || f.Kind == Alert, state.IsDoubt(f.row) && !f.row.Face: // only a confirmed finding gives such a doubt
 		p.MinRisk = ruleset.HighRisk
 	case p.MinRisk == ruleset.LowRisk:
 		p.MinRisk = ruleset.MediumRisk

@@ -237,7 +237,8 @@ func (s *Service) sharesOf(ctx context.Context, p *Standing, findings []*Finding
 		}
 		for _, o := range r.Objections {
 			f := o.Finding
-			if f == nil || o.Victim || !slices.ContainsFunc(findings, func(one *Finding) bool { return one.key == f.key }) {
+			isSpared := o.Victim && state.IsOnFile(x) // a victim's application still needs compliance
+			if f == nil || isSpared || !slices.ContainsFunc(findings, func(one *Finding) bool { return one.key == f.key }) {
 				continue
 			}
 			isOwnAlert := o.Reason == screening.HitReason

@@ -165,3 +165,51 @@ func TestStaleDecisionIsRefused(t *testing.T) {
 	_, err := b.Cluster.Store.Propose(t.Context(), b.Officer, command.Type_DECIDE_CASE, vote, nil, &command.Event{Action: "review.decide", Result: "ok"})
 	assert.True(t, standing.IsStale(err), "the vote must be refused as stale: %v", err)
 }
+
+func TestDocumentCheckCountsAsAFace(t *testing.T) {
+	b := banktest.New(t)
+	check := func(reference string, p banktest.Person) *session.Session {
+		return b.Submit(b.Create(state.KindDocument, reference), p.Passport())
+	}
+	forged := func(p banktest.Person) banktest.Person {
+		p.Face, p.Number = "forger of "+p.Face, "F"+p.Number[1:]
+		return p
+	}
+	check("K-1", emeka)
+	approveByTwo(t, b, b.Onboard("K-1", forged(emeka)), "confirmed")
+
+	b.Onboard("K-2", ingrid)
+	held := check("K-2", forged(ingrid))
+	assert.Equal(t, state.Approved, b.Reauthenticate("K-2", ingrid.Selfie()).State, "the victim's re-authentication")
+	approveByTwo(t, b, held, "confirmed")
+}
+
+func TestCustomerWithoutAFaceIsAVictimToo(t *testing.T) {
+	b := banktest.New(t)
+	b.ActivateList(banktest.Entry("w-1", ingrid, "sanctions"))
+	customer := b.Submit(b.Create(state.KindDocument, "K-1"), emeka.Passport())
+	stolen := b.Verify("K-1", emeka.Passport(), rafael.Selfie())
+	revoke(b, stolen, state.ReasonOtherPerson)
+	b.Reject(b.SecondOfficer, stolen, state.ReasonOtherPerson)
+	assert.Equal(t, state.Approved, b.State(customer), "the customer's state after an impostor")
+
+	listed := b.Onboard("K-1", ingrid)
+	b.Judge(b.Officer, listed, "w-1", "true_match")
+	b.Reject(b.Officer, listed, state.ReasonListed)
+	assert.Equal(t, state.CaseOpen, b.Case(customer).State, "the customer's case after a listed stranger")
+}
+
+func TestDetachedFindingCanBeAppealed(t *testing.T) {
+	b := banktest.New(t)
+	wrong := b.OpenCase("K-1", emeka)
+	b.Reject(b.Reviewer, wrong, state.ReasonOtherPerson)
+	_, err := b.Subjects.Detach(t.Context(), b.Reviewer, wrong.Id, state.StepPropose, nil)
+	require.NoError(t, err)
+	id, err := b.Subjects.Detach(t.Context(), b.Officer, wrong.Id, state.StepApprove, nil)
+	require.NoError(t, err)
+	kept := &session.Session{Session: b.Cluster.Session(id)}
+	b.Reopen(kept)
+	b.Approve(b.Officer, kept, "confirmed")
+	b.Approve(b.SecondOfficer, kept, "confirmed")
+	assert.Equal(t, state.Approved, b.Onboard("K-2", emeka).State, "state after the appeal")
+}

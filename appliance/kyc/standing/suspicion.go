@@ -44,6 +44,7 @@ type checks struct {
 	session *command.Session
 	// otherHolder means that the document is on file with another face, and sameHolder that the applicant is under another reference.
 	otherHolder, sameHolder bool
+	otherPortrait           bool // as in Assessment
 }
 
 func (c checks) signal(name string) engine.Signal {
@@ -61,7 +62,15 @@ func (c checks) marks(documents [][]byte) *command.Marks {
 	m.Replayed = slices.ContainsFunc([]string{ruleset.NoAttack, ruleset.NotDocument, ruleset.SamePerson, ruleset.ChallengePerson}, c.failed)
 	m.Live = !m.Replayed && (c.passed(ruleset.Liveness) || c.passed(ruleset.ChallengePerson))
 	m.OtherFace = c.failed(ruleset.SameFace) && c.signal(ruleset.SameFace).FMR != nil || state.IsReauthentication(c.session) && c.failed(ruleset.Match)
+	// Without a face on file, whoever is not the holder of the customer's document is not the customer either.
+	isStolen := c.passed(ruleset.SameIdentity) && c.failed(ruleset.PossibleFace) && !c.passed(ruleset.SameFace)
+	m.OtherFace = m.OtherFace || isStolen || c.otherPortrait && c.showsHolder()
 	return m
+}
+
+// showsHolder reports whether the face that was compared with those on file is the document's.
+func (c checks) showsHolder() bool {
+	return c.passed(ruleset.Match) || !state.NeedsSelfie(c.session.Kind)
 }
 
 // isExcused reports whether a failed check has an innocent explanation.
@@ -87,10 +96,13 @@ func (c checks) suspicion(u *keys.Subject) (f *command.Finding, err error) {
 		return nil, nil
 	}
 	var codes []string
-	ofFace := c.otherHolder && (c.passed(ruleset.Match) || !state.NeedsSelfie(c.session.Kind))
-	if ofFace {
+	if c.otherHolder && c.showsHolder() {
 		codes = append(codes, ReasonOtherHolder)
 	}
+	if c.otherPortrait && c.showsHolder() && !c.failed(ruleset.SameIdentity) {
+		codes = append(codes, ReasonOtherFace)
+	}
+	ofFace := len(codes) > 0
 	for _, one := range suspicions() {
 		if c.failed(one.signal) && !c.isExcused(one.signal) {
 			codes, ofFace = append(codes, one.reason), ofFace || one.ofFace

@@ -34,7 +34,7 @@ func (v *requestContext) addChoices(p *ui.Case, s *session.Session, c *review.Ca
 	if p.Monitoring { // there are no pictures to ask for
 		p.Choices = slices.DeleteFunc(p.Choices, func(c ui.Choice) bool { return c.Value == askAgain })
 		if only, _ := v.Reviews.DecidesOnlyMonitoring(s.Tenant, s.Id); only { // after an error, the decision itself refuses the others
-			shares := slices.Contains(c.Reasons, state.ReasonSharedFinding)
+			shares := slices.Contains(c.Reasons, state.ReasonSharedFinding) || c.AlertsOf != "" && slices.Contains(c.Reasons, state.ReasonAppealed)
 			unfit := func(o ui.Option) bool {
 				return o.Value != "" && !review.FitsMonitoring(o.Value) && !(shares && o.Value == "confirmed")
 			}

@@ -188,6 +188,7 @@ func TestReauthenticationAfterALinkIsUndone(t *testing.T) {
 	first := b.verify("K-1", "obama", 7, "obama2", "approved")
 	second := b.verify("K-2", "obama", 101, "obama2", "review")
 	b.vote(b.officer, second.Id, "approved", "same_on_file").Want(t, 200)
+	b.vote(b.colleague, second.Id, "approved", "same_on_file").Want(t, 200)
 	b.post(b.officer, casePath(second.Id)+"/reopen", "note", "twins").Want(t, 200)
 	b.vote(b.officer, second.Id, "approved", "other_on_file").Want(t, 200)
 	b.awaitEvent("type", "subject.unlinked", "subject", second.Subject, "subject_ref", "K-2")

@@ -143,7 +143,7 @@ func TestGraph(t *testing.T) {
 	assert.Equal(t, "graph", f.Subjects.Engine, "Subjects.Engine")
 	assert.Equal(t, "exact", f.Blocklist.Engine, "Blocklist.Engine")
 	assert.Len(t, f.Blocklist.Candidates, 1, "Blocklist.Candidates")
-	assert.Len(t, f.Subjects.Candidates, 2, "Subjects.Candidates")
+	assert.Empty(t, f.Subjects.Candidates, "customers, now that this one is in review")
 }
 
 func TestGalleryIsLogged(t *testing.T) {

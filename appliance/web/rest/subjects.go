@@ -30,7 +30,7 @@ func (s *Server) getSubject(r *request, id string) (*api.Subject, error) {
 	return &out, nil
 }
 
-const lostFinding = "a confirmed finding was erased too, and will not hold this person's next verification; " +
+const lostFinding = "a confirmed finding was erased too, and no longer holds whomever it was about, be it the customer or an impostor; " +
 	"if the face must stay known and is not on the blocklist yet, add a picture of it there"
 
 func (s *Server) eraseSubject(r *request, id string, params api.EraseSubjectParams) (*api.Erasure, error) {

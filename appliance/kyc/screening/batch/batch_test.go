@@ -467,6 +467,7 @@ func TestFileCannotReplaceAnIdentity(t *testing.T) {
 	for _, step := range []struct{ row, want string }{
 		{"Otto Lindquist,1960-01-02", "Otto Lindquist"},
 		{"Otto Lindqvist,1960-01-02", "Otto Lindqvist"},
+		{"Otto Lindqvist,1989-02-01", "Otto Lindqvist"},
 		{"Ieva Berzins,1989-02-01", "Otto Lindqvist"},
 	} {
 		row := b.screen("reference,name,birth_date\nc-1,"+step.row+"\n", true)[0]

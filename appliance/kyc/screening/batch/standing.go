@@ -32,7 +32,7 @@ func (r *Run) openIdentities(c *row) error {
 	own := rowQueries(c.Customer)
 	c.queries, c.lostName = keepEarlier(own, c.kept)
 	c.ownQueries = len(own)
-	if len(c.kept) == 0 || c.record.MonitoringEndedNs != 0 || !isOtherPerson(own[0], c.kept[0]) {
+	if len(c.kept) == 0 || c.record.MonitoringEndedNs != 0 || !isOtherPerson(own[0], c.kept) {
 		return nil
 	}
 	return r.s.store.State.View(func(v *state.View) error {
@@ -42,9 +42,16 @@ func (r *Run) openIdentities(c *row) error {
 }
 
 // isOtherPerson reports whether a row would replace a person's whole identity, which takes two people. A company may be renamed.
-func isOtherPerson(row, kept match.Query) bool {
-	return kept.Kind != list.Organisation && !sameQuery(row, kept) &&
-		measurement.Differ(measurement.IdentitiesOf(row), measurement.IdentitiesOf(kept)) == measurement.OtherIdentity
+// A change is also compared with the earlier rows, which have a date of birth, so that two changes do not add up to another person.
+func isOtherPerson(row match.Query, kept []match.Query) bool {
+	differ := func(q match.Query) measurement.Difference {
+		return measurement.Differ(measurement.IdentitiesOf(row), measurement.IdentitiesOf(q))
+	}
+	if kept[0].Kind == list.Organisation || sameQuery(row, kept[0]) || differ(kept[0]) == measurement.SameIdentity {
+		return false
+	}
+	return differ(kept[0]) == measurement.OtherIdentity ||
+		slices.ContainsFunc(kept, func(q match.Query) bool { return len(q.Births) > 0 && differ(q) == measurement.OtherIdentity })
 }
 
 // stored returns the identities that a row leaves on file. The first one names the customer.
