@@ -122,9 +122,10 @@ func (r *Ruling) Reject(s *command.Session, votes []*command.Step, isMatch bool)
 	}
 }
 
-// end ends the finding. A mere doubt leaves no trace, because staff also reopen an approval to correct a spelling.
+// end ends the finding. A doubt of staff, which alone has the face, leaves no trace, because they also
+// reopen an approval to correct a spelling.
 func (r *Ruling) end() {
-	if IsDoubt(r.Finding) {
+	if IsDoubt(r.Finding) && r.Finding.Face {
 		r.Finding = nil
 	} else if r.Finding != nil {
 		r.Finding.State = FindingEnded

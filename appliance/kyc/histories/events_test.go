@@ -51,6 +51,7 @@ func (w *world) compareWithFile(v *visit) {
 			continue
 		}
 		v.differs = v.differs || o.wasRetaken || o.look() != "" && o.look() != v.look() || v.read.name != "" && some(o.names, v.read.differsFrom)
+		v.differs = v.differs || v.kind == state.KindIdentity && v.face != v.portrait // even if no face is on file
 		if o.face != "" && v.face != "" && o.id < v.id && (!v.live || isOwn && c.face || !isOwn && o.face != v.face) {
 			v.victims = append(v.victims, o.id)
 		}
@@ -66,7 +67,8 @@ func (w *world) suspected(v *visit, isSuspect bool) {
 	switch {
 	case isSuspect, v.has("subject.other_face") && !mayBeMistyped, v.has("document.other_face") && !strings.HasSuffix(v.selfie, "/doubtful"):
 		w.raise(v, suspicion, certain)
-	case some(own, hasOtherFace) && (w.old || !w.conflicts(v).name),
+	case v.has("match.other_person"), // a re-authentication on appeal
+		some(own, hasOtherFace) && (w.old || !w.conflicts(v).name),
 		some(onFile, func(o *visit) bool { return o.hasShown(v.document) && (o.look() != v.look() || o.wasRetaken) }):
 		w.raise(v, suspicion, possible)
 	}

@@ -61,8 +61,8 @@ func (s *Service) DecidesOnlyMonitoring(tenant, session string) (bool, error) {
 
 // checkMonitoringReason refuses a reason that would record a finding about an identity that nobody has examined.
 func (s *Service) checkMonitoringReason(c *command.Case, reason string) error {
-	isAboutFinding := slices.Contains(c.Reasons, state.ReasonSharedFinding) || slices.Contains(c.Reasons, state.ReasonAppealed)
-	if FitsMonitoring(reason) || reason == "confirmed" && isAboutFinding {
+	isAppeal := slices.Contains(c.Reasons, state.ReasonAppealed) // of a detached verification
+	if FitsMonitoring(reason) || isAppeal || reason == "confirmed" && slices.Contains(c.Reasons, state.ReasonSharedFinding) {
 		return nil
 	}
 	if only, err := s.DecidesOnlyMonitoring(c.Tenant, c.Session); err != nil || !only {

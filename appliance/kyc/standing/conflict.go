@@ -249,11 +249,11 @@ const maxHolders = 3
 func (s *Service) checkHolder(ctx context.Context, r *Assessment) error {
 	a := r.applicant
 	var holders []*command.Session
-	for i, p := range slices.Concat(r.own, r.others) {
+	for _, p := range slices.Concat(r.own, r.others) {
 		at := slices.IndexFunc(p.OnFile, func(x *command.Session) bool {
 			return x.Id != a.Session.Id && slices.ContainsFunc(a.Documents, func(d []byte) bool { return holds(x, d) })
 		})
-		if at >= 0 && (i >= len(r.own) || r.KnownFace == nil) { // checkFace has seen to the person's own
+		if at >= 0 && (r.KnownFace == nil || r.KnownFace.Session != p.OnFile[at].Id) { // checkFace has seen to that one
 			holders = append(holders, p.OnFile[at])
 		}
 	}

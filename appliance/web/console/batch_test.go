@@ -164,5 +164,5 @@ func TestFilePagesAccessible(t *testing.T) {
 	reach("Screening result", "file summary")
 	b.ignoreError("422")
 	choose("/console/screening/file", "Name,DOB,Nationality\nAnna Berg,soon,Elvish\n,1974,\n")
-	reach("3 mistakes", "bad rows")
+	reach("2 mistakes", "bad rows") // an unknown nationality is only a warning
 }

@@ -50,6 +50,7 @@ func TestMistakesAreCorrected(t *testing.T) {
 		t.Error("the profile still has the stranger")
 	}
 
+	second := newUser(t, n, home, "Rita", access.Reviewer) // the link joins two identities
 	twin, other := verify("K-2", 7)
 	of := "/console/cases/cas_" + strings.TrimPrefix(twin, "ses_")
 	officer.post(t, of+"/claim", nil).want(t, 303)
@@ -58,6 +59,9 @@ func TestMistakesAreCorrected(t *testing.T) {
 	officer.post(t, of+"/decide", decision).want(t, 400).has(t, "joins the applicant")
 	decision.Set("link", link)
 	officer.post(t, of+"/decide", decision).want(t, 303)
+	second.get(t, "/console/approvals").want(t, 200).has(t, "Second approval")
+	second.post(t, of+"/claim", nil).want(t, 303)
+	second.post(t, of+"/decide", decision).want(t, 303)
 	officer.get(t, "/console/customers").want(t, 200).has(t, "1 customer<")
 	officer.get(t, customer+"?purpose=compliance").want(t, 200).has(t, other+"/unlink", "Identities in this record")
 	officer.post(t, other+"/unlink", url.Values{"confirm": {"yes"}, "purpose": {"compliance"}}).want(t, 303)

@@ -469,6 +469,8 @@ func TestFileCannotReplaceAnIdentity(t *testing.T) {
 		{"Otto Lindqvist,1960-01-02", "Otto Lindqvist"},
 		{"Otto Lindqvist,1989-02-01", "Otto Lindqvist"},
 		{"Ieva Berzins,1989-02-01", "Otto Lindqvist"},
+		{"Otto Lindqvist Tomas Li,1989-02-01", "Otto Lindqvist Tomas Li"},
+		{"Tomas Li,1989-02-01", "Otto Lindqvist Tomas Li"},
 	} {
 		row := b.screen("reference,name,birth_date\nc-1,"+step.row+"\n", true)[0]
 		label, err := b.Store.Label(kyctest.Bank, row["subject"], "")

@@ -47,7 +47,7 @@ func isOtherPerson(row match.Query, kept []match.Query) bool {
 	differ := func(q match.Query) measurement.Difference {
 		return measurement.Differ(measurement.IdentitiesOf(row), measurement.IdentitiesOf(q))
 	}
-	if kept[0].Kind == list.Organisation || sameQuery(row, kept[0]) || differ(kept[0]) == measurement.SameIdentity {
+	if kept[0].Kind == list.Organisation || slices.Equal(row.Names, kept[0].Names) && slices.Equal(row.Births, kept[0].Births) {
 		return false
 	}
 	return differ(kept[0]) == measurement.OtherIdentity ||
