@@ -15,8 +15,7 @@ import (
 	"gatehouse/store/state"
 )
 
-// decide applies the tenant's active policy to the measurements. The caller holds the tenant's
-// lock if there is a face.
+// decide applies the tenant's active policy to the measurements.
 func (p *Pipeline) decide(ctx context.Context, v *verification) error {
 	if v.found != nil {
 		if err := p.updateSearch(ctx, v); err != nil {

@@ -154,6 +154,9 @@ func (p *Pipeline) verify(ctx context.Context, v *verification) error {
 	// From the last search until the face is enrolled, this node decides nothing else for the tenant. If two
 	// verifications have the same new face, the later one therefore finds the earlier one.
 	if v.found != nil {
+		if err := p.decide(ctx, v); err != nil { // so that its costly parts, which are kept, make nobody wait
+			return err
+		}
 		unlock, err := p.galleries.LockTenant(v.session.Tenant)
 		if err != nil {
 			return err

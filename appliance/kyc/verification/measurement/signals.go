@@ -2,6 +2,7 @@ package measurement
 
 import (
 	"context"
+	"reflect"
 	"slices"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
@@ -62,10 +63,8 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 	if err != nil {
 		return nil, err
 	}
-	if !w.unexplained {
-		if r.Turn, err = rules.Counterfactual(ctx, r.Signals, d.Outcome); err != nil {
-			return nil, err
-		}
+	if r.Turn, err = w.explain(ctx, rules, r.Signals, d); err != nil {
+		return nil, err
 	}
 	r.Decision, r.Reasons, r.Score, r.Rules, r.Triage = d.Outcome, d.Reasons, d.Score, d.RuleSet.String(), d.Triage
 	w.v.scope.limit(&r.Assurance)
@@ -142,4 +141,33 @@ func (l *signalList) addValue(name string, v float64, unit string, passed bool) 
 
 func (l *signalList) addMissing(name, note string) {
 	l.add(engine.Signal{Name: name, Status: engine.Unavailable, Note: note})
+}
+
+// explanation is the smallest change that would alter a decision, with what it was computed from.
+type explanation struct {
+	rules   ruleset.RuleSet
+	outcome ruleset.Outcome
+	signals []engine.Signal
+	turn    *ruleset.Counterfactual
+}
+
+// explain returns the smallest change that would alter a decision. That costs more than deciding, and a decision is repeated
+// whenever another one commits first, so the answer is kept while the measurements stay the same.
+func (v *verification) explain(ctx context.Context, rules *ruleset.Rules, signals []engine.Signal, d ruleset.Decision) (*ruleset.Counterfactual, error) {
+	if v.unexplained {
+		return nil, nil
+	}
+	isSame := func(a, b engine.Signal) bool {
+		a.Note, b.Note = "", "" // it names the size of the gallery
+		return reflect.DeepEqual(a, b)
+	}
+	if e := v.explained.Load(); e != nil && e.rules == d.RuleSet && e.outcome == d.Outcome && slices.EqualFunc(e.signals, signals, isSame) {
+		return e.turn, nil
+	}
+	turn, err := rules.Counterfactual(ctx, signals, d.Outcome)
+	if err != nil {
+		return nil, err
+	}
+	v.explained.Store(&explanation{d.RuleSet, d.Outcome, signals, turn})
+	return turn, nil
 }

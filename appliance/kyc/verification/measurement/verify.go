@@ -13,6 +13,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"gatehouse/appliance/kyc/policy/ruleset"
@@ -300,6 +301,7 @@ type verification struct {
 
 	expected    ExpectedIdentity
 	unexplained bool // see Scene.Explain
+	explained   atomic.Pointer[explanation]
 	// template and holder pass the selfie's template and the screening query to Run as soon as they are
 	// known. Each channel buffers one value.
 	template chan face.Template
