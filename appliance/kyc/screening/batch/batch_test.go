@@ -465,14 +465,14 @@ func TestFileCannotReplaceAnIdentity(t *testing.T) {
 	b := newBank(t, command.Version)
 	b.activate("watch", listed)
 	for _, step := range []struct{ row, want string }{
-		{"Otto Lindquist,1960-01-02", "Otto Lindquist"},
-		{"Otto Lindqvist,1960-01-02", "Otto Lindqvist"},
-		{"Otto Lindqvist,1989-02-01", "Otto Lindqvist"},
-		{"Ieva Berzins,1989-02-01", "Otto Lindqvist"},
-		{"Otto Lindqvist Tomas Li,1989-02-01", "Otto Lindqvist Tomas Li"},
-		{"Tomas Li,1989-02-01", "Otto Lindqvist Tomas Li"},
+		{"c-1,Otto Lindquist,1960-01-02", "Otto Lindquist"},
+		{"c-1,Otto Lindqvist,1960-01-02", "Otto Lindqvist"},
+		{"c-1,Ieva Berzins,1989-02-01", "Otto Lindqvist"},
+		{"c-2,Ieva Berzins,1989-02-01", "Ieva Berzins"},
+		{"c-2,Ieva Berzins Tomas Li,1995-02-10", "Ieva Berzins Tomas Li"},
+		{"c-2,Tomas Li,1995-02-10", "Ieva Berzins Tomas Li"},
 	} {
-		row := b.screen("reference,name,birth_date\nc-1,"+step.row+"\n", true)[0]
+		row := b.screen("reference,name,birth_date\n"+step.row+"\n", true)[0]
 		label, err := b.Store.Label(kyctest.Bank, row["subject"], "")
 		b.must(err)
 		assert.Equal(t, step.want, label.Name, "name after the row %q", step.row)
