@@ -331,6 +331,11 @@ func (w *world) separated(v *visit) {
 			j.least = 0
 			w.judgements = append(w.judgements, &judgement{source: o.id, party: j.party, most: j.most, accepted: j.accepted})
 			w.screen(o, j.party, possible)
+			for _, f := range w.findings { // the link has settled an alert on facts that were judged
+				if f.source == o.id && f.entry == j.party && !f.confirmed && o.evidence(j.party) <= j.most {
+					f.certain = false
+				}
+			}
 		}
 		for _, f := range matches {
 			w.raiseMatch(o, f.entry, possible)
