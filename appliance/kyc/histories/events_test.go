@@ -207,6 +207,11 @@ func (w *world) approvedByStaff(by verdict) {
 	}
 	for _, v := range all {
 		w.overrule(v, by.reason)
+		for _, along := range all { // one decision covers them all, and outlasts the detachment of one
+			for _, f := range w.findings {
+				v.overruled = append(v.overruled, overruling{key: f.key, ways: w.ways(along, f)})
+			}
+		}
 		w.approved(v)
 	}
 }

@@ -111,7 +111,8 @@ func (s *Service) isBeyond(tenant, subject string, h *Hit, j *command.Judgement)
 	var judged []Facts
 	var oldNs int64 // of the latest judgement that has not recorded its facts
 	for _, r := range history {
-		if r.List != h.List || r.Entry != h.Entry || !bytes.Equal(r.Sum, j.Sum) || r.Kind != state.RecordFalsePositive && r.Kind != state.RecordReversed {
+		// The sum identifies the entry, which may have been judged under several of its IDs.
+		if r.List != h.List || !bytes.Equal(r.Sum, j.Sum) || r.Kind != state.RecordFalsePositive && r.Kind != state.RecordReversed {
 			continue
 		}
 		was, err := s.openHit(tenant, r)
