@@ -16,6 +16,7 @@ import (
 
 	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/account/staff"
+	"gatehouse/appliance/base/clock"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
@@ -56,6 +57,7 @@ import (
 // Node is one running appliance.
 type Node struct {
 	Config
+	clock    *clock.Clock // the source of Now
 	proposer *proposal.Proposer
 	backend  proposal.Backend
 	rpc      *peerClient
@@ -155,7 +157,9 @@ func New(c Config) (*Node, error) {
 	if c.Rand == nil {
 		c.Rand = rand.Reader
 	}
-	n := &Node{Config: c, wakeups: newWakeups(), loaded: make(chan error, 1), proposer: &proposal.Proposer{Now: c.Now, Rand: c.Rand},
+	keeper := clock.New(c.Now)
+	c.Now = keeper.Now
+	n := &Node{Config: c, clock: keeper, wakeups: newWakeups(), loaded: make(chan error, 1), proposer: &proposal.Proposer{Now: c.Now, Rand: c.Rand},
 		fatal: make(chan error, 1), metrics: health.NewMetrics(c.Version)}
 	n.proposer.Location, n.rpc = c.Location, &peerClient{n, peer.RPC}
 	if c.Demo {

@@ -63,7 +63,7 @@ func (c *Config) missingNames(cert *https.Certificate) []string {
 // renewCertificate brings the node's own certificate up to date.
 func (n *Node) renewCertificate() error {
 	ca, err := state.Read(n.state, (*state.View).APIAuthority)
-	if err != nil {
+	if err != nil || !n.mayDateCertificate(ca) {
 		return err
 	}
 	if err := n.apiFiles().Renew(ca, n.seal, time.Now()); err != nil && n.Certificate == "" { // clients check it by the real clock

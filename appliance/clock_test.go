@@ -1,6 +1,15 @@
 package appliance_test
 
 import (
+	"path/filepath"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/ops/membership"
+	"gatehouse/cluster/pki"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +17,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/id"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
@@ -17,64 +27,87 @@ func waitForClockAlarm(t *testing.T, n *appliancetest.Node, alarm string) {
 	t.Helper()
 	testwait.For(t, "the alarm "+alarm+" in the audit log", func() bool {
 		var found struct{ Events []appliancetest.Leaf }
-		n.Home.Admin.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(`{"log":"system","action":"node.skew"}`)).Want(t, 200).JSON(t, &found)
+		if a := n.Home.Admin.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(`{"log":"system","action":"node.skew"}`)); a.Status == 200 {
+			a.JSON(t, &found)
+		}
 		return slices.ContainsFunc(found.Events, func(l appliancetest.Leaf) bool { return l.Data["alarm"] == alarm && l.Data["ended"] == "false" })
 	})
 }
 
-// A leader whose clock is set back keeps working. The audit log's time never goes back, and the log records both that the
-// clock is behind and that two nodes disagree.
-func TestClockThatIsSetBack(t *testing.T) {
-	testtier.Full(t)
-	testtier.Sequential(t)
-	t.Parallel()
-	c := appliancetest.FoundCluster(t)
-	n := c.Nodes[0]
-	c.Join(t, "b")
-	op, auditor := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Auditor)
-	op.Create(t)
-	n.Clock.Advance(-time.Hour)
-	op.Create(t)
-	waitForClockAlarm(t, n, "clock_behind")
-	waitForClockAlarm(t, n, "clock_skewed")
+const clockError = 365 * 24 * time.Hour
 
-	var page struct {
-		Events []struct {
-			TS   time.Time
-			Mono time.Time `json:"ts_mono"`
-		}
-	}
-	auditor.Do(t, "GET", "/v1/audit/events?limit=200", nil).Want(t, 200).JSON(t, &page)
-	wentBack := false
-	for i, e := range page.Events[1:] {
-		if e.Mono.Before(page.Events[i].Mono) {
-			t.Errorf("ts_mono goes from %v back to %v", page.Events[i].Mono, e.Mono)
-		}
-		wentBack = wentBack || e.TS.Before(page.Events[i].TS)
-	}
-	if !wentBack {
-		t.Error("ts does not show the step of the clock")
-	}
+// wantSessionDated checks the date that a new session gets.
+func wantSessionDated(t *testing.T, op *appliancetest.Client, at time.Time, when string) {
+	t.Helper()
+	created, err := id.Time(op.Create(t))
+	require.NoError(t, err)
+	assert.WithinDuration(t, at, created, time.Hour, "date of a session %s", when)
 }
 
-// A leader whose clock jumps ahead drags the cluster's time along, so the others' clocks seem to be behind. They must
-// stay in the load balancer all the same.
-func TestOnlyTheWrongClockIsNotReady(t *testing.T) {
+func TestOneWrongClockDatesNothing(t *testing.T) {
 	testtier.Full(t)
 	testtier.Sequential(t)
 	t.Parallel()
 	c := appliancetest.StartCluster(t)
 	wrong, others := c.Leader(t), c.Followers(t)
-	wrong.Clock.Advance(10 * time.Minute)
-	testwait.For(t, "the node to fail the check of its clock", func() bool {
+	op := wrong.Home.Key(t, access.Operator)
+	wrong.Clock.SetError(clockError)
+	testwait.For(t, "the node to fail the check of its clock, and to hand over", func() bool {
 		a := wrong.Home.Admin.Do(t, "GET", "/readyz", nil)
-		return a.Status == 503 && strings.Contains(string(a.Body), "ahead of most voters")
+		return a.Status == 503 && strings.Contains(string(a.Body), "ahead of most voters") && c.Leader(t) != wrong
 	})
-	wrong.Home.Key(t, access.Operator).Create(t)
-	waitForClockAlarm(t, others[0], "clock_behind")
-	for _, n := range others {
-		n.Serving(t)
+	waitForClockAlarm(t, others[0], "clock_skewed")
+	wantSessionDated(t, wrong.At(op), time.Now(), "on that node")
+
+	c.Stop(t, others[1])
+	others[0].Serving(t)
+	waitForClockAlarm(t, others[0], "clock_unconfirmed")
+	wantSessionDated(t, others[0].At(op), time.Now(), "without a majority of clocks")
+}
+
+func TestAClusterThatWasOffForTwoMonthsStarts(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
+	t.Parallel()
+	c := appliancetest.StartCluster(t)
+	for _, n := range c.Nodes {
+		c.Stop(t, n)
 	}
-	wrong.Clock.Advance(-10 * time.Minute)
-	wrong.Serving(t)
+	sealed := c.Nodes[2]
+	sealed.LoseKeyFile(t)
+	for _, n := range c.Nodes {
+		n.Clock.Advance(61 * 24 * time.Hour)
+		c.StartAgain(t, n)
+	}
+	c.Nodes[0].Serving(t)
+	c.Nodes[1].Serving(t)
+	testwait.For(t, "the sealed node to get a certificate from another", func() bool {
+		i, err := membership.OpenIdentity(filepath.Join(sealed.Data, "peer"))
+		return err == nil && pki.IsValidAt(i.Leaf(), sealed.Clock.Now())
+	})
+}
+
+func TestTwoPeopleBringBackASingleNode(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.Start(t)
+	op, auditor := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Auditor)
+	first, second := n.Home.Admin, n.Home.Key(t, access.PlatformAdmin)
+	first.Do(t, "POST", "/v1/cluster/time/reset", nil).Want(t, 409)
+	n.Restart(t, func() { n.Clock.SetError(clockError) })
+	n.Clock.SetError(0)
+	waitForClockAlarm(t, n, "clock_unconfirmed")
+	wantSessionDated(t, op, time.Now().Add(clockError), "after the clock has jumped back")
+	for _, who := range []*appliancetest.Client{first, first, second} {
+		var reset api.TimeReset
+		who.Do(t, "POST", "/v1/cluster/time/reset", nil).Want(t, 200).JSON(t, &reset)
+		require.Equal(t, who == second, reset.Done, "whether the time was set")
+	}
+	n.Restart(t, nil)
+	since := time.Now()
+	wantSessionDated(t, op, since, "after the reset")
+	for _, side := range []string{"after", "before"} {
+		var found struct{ Events []appliancetest.Leaf }
+		auditor.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(map[string]any{"action": "session.create", side: since})).Want(t, 200).JSON(t, &found)
+		assert.Len(t, found.Events, 1, "sessions in the audit log %s the reset", side)
+	}
 }

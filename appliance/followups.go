@@ -21,7 +21,7 @@ const reconcilePause = 20 * time.Millisecond
 
 // wakeups holds the channels that trigger follow-up work for applied entries, outside Raft's goroutine.
 type wakeups struct {
-	jobs, members, tidy, replaced, inspect, finalised chan struct{}
+	jobs, members, tidy, replaced, inspect, tick chan struct{}
 
 	mu    sync.Mutex
 	blobs []string // blobs that are no longer referenced
@@ -30,7 +30,7 @@ type wakeups struct {
 func newWakeups() *wakeups {
 	return &wakeups{jobs: make(chan struct{}, 1), members: make(chan struct{}, 1), tidy: make(chan struct{}, 1),
 		replaced: make(chan struct{}, 1), inspect: make(chan struct{}, 1),
-		finalised: make(chan struct{}, 1)}
+		tick: make(chan struct{}, 1)}
 }
 
 // onApplied is called by Raft with the results of applied commands, whichever node proposed them.
@@ -50,7 +50,10 @@ func (n *Node) onApplied(answers []*command.Answer) {
 		}
 		switch kind, _, _ := strings.Cut(a.Id, "_"); {
 		case a.Id == state.VersionID:
-			task.Signal(n.wakeups.finalised)
+			task.Signal(n.wakeups.tick)
+		case a.Id == state.TimeResetID:
+			n.clock.Confirm()
+			task.Signal(n.wakeups.tick)
 		case a.Id == state.ModelsID && n.open.Load():
 			n.models.Wake()
 		case a.Id == state.TierID && n.open.Load():

@@ -60,7 +60,7 @@ func (n *Node) openPeers() (err error) {
 		return fmt.Errorf("cannot listen on the peer port: %w", err)
 	}
 	n.port = peer.New(peer.Config{Listener: l, Cluster: n.cluster, Node: n.proposer.Node, Identity: n.directory.TLSIdentity(n.identity),
-		Directory: n.directory, Log: n.Log, Now: n.Now})
+		Directory: n.directory, Log: n.Log, Now: n.Now, Sealed: n.seal.Sealed})
 	return nil
 }
 
@@ -92,6 +92,9 @@ func (n *Node) servePeers() {
 	files.HandleFunc("GET "+auditlog.SegmentsPath+"{log}/{segment}", n.segments.ServeSegment)
 	n.port.Serve(peer.Blob, files)
 	n.port.Serve(peer.Join, join)
+	renewal := http.NewServeMux()
+	n.members.HandleRenewal(renewal)
+	n.port.Serve(peer.Renewal, renewal)
 }
 
 // requireReady returns a handler that responds with 503 and the reason while ready is false.

@@ -214,7 +214,7 @@ func (n *Node) runMaintenance(ctx context.Context) {
 				n.Log.Warn("orphaned blobs could not be removed", "error", err)
 			}
 		case <-tick.C:
-		case <-n.wakeups.finalised: // run the new version's migrations and repairs at once
+		case <-n.wakeups.tick: // a new version's migrations and a doubt about the time cannot wait
 		}
 	}
 }
@@ -227,12 +227,12 @@ func (n *Node) runTestReviews(ctx context.Context) {
 }
 
 // advanceClock proposes ticks until nothing is due, as each tick does a bounded amount of work. It does
-// nothing on a follower, because the leader's clock is the cluster's.
+// nothing on a follower.
 func (n *Node) advanceClock(ctx context.Context) error {
 	if !n.raft.IsLeader() {
 		return nil
 	}
-	_, err := n.proposeTicks(ctx, n.Now)
+	_, err := n.processDueWork(ctx)
 	return err
 }
 
@@ -242,28 +242,17 @@ func (n *Node) anchorLogs(ctx context.Context) error {
 	return err
 }
 
-// processDueWork runs the work that is due and returns the number of deleted pictures. It works on any node: a
-// follower ticks at the state's current time and does not advance the clock.
+// processDueWork runs the work that is due and returns the number of deleted pictures. It works on any node.
 func (n *Node) processDueWork(ctx context.Context) (removed int, err error) {
-	if n.raft.IsLeader() {
-		return n.proposeTicks(ctx, n.Now)
-	}
-	now, err := state.Read(n.state, func(v *state.View) (time.Time, error) { return time.Unix(0, v.Time()), nil })
-	if err != nil {
-		return 0, err
-	}
-	return n.proposeTicks(ctx, func() time.Time { return now })
-}
-
-func (n *Node) proposeTicks(ctx context.Context, now func() time.Time) (removed int, err error) {
-	acts := *n.proposer
-	acts.Now = now
 	for due := true; due && ctx.Err() == nil; {
 		tick := &command.Tick{}
 		if n.raft.IsLeader() {
 			tick = n.probeReport(ctx)
 		}
-		a, err := acts.Propose(ctx, access.Caller{}, command.Type_TICK, tick, nil)
+		if s := n.clock.Status(); s.Unconfirmed {
+			tick.Unconfirmed = &command.UnconfirmedTime{SkewNs: int64(s.Skew)}
+		}
+		a, err := n.proposer.Propose(ctx, access.Caller{}, command.Type_TICK, tick, nil)
 		if err != nil {
 			return removed, err
 		}
@@ -278,7 +267,7 @@ func (n *Node) proposeTicks(ctx context.Context, now func() time.Time) (removed 
 			}
 			return removed, err
 		}
-		at := now().UnixNano()
+		at := n.Now().UnixNano()
 		if err := n.state.View(func(v *state.View) error { due = v.HasDueWork(at); return nil }); err != nil {
 			return removed, err
 		}

@@ -181,7 +181,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 	}
 	n.raft, err = cluster.Open(ctx, cluster.Config{Dir: filepath.Join(n.Data, "raft"), Cluster: n.cluster, ID: n.proposer.Node, State: n.state,
 		Log: n.Log, Port: n.port, Address: n.Peer, OnAddress: n.directory.ObserveAddress, AppliedBy: n.memberAppliedIndex, Slack: n.RaftSlack,
-		Committed: n.metrics.ObserveCommit, Applied: n.onApplied, Replaced: n.onStateReplaced}, start)
+		Committed: n.metrics.ObserveCommit, Applied: n.onApplied, Replaced: n.onStateReplaced, Admit: n.checkCommandTime}, start)
 	if err != nil {
 		return err
 	}
@@ -192,7 +192,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 		Members: n.rpc, CopyTargets: n.copyTargets, HSMToken: n.HSM.Token, Stop: n.fail, Log: n.Log})
 	n.members = membership.New(membership.Config{Proposer: n.proposer, Cluster: n.cluster, Release: n.Version, Address: n.Peer, Name: n.Name,
 		Raft: n.raft, State: n.state, Keys: n.seal, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.localReport,
-		OnLost: n.reassignJobs, ResizeLocal: n.resize, Log: n.Log})
+		OnLost: n.reassignJobs, ResizeLocal: n.resize, Clock: n.clock, Log: n.Log})
 	n.segments = &auditlog.Transfer{State: n.state, Peers: &peerClient{n, peer.Blob}, Log: n.Log}
 	n.peersReady.Store(true)
 	n.directory.UpdateFromState(n.state)
@@ -207,7 +207,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 		Stall: n.Stall, Stalled: n.stallDuration, Latency: n.probe.Latency, Leading: n.raft.IsLeader, Voters: func() int { return len(n.voters()) },
 		Peers: n.countPeers, FastPeers: func() int { return n.members.CountFastDisks(n.reachableVoters()) },
 		Successor: n.pickSuccessor, Transfer: n.transferLeadership,
-		Full: n.disk.Full, Behind: n.clockLag, Snapshots: n.raft.CheckSnapshots, Due: n.raft.SnapshotBacklog, Fatal: n.fail, OnAlarm: n.alarms.Add,
+		Full: n.disk.Full, Skew: n.describeSkew, Snapshots: n.raft.CheckSnapshots, Due: n.raft.SnapshotBacklog, Fatal: n.fail, OnAlarm: n.alarms.Add,
 	})
 
 	if c := n.HSM; c.IsSet() { // after Raft, which counts the logins
@@ -218,7 +218,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 		}
 		n.hsm, err = hsm.New(c)
 	}
-	return errors.Join(n.members.CheckMember(), n.checkQuarantine(), err)
+	return errors.Join(n.resumeClock(), n.members.CheckMember(), n.checkQuarantine(), err)
 }
 
 // prepareListeners gives the listeners their handlers, which serve only probes and the manual until openAPI.
@@ -238,7 +238,7 @@ func (n *Node) prepareListeners() error {
 
 // finishOpen opens the services once the node has caught up with the committed log.
 func (n *Node) finishOpen(ctx context.Context) error {
-	if err := errors.Join(n.raft.WaitReady(ctx), <-n.loaded); err != nil {
+	if err := errors.Join(n.raft.WaitReady(ctx), n.awaitTime(ctx), <-n.loaded); err != nil {
 		return err
 	}
 	if err := n.fences.Check(ctx); err != nil { // before the first request is served

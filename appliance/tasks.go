@@ -29,6 +29,7 @@ func (n *Node) coreTasks() []task.Task {
 		task.Critical("fence", n.fences.Run),
 		task.Loop("watchdog", n.watchdog.Run),
 		task.Loop("health checks", n.runHealthChecks),
+		task.Loop("time", func(ctx context.Context) { n.members.KeepTime(ctx, func() { task.Signal(n.wakeups.tick) }) }),
 		task.Loop("membership", n.members.Run),
 		task.Loop("key distribution", n.distributor.Run),
 		task.Loop("blob replication", n.replica.Run),

@@ -69,7 +69,7 @@ func (n *Node) countPeers() (count int) {
 // pickSuccessor returns a healthy voter that could take over as leader, or "".
 func (n *Node) pickSuccessor() string {
 	for _, id := range n.reachableVoters() {
-		if r, ok := n.members.LastReport(id); ok && !r.Full && !r.Stalled && r.Behind < watch.MaxSkew &&
+		if r, ok := n.members.LastReport(id); ok && !r.Full && !r.Stalled &&
 			!slices.ContainsFunc(r.Alarms, watch.Kind.DisqualifiesLeader) {
 			return id
 		}
@@ -87,15 +87,6 @@ func (n *Node) transferLeadership(ctx context.Context, to string) error {
 	return err
 }
 
-// clockLag returns how far this node's clock is behind the state's.
-func (n *Node) clockLag() time.Duration {
-	at, err := state.Read(n.state, func(v *state.View) (int64, error) { return v.Time(), nil })
-	if err != nil {
-		return 0 // the state reports its own errors
-	}
-	return time.Unix(0, at).Sub(n.Now())
-}
-
 // runHealthChecks updates the alarms and compares the nodes' states and clocks until ctx is done. It
 // quarantines this node if its state differs from the majority's.
 func (n *Node) runHealthChecks(ctx context.Context) {
@@ -111,8 +102,7 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			ends, which = other, "the one of --capture-certificate"
 		}
 		n.watchdog.SetAlarm(watch.Expiring, ends.Sub(n.Now()) < https.ExpiryWarning, which+" expires "+ends.UTC().Format(time.DateOnly))
-		skew := n.members.MaxClockSkew()
-		n.watchdog.SetAlarm(watch.Skewed, skew > watch.MaxSkew, skew.Round(time.Millisecond).String())
+		n.updateTimeAlarms()
 		n.watchdog.SetAlarm(watch.VoteWithheld, n.raft.IsRolledBack(), "")
 		if o, err := n.members.Overview(); err == nil { // the state and Raft report their own errors
 			shared, slow := o.ZoneMajority(), o.SlowLinks()

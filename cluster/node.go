@@ -74,6 +74,8 @@ type Config struct {
 	// Replaced, if not nil, is called after the state was replaced by another node's snapshot, which includes
 	// changes not passed to Applied.
 	Replaced func()
+	// Admit, if not nil, can refuse a command before it enters the log: on its proposer, and again on the leader.
+	Admit func(*command.Command) error
 	// AppliedBy, if not nil, returns the last entry that a member is known to have applied. It is called only
 	// for members whose release cannot answer a fault query.
 	AppliedBy func(node string) uint64

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,7 +43,7 @@ func (n *Node) Propose(ctx context.Context, c *command.Command) (*command.Answer
 	if err != nil {
 		return nil, err
 	}
-	if err := ctx.Err(); err != nil {
+	if err := cmp.Or(ctx.Err(), n.admit(c)); err != nil {
 		return nil, err
 	}
 	var a *command.Answer
@@ -55,6 +56,16 @@ func (n *Node) Propose(ctx context.Context, c *command.Command) (*command.Answer
 		return err
 	})
 	return a, err
+}
+
+func (n *Node) admit(c *command.Command) error {
+	if n.config.Admit == nil {
+		return nil
+	}
+	if err := n.config.Admit(c); err != nil {
+		return fmt.Errorf("%w: %w", ErrUnavailable, err)
+	}
+	return nil
 }
 
 var errNoLeader = errors.New("there is no leader")
@@ -209,7 +220,11 @@ func (n *Node) RegisterHandlers(mux *http.ServeMux) {
 			return
 		}
 		// A command that cannot be decoded would stop every node.
-		if _, _, err := command.Decode(b); err != nil {
+		c, _, err := command.Decode(b)
+		if err == nil {
+			err = n.admit(c)
+		}
+		if err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}

@@ -5327,6 +5327,18 @@ type TierTarget struct {
 	ReadOnly bool `json:"read_only"`
 }
 
+// TimeReset defines model for TimeReset.
+type TimeReset struct {
+	// Done If false, a second administrator must send the same request within 72 hours.
+	Done bool `json:"done"`
+
+	// From The cluster's time.
+	From time.Time `json:"from"`
+
+	// To The time of the clocks.
+	To time.Time `json:"to"`
+}
+
 // Timings Milliseconds of each step
 type Timings map[string]float64
 

@@ -606,6 +606,25 @@ paths:
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/cluster/time/reset:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: resetTime
+      x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true}
+      x-audit: cluster.time.reset
+      x-client: ResetTime
+      x-handler: [own-body]
+      tags: [administration]
+      summary: Propose to set the cluster's time to the servers' clocks, or approve another administrator's proposal
+      responses:
+        "200": {description: Proposed or done, content: {application/json: {schema: {$ref: "#/components/schemas/TimeReset"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/cluster/finalise:
     parameters: [{$ref: "#/components/parameters/Version"}]
     post:
@@ -6360,6 +6379,13 @@ components:
         lag_seconds: {type: number, format: double, description: Time since it last had all that was backed up. Absent if this node has read no status of it}
         pictures_missing: {type: integer, description: Pictures that it has not fetched}
         error: {type: string, description: "Why it is late, or could not be promoted"}
+    TimeReset:
+      type: object
+      required: [from, to, done]
+      properties:
+        from: {type: string, format: date-time, description: The cluster's time.}
+        to: {type: string, format: date-time, description: The time of the clocks.}
+        done: {type: boolean, description: "If false, a second administrator must send the same request within 72 hours."}
     MemberChange:
       type: object
       additionalProperties: false

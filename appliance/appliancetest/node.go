@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
+	"gatehouse/appliance/base/clock"
 	"gatehouse/appliance/base/egress/egresstest"
 	"gatehouse/engine/enginetest"
 )
@@ -234,6 +235,7 @@ func (n *Node) Dial(t testing.TB, own *tls.Certificate) *http.Client {
 type Clock struct {
 	mu      sync.Mutex
 	ahead   time.Duration
+	wrong   time.Duration
 	stopped time.Time
 }
 
@@ -243,13 +245,20 @@ func (c *Clock) now() time.Time {
 	if !c.stopped.IsZero() {
 		return c.stopped
 	}
-	return time.Now().Add(c.ahead)
+	return clock.Shift(time.Now().Add(c.ahead), c.wrong)
 }
 
 // Now returns the node's current time.
 func (c *Clock) Now() time.Time { return c.now() }
 
-// Advance moves the clock forward by d.
+// SetError makes the clock wrong by d, as when a server's clock is stepped. No time passes.
+func (c *Clock) SetError(d time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.wrong = d
+}
+
+// Advance lets the time d pass.
 func (c *Clock) Advance(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -100,6 +100,11 @@ func (c *Client) ChangeClusterCA(ctx context.Context, body api.ClusterCAChange) 
 	return doJSON[api.ClusterCA](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cluster", "ca"}}.withJSON(body))
 }
 
+// ResetTime calls POST /v1/cluster/time/reset: Propose to set the cluster's time to the servers' clocks, or approve another administrator's proposal.
+func (c *Client) ResetTime(ctx context.Context) (*api.TimeReset, error) {
+	return doJSON[api.TimeReset](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cluster", "time", "reset"}})
+}
+
 // Finalise calls POST /v1/cluster/finalise: Enable the features that all nodes support; after this, no node can go back to an earlier release.
 func (c *Client) Finalise(ctx context.Context) (*api.Cluster, error) {
 	return doJSON[api.Cluster](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cluster", "finalise"}})

@@ -29,7 +29,7 @@ type httpTransports map[Channel]*http.Transport
 
 func (p *Port) newHTTPTransports() httpTransports {
 	all := httpTransports{}
-	for _, channel := range []Channel{RPC, Blob} {
+	for _, channel := range []Channel{RPC, Blob, Renewal} {
 		all[channel] = &http.Transport{
 			MaxIdleConnsPerHost: 8, MaxConnsPerHost: maxRequests, IdleConnTimeout: idleTime / 2, DisableCompression: true,
 			ExpectContinueTimeout: time.Second, // lets a full node refuse before the body is sent

@@ -13,6 +13,7 @@ import (
 	"os"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -118,6 +119,8 @@ type node struct {
 	id      string
 	address string
 	ran     chan error
+	sealed  atomic.Bool
+	ahead   atomic.Int64 // of its clock
 
 	mu  sync.Mutex
 	own *peer.Identity
@@ -144,7 +147,8 @@ func (h *house) silent(t testing.TB, id string) *node {
 	h.mu.Lock()
 	h.address[id], h.key[id] = n.address, pki.Fingerprint(n.own.Certificate.Leaf)
 	h.mu.Unlock()
-	n.Port = peer.New(peer.Config{Listener: l, Cluster: "clu_a", Node: id, Directory: h, Log: slog.New(slog.DiscardHandler), Now: time.Now,
+	n.Port = peer.New(peer.Config{Listener: l, Cluster: "clu_a", Node: id, Directory: h, Log: slog.New(slog.DiscardHandler), Sealed: n.sealed.Load,
+		Now:      func() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) },
 		Identity: func() (*peer.Identity, error) { return n.identity(), nil }})
 	go func() { n.ran <- n.Run() }()
 	t.Cleanup(func() { n.Close() })
@@ -157,7 +161,7 @@ func (h *house) member(t testing.TB, id string) *node {
 	t.Helper()
 	n := h.silent(t, id)
 	go echo(n.Listener(peer.Raft))
-	for _, channel := range []peer.Channel{peer.RPC, peer.Blob, peer.Join} {
+	for _, channel := range []peer.Channel{peer.RPC, peer.Blob, peer.Join, peer.Renewal} {
 		n.Serve(channel, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprintf(w, "%s from %q to %s", channel, peer.SenderID(r), id)
 		}))

@@ -28,6 +28,8 @@ const (
 	RPC  Channel = "gatehouse-rpc/1"
 	Blob Channel = "gatehouse-blob/1"
 	Join Channel = "gatehouse-join/1" // for nodes that are not yet members
+	// Renewal accepts a member's certificate whatever its dates. It serves only the time and a new certificate.
+	Renewal Channel = "gatehouse-renewal/1"
 )
 
 const (
@@ -75,6 +77,9 @@ type Config struct {
 	Directory Directory
 	Log       *slog.Logger
 	Now       func() time.Time
+	// Sealed, if not nil, reports whether the node cannot issue certificates. It then accepts a member's certificate whatever
+	// its dates, because a node is unsealed only once its cluster works.
+	Sealed func() bool
 }
 
 // Port is a node's endpoint for peer connections. It is safe for concurrent use.
@@ -93,7 +98,7 @@ type Port struct {
 // New returns a Port. Its listeners can be obtained before Run is called.
 func New(c Config) *Port {
 	p := &Port{c: c, channels: map[Channel]*channelListener{}, open: map[*Conn]bool{}, handshakes: map[net.Conn]string{}}
-	for _, name := range []Channel{Raft, RPC, Blob, Join} {
+	for _, name := range []Channel{Raft, RPC, Blob, Join, Renewal} {
 		p.channels[name] = &channelListener{name: name, port: p, conns: make(chan *Conn), done: make(chan struct{})}
 	}
 	p.client = p.newHTTPTransports()
@@ -207,7 +212,7 @@ func (p *Port) serverConfig(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		c.NextProtos = []string{string(Join)}
 		return c, nil
 	}
-	c.NextProtos = []string{string(Raft), string(RPC), string(Blob)}
+	c.NextProtos = []string{string(Raft), string(RPC), string(Blob), string(Renewal)}
 	c.ClientAuth = tls.RequireAnyClientCert
 	c.VerifyConnection = func(s tls.ConnectionState) error {
 		_, err := p.verify(s, id)
@@ -222,7 +227,11 @@ func (p *Port) verify(s tls.ConnectionState, id *Identity) (node string, err err
 		return "", fmt.Errorf("%w: no certificate presented", ErrRefused)
 	}
 	cert := s.PeerCertificates[0]
-	if node, err = pki.Verify(cert, p.c.Cluster, id.Authorities, p.c.Now()); err != nil {
+	node, err = pki.Verify(cert, p.c.Cluster, id.Authorities, p.c.Now())
+	if errors.Is(err, pki.ErrExpired) && (Channel(s.NegotiatedProtocol) == Renewal || p.c.Sealed != nil && p.c.Sealed()) {
+		node, err = pki.Verify(cert, p.c.Cluster, id.Authorities, cert.NotBefore)
+	}
+	if err != nil {
 		return "", fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	if err := p.c.Directory.Admit(node, pki.Fingerprint(cert)); err != nil {

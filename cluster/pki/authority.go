@@ -52,7 +52,7 @@ func NewAuthority(cluster string, now time.Time, random io.Reader) (*Authority, 
 	return newAuthority(pkix.Name{CommonName: "gatehouse cluster", Organization: []string{cluster}}, caLifetime, now, random)
 }
 
-func newAuthority(name pkix.Name, lifetime time.Duration, now time.Time, random io.Reader) (*Authority, error) {
+func newAuthority(name pkix.Name, lifetime time.Duration, now time.Time, random io.Reader, usages ...x509.ExtKeyUsage) (*Authority, error) {
 	key, err := NewKey(random)
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func newAuthority(name pkix.Name, lifetime time.Duration, now time.Time, random 
 	t := &x509.Certificate{
 		SerialNumber: number, Subject: name,
 		NotBefore: now.Add(-Backdate), NotAfter: now.Add(lifetime), IsCA: true, BasicConstraintsValid: true,
-		MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
+		MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign, ExtKeyUsage: usages,
 	}
 	der, err := x509.CreateCertificate(random, t, t, &key.PublicKey, key)
 	if err != nil {

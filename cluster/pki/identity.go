@@ -68,9 +68,14 @@ func Verify(c *x509.Certificate, cluster string, authorities []*x509.Certificate
 	if !slices.ContainsFunc(authorities, func(a *x509.Certificate) bool { return c.CheckSignatureFrom(a) == nil }) {
 		return "", fmt.Errorf("%w: no authority of this cluster has certified it", ErrUntrusted)
 	}
-	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
+	if !IsValidAt(c, now) {
 		return "", fmt.Errorf("%w: node %s has a certificate that is valid from %s to %s, but the local time is %s", ErrExpired, node,
 			c.NotBefore.UTC().Format(time.RFC3339), c.NotAfter.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	}
 	return node, nil
+}
+
+// IsValidAt reports whether a time lies between a certificate's dates.
+func IsValidAt(c *x509.Certificate, now time.Time) bool {
+	return !now.Before(c.NotBefore) && !now.After(c.NotAfter)
 }

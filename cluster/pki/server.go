@@ -29,7 +29,7 @@ func NewAPIAuthority(cluster string, now time.Time, random io.Reader) (*Authorit
 		return nil, err
 	}
 	name := pkix.Name{CommonName: APIAuthorityName, Organization: []string{cluster}, SerialNumber: fmt.Sprintf("%x", serial)}
-	return newAuthority(name, apiCALifetime, now, random)
+	return newAuthority(name, apiCALifetime, now, random, x509.ExtKeyUsageServerAuth) // whoever trusts it trusts no code or mail
 }
 
 // IssueServer returns an API certificate in DER for host names and IP addresses, followed by its CA's. If a is nil, the

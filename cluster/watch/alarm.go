@@ -2,7 +2,7 @@ package watch
 
 import "time"
 
-// MaxSkew is the clock difference between two nodes above which Skewed is raised. With NTP, clocks differ by
+// MaxSkew is the difference between a clock and the majority's above which Skewed is raised. With NTP, clocks differ by
 // milliseconds.
 const MaxSkew = 2 * time.Second
 
@@ -15,11 +15,12 @@ const (
 	Stalled             Kind = "disk_stalled"
 	SlowDisk            Kind = "disk_slow"
 	Full                Kind = "disk_full"
-	ClockBehind         Kind = "clock_behind"
+	Skewed              Kind = "clock_skewed"
 	SnapshotsUnreadable Kind = "snapshots_unreadable"
 	LogGrowing          Kind = "log_grows"
 	LeaderKept          Kind = "leader_kept"
-	Skewed              Kind = "clock_skewed"
+	ClockBehind         Kind = "clock_behind"
+	ClockUnconfirmed    Kind = "clock_unconfirmed"
 	ZoneMajority        Kind = "zone_majority"
 	SlowLink            Kind = "slow_link"
 	Differs             Kind = "state_differs"
@@ -75,7 +76,7 @@ func AnomalyKinds() []Kind {
 
 // Kinds returns all kinds of alarm that a node raises about itself.
 func Kinds() []Kind {
-	return []Kind{Stalled, SlowDisk, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
+	return []Kind{Stalled, SlowDisk, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, ClockUnconfirmed, Differs, Undecided,
 		ZoneMajority, SlowLink, HSMFailing, KeyFileFailing,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		StandbyLate, FenceInvalid,
@@ -87,7 +88,7 @@ func Kinds() []Kind {
 
 // DisqualifiesLeader reports whether a node with this alarm must neither keep nor take over leadership.
 func (k Kind) DisqualifiesLeader() bool {
-	return k == Stalled || k == SlowDisk || k == Full || k == ClockBehind || k == SnapshotsUnreadable
+	return k == Stalled || k == SlowDisk || k == Full || k == Skewed || k == SnapshotsUnreadable
 }
 
 // Alarm reports that an alarm was raised or cleared.
@@ -110,8 +111,11 @@ func (k Kind) Description() string {
 		return "The disk of this node is nearly full. New evidence is refused here, but verifications that already have theirs continue. Another " +
 			"node takes over leadership if it has enough space."
 	case ClockBehind:
-		return "The clock of this node is more than a minute behind the cluster's. While it leads, the cluster's time stands still and nothing " +
-			"expires, so another node takes over leadership if possible."
+		return "The cluster's time is ahead of the servers' clocks. It stands still until they reach it, so links, claims and cooling-off " +
+			"periods do not end."
+	case ClockUnconfirmed:
+		return "No majority of the clocks agrees, or the only voter's clock has jumped. The cluster goes on by elapsed time, and deletes " +
+			"nothing on schedule."
 	case SnapshotsUnreadable:
 		return "This node cannot read its Raft snapshots. It could not help a node that is far behind, so another node takes over leadership if possible."
 	case LogGrowing:
@@ -120,8 +124,7 @@ func (k Kind) Description() string {
 		return "This node should not be the leader because of another alarm, but no other node is healthy, or the transfer keeps failing. " +
 			"The cluster still works, but may not survive another failure."
 	case Skewed:
-		return "The clocks of two nodes differ by more than two seconds. This causes no problem yet. At a minute, a node may not lead and " +
-			"certificates may be refused."
+		return "The clock of this node differs from the majority's. The node uses their time, and leaves leadership to another."
 	case ZoneMajority:
 		return "A majority of the voters is in one availability zone. If that fails, nothing can be written."
 	case SlowLink:
@@ -229,7 +232,10 @@ func (k Kind) Advice() string {
 		return "Free space on the data disk or enlarge it. The node accepts evidence again by itself once twice the reserve is free. Do not " +
 			"delete anything in the data directory by hand."
 	case ClockBehind:
-		return "Check time synchronisation (chronyc tracking, timedatectl) on this node and the others, whose clocks may be ahead, and correct the wrong one."
+		return "Check the clocks with 'chronyc tracking'. If they are right, two administrators each run 'gatehouse cluster reset-time'."
+	case ClockUnconfirmed:
+		return "Correct the wrong clock ('chronyc makestep'), and start any node that is down. If a single node's clock is right, two " +
+			"administrators each run 'gatehouse cluster reset-time'."
 	case SnapshotsUnreadable:
 		return "Check raft/snapshots in the data directory: its owner and mode, and the kernel log for disk errors. If the disk is damaged, " +
 			"replace the node: 'gatehouse cluster replace NODE'."
@@ -239,7 +245,7 @@ func (k Kind) Advice() string {
 	case LeaderKept:
 		return "Check which nodes answer ('gatehouse cluster status') and bring back those that do not. Then deal with the other alarm."
 	case Skewed:
-		return "Check time synchronisation (chronyc tracking, timedatectl) on both nodes and correct the wrong clock."
+		return "Correct the clock of that server: 'chronyc tracking' shows its source, and 'chronyc makestep' sets it."
 	case ZoneMajority:
 		return "Move a node to another availability zone with 'gatehouse cluster replace NODE'. If a node's --zone is wrong, correct it and restart the node."
 	case SlowLink:

@@ -10,7 +10,7 @@ func (k Kind) Runbook() string {
 		return "docs/runbook.md#a-disk-is-slow"
 	case Full:
 		return "docs/runbook.md#a-disk-is-full"
-	case ClockBehind, Skewed:
+	case ClockBehind, ClockUnconfirmed, Skewed:
 		return "docs/runbook.md#a-clock-is-wrong"
 	case ZoneMajority:
 		return "docs/runbook.md#a-majority-shares-a-zone"

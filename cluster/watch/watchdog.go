@@ -1,5 +1,5 @@
 // Package watch detects conditions that impair a node without causing an error: a hung, slow or full disk, a
-// slow clock, or a diverged state. On the leader it transfers leadership or exits the process, so that the other
+// wrong clock, or a diverged state. On the leader it transfers leadership or exits the process, so that the other
 // nodes can continue.
 //
 // It must never stop a node that no other could replace, remove a node from the cluster, or block on what it
@@ -28,8 +28,6 @@ const (
 	transferRetryInterval = 5 * time.Second
 	// transferTimeout limits a leadership transfer, which is decided within an election timeout (750 ms).
 	transferTimeout = time.Second
-	// maxBehind is how far a leader's clock may lag the state's time. A joining node has the same limit.
-	maxBehind = time.Minute
 	// slowDivisor divides Config.Stall to give the latency above which a disk is slow. A request needs several
 	// synced writes in sequence, so it waits for seconds on a disk that never reaches Config.Stall.
 	slowDivisor = 8
@@ -64,8 +62,8 @@ type Config struct {
 	Transfer func(ctx context.Context, to string) error
 	// Full reports whether the free disk space is below the reserve.
 	Full func() bool
-	// Behind returns how far this node's clock lags the state's time.
-	Behind func() time.Duration
+	// Skew says how far this node's clock is from the majority's, or returns "" if that is at most MaxSkew.
+	Skew func() string
 	// Snapshots returns an error if Raft's snapshots cannot be listed.
 	Snapshots func() error
 	// Due returns how many entries were added since a snapshot became due, or 0 if none is due, and the time
@@ -129,9 +127,9 @@ func (w *Watchdog) runHealthChecks(ctx context.Context) {
 			}
 			return fmt.Sprintf("writes take %v", latency.Round(time.Millisecond)), fast < fastChecks
 		}},
-		{kind: ClockBehind, every: 1, check: func() (string, bool) {
-			behind := w.config.Behind()
-			return fmt.Sprintf("%v behind", behind.Round(time.Second)), behind > maxBehind
+		{kind: Skewed, every: 1, check: func() (string, bool) {
+			skew := w.config.Skew()
+			return skew, skew != ""
 		}},
 		{kind: SnapshotsUnreadable, every: listEvery, check: func() (string, bool) {
 			err := w.config.Snapshots()

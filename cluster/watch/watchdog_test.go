@@ -27,7 +27,7 @@ type node struct {
 	successor string
 	full      bool
 	latency   time.Duration
-	behind    time.Duration
+	skew      string
 	listing   error
 	due       uint64
 	began     time.Time // start of the pending write
@@ -75,11 +75,11 @@ func (n *node) config() watch.Config {
 			return nil
 		},
 		Full: func() bool { return get(n, &n.full) },
-		Behind: func() time.Duration {
+		Skew: func() string {
 			if hangs := get(n, &n.hangs); hangs != nil {
 				hangs()
 			}
-			return get(n, &n.behind)
+			return get(n, &n.skew)
 		},
 		Snapshots: func() error { return get(n, &n.listing) },
 		Due:       func() (uint64, time.Time) { return get(n, &n.due), n.start },
@@ -246,11 +246,11 @@ func TestOthersComeBackToALeaderThatHangs(t *testing.T) {
 }
 
 func TestTheOnlyVoterStays(t *testing.T) {
-	n := &node{leads: true, voters: 1, full: true, behind: time.Hour}
+	n := &node{leads: true, voters: 1, full: true, skew: "1h0m0s behind"}
 	watched(t, n, func(*watch.Watchdog) {
 		n.stalls()
 		sleep(time.Hour)
-		if len(n.fatal) != 0 || len(n.handed) != 0 || n.hears() != "disk_full clock_behind disk_stalled" {
+		if len(n.fatal) != 0 || len(n.handed) != 0 || n.hears() != "disk_full clock_skewed disk_stalled" {
 			t.Errorf("fatal %v, handed over at %v, told %q", n.fatal, n.handed, n.hears())
 		}
 	})
@@ -294,10 +294,10 @@ func TestALeaderWithAnIllHandsOver(t *testing.T) {
 				n.latency = 600 * time.Millisecond
 			}
 		},
-		watch.ClockBehind: func(n *node, on bool) {
-			n.behind = 60 * time.Second // is not above
+		watch.Skewed: func(n *node, on bool) {
+			n.skew = ""
 			if on {
-				n.behind = 61 * time.Second
+				n.skew = "3s behind"
 			}
 		},
 		watch.SnapshotsUnreadable: func(n *node, on bool) {
@@ -401,16 +401,16 @@ func TestLeadershipIsNotPassedToAndFro(t *testing.T) {
 
 func TestALeaderThatMustStay(t *testing.T) {
 	n := oneOfThree(true)
-	n.successor, n.behind = "", 2*time.Minute
+	n.successor, n.skew = "", "2m0s behind"
 	watched(t, n, func(d *watch.Watchdog) {
 		sleep(10 * time.Second)
-		if len(n.handed) != 0 || n.hears() != "clock_behind leader_kept" || len(d.Alarms()) != 2 {
+		if len(n.handed) != 0 || n.hears() != "clock_skewed leader_kept" || len(d.Alarms()) != 2 {
 			t.Fatalf("handed over at %v, told %q", n.handed, n.hears())
 		}
 		assert.Contains(t, n.told[0].Detail, "2m0s")
 		n.set(func() { n.successor = "nod_c" })
 		sleep(2 * time.Second)
-		if !slices.Equal(n.to, []string{"nod_c"}) || n.hears() != "clock_behind leader_kept -leader_kept" {
+		if !slices.Equal(n.to, []string{"nod_c"}) || n.hears() != "clock_skewed leader_kept -leader_kept" {
 			t.Errorf("handed over to %v, told %q", n.to, n.hears())
 		}
 	})

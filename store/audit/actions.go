@@ -56,6 +56,7 @@ const (
 	ClientRevoke    Action = "client.revoke"
 	ClientRotate    Action = "client.rotate"
 
+	TimeReset       Action = "cluster.time.reset"
 	ClusterFinalise Action = "cluster.finalise"
 	ClusterFound    Action = "cluster.found"
 	ClusterRecover  Action = "cluster.recover"
@@ -320,6 +321,7 @@ var actionDescriptions = []actionDescription{
 	{action: ClusterFinalise, text: "the active version was raised"},
 	{action: ClusterFound, text: "the cluster was founded"},
 	{action: ClusterRecover, text: "the cluster was recovered after a lost quorum"},
+	{action: TimeReset, since: 7, text: "two people set the cluster's time to the servers' clocks"},
 	{action: CommandRefused, text: "a command was refused by a rule of the state"},
 	{action: ConfigActivate, text: "a configuration of a tenant took effect"},
 	{action: ConfigApprove, text: "a change of configuration was approved by a second person"},

@@ -264,3 +264,12 @@ func isCode(s string) bool {
 func isHexDigest(s string) bool {
 	return len(s) == 64 && strings.Trim(s, "0123456789abcdef") == ""
 }
+
+// NextMono returns the ts_mono of a leaf with this action and time, if that of the leaf before it is previous. Only a
+// reset of the cluster's time lets it go back.
+func NextMono(previous Time, action Action, ts Time) Time {
+	if action == TimeReset {
+		return ts
+	}
+	return max(previous, ts)
+}

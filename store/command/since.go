@@ -58,6 +58,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"DecideCase.diligence":         5,
 	"DecideCase.delisted":          5,
 	"Tick.probe":                   5,
+	"Tick.unconfirmed":             7,
+	"UnconfirmedTime.skew_ns":      7,
 	"Probe.changes_ns":             5,
 	"Complete.alerts":              5,
 	"Complete.delisted":            5,

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
@@ -46,7 +47,7 @@ type entryCounters struct {
 }
 
 func (a *applier) run(payload proto.Message) error {
-	if err := a.checkWellFormed(); err != nil {
+	if err := cmp.Or(a.redateStraggler(), a.checkWellFormed()); err != nil {
 		return err
 	}
 	if done, err := a.answerDuplicate(); done || err != nil {
@@ -179,8 +180,7 @@ func (a *applier) appendEvent(log string, e *command.Event) (uint64, error) {
 		return 0, err
 	}
 	seq := head.Size
-	head.Size++
-	head.TsMonoNs = max(head.TsMonoNs, a.ProposedAtNs)
+	advanceHead(head, audit.Action(e.Action), audit.Time(a.ProposedAtNs))
 	leaf, err := a.encodeLeaf(name, seq, head.TsMonoNs, e, test)
 	if err != nil {
 		return 0, err
@@ -201,6 +201,15 @@ func (a *applier) appendEvent(log string, e *command.Event) (uint64, error) {
 		a.put(openings, key(a.Tenant, e.Subject, log, uint64Key(seq)), e.Openings)
 	}
 	return seq, a.store(heads, key(log), head)
+}
+
+// advanceHead counts one more leaf of a log.
+func advanceHead(head *command.Head, action audit.Action, ts audit.Time) {
+	if action == audit.TimeReset {
+		head.TimeResets = append(head.TimeResets, int64(head.Size))
+	}
+	head.Size++
+	head.TsMonoNs = int64(audit.NextMono(audit.Time(head.TsMonoNs), action, ts))
 }
 
 func (a *applier) encodeLeaf(log string, seq uint64, mono int64, e *command.Event, test bool) ([]byte, error) {

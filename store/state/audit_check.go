@@ -184,7 +184,7 @@ func (l *logChecker) checkLeaf(seq uint64, b []byte) error {
 	if leaf.Log != l.origin {
 		wrong = append(wrong, "leaf belongs to the log "+leaf.Log)
 	}
-	if leaf.TSMono != max(l.mono, leaf.TS) {
+	if leaf.TSMono != audit.NextMono(l.mono, leaf.Action, leaf.TS) {
 		wrong = append(wrong, "ts_mono does not follow from the preceding leaves")
 	}
 	for _, what := range wrong {
@@ -192,7 +192,7 @@ func (l *logChecker) checkLeaf(seq uint64, b []byte) error {
 			return err
 		}
 	}
-	l.mono = max(l.mono, leaf.TSMono)
+	l.mono = audit.NextMono(l.mono, leaf.Action, leaf.TSMono)
 	switch {
 	case leaf.Result == audit.OK && (leaf.Action == audit.SessionCreate || leaf.Action == audit.MonitoringStart):
 		l.recordSessionEvent(leaf, created)

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 )
@@ -308,4 +310,22 @@ func (l *Log) ImportSegment(n int64, r io.Reader) error {
 		return err
 	}
 	return l.state.segments.Import(h.Origin, n, root, r)
+}
+
+// FirstAfterReset returns the leaf from which a search for a time begins: the last reset of the cluster's time before
+// it, or 0. Earlier leaves may carry a later time, but were written before it.
+func (l *Log) FirstAfterReset(at audit.Time) (int64, error) {
+	head, err := Read(l.state, func(v *View) (*command.Head, error) {
+		return loadOptional[command.Head](v, heads, key(resolveLogRow(v, l.name)))
+	})
+	for _, seq := range slices.Backward(head.GetTimeResets()) {
+		b, err := l.Leaf(seq)
+		if err != nil {
+			return 0, err
+		}
+		if leaf, err := audit.DecodeLeaf(b); err != nil || leaf.TS < at {
+			return seq, err
+		}
+	}
+	return 0, err
 }

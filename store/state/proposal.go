@@ -26,15 +26,22 @@ const ProposalTTL = 72 * time.Hour
 const (
 	lapsedExpired      = "expired"
 	lapsedProposerLeft = "proposer_left"
+	lapsedTimeReset    = "time_reset"
 )
 
 // lapseOf returns why a proposal by a credential of the tenant has lapsed at time ns, or "" if it has not.
 func lapseOf(r reader, tenant string, p *command.Proposal, ns int64) (string, error) {
+	clock, err := loadClock(r)
+	if err != nil {
+		return "", err
+	}
 	switch left, err := hasProposerLeft(r, tenant, p); {
 	case err != nil:
 		return "", err
 	case left:
 		return lapsedProposerLeft, nil
+	case clock.ResetToNs != 0 && (p.AtNs <= clock.ResetToNs || p.AtNs > ns): // its age is unknown
+		return lapsedTimeReset, nil
 	case metaUint64(r, metaVersion) >= sinceProposalLife && ns-p.AtNs >= int64(ProposalTTL):
 		return lapsedExpired, nil
 	}

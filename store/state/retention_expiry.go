@@ -1,7 +1,6 @@
 package state
 
 import (
-	"encoding/binary"
 	"errors"
 	"strconv"
 	"time"
@@ -291,31 +290,4 @@ func hasRetentionCandidate(r scanner, ns int64) (is bool) {
 		return !is
 	})
 	return is
-}
-
-// steadyClockPeriod is how long the leader's clock must run without a jump before retention deletes anything.
-// It gives an operator a day to notice a clock that is wrong by years.
-const steadyClockPeriod = 24 * time.Hour
-
-// metaTicks is the key that holds the time of the last TICK, and the time of the last jump by more than
-// steadyClockPeriod.
-var metaTicks = []byte("ticks")
-
-func (a *applier) trackClock() bool {
-	now := a.ProposedAtNs
-	since := steadySince(a, now)
-	a.put(meta, metaTicks, []byte(uint64Key(uint64(now))+uint64Key(uint64(since))))
-	return now-since >= int64(steadyClockPeriod)
-}
-
-// steadySince returns the time of the clock's last jump, as a TICK at the time now finds it.
-func steadySince(r reader, now int64) int64 {
-	var last, since int64
-	if b := r.get(meta, metaTicks); len(b) == 16 {
-		last, since = int64(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[8:]))
-	}
-	if off := now - last; off > int64(steadyClockPeriod) || off < -int64(steadyClockPeriod) {
-		return now
-	}
-	return since
 }

@@ -59,6 +59,10 @@ func (a *applier) setHold(p *command.SetHold) error {
 	if err != nil {
 		return err
 	}
+	now := a.monotonicTime()
+	if a.isVersionActive(sinceClock) { // a time that is ahead must not prevent a hold
+		now = a.ProposedAtNs
+	}
 	u, object, err := resolveHoldTarget(a, a.Tenant, h.GetObject())
 	switch {
 	case errors.Is(err, ErrNotFound) || err == nil && !IsPerson(u):
@@ -67,7 +71,7 @@ func (a *applier) setHold(p *command.SetHold) error {
 		return err
 	case a.isErased(u):
 		return refuse(SubjectErased)
-	case t.Test == LoadTestTenant || h.UntilNs != 0 && h.UntilNs <= a.monotonicTime():
+	case t.Test == LoadTestTenant || h.UntilNs != 0 && h.UntilNs <= now:
 		return refuse(Malformed)
 	}
 	k := key(a.Tenant, personID(u), object)

@@ -74,6 +74,13 @@ func (a *applier) withdrawConsent(subject string) error {
 			return corruptRowError(subjects, key(a.Tenant, id), err)
 		}
 		u.ConsentWithdrawnNs = a.monotonicTime()
+		if a.isVersionActive(sinceClock) { // after a reset of the time, an earlier session can have a later date
+			eachRecentID(a, sessionsBySubject, key(a.Tenant, id), func(newest string) (skipped, more bool) {
+				s, _ := load[command.Session](a, sessions, key(a.Tenant, newest)) // the next loop reports a damaged row
+				u.ConsentWithdrawnNs = max(u.ConsentWithdrawnNs, s.GetCreatedNs())
+				return false, false
+			})
+		}
 		if err := a.store(subjects, key(a.Tenant, id), u); err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -274,7 +275,9 @@ func (s *Staging) AddLeaf(n int, leaf []byte) error {
 		for i, h := range added {
 			a.put(hashes, key(log, uint64Key(uint64(first)+uint64(i))), h[:])
 		}
-		return a.store(heads, key(log), &command.Head{Size: seq + 1, TsMonoNs: int64(decoded.TSMono)})
+		head = cmp.Or(head, &command.Head{})
+		advanceHead(head, decoded.Action, decoded.TSMono)
+		return a.store(heads, key(log), head)
 	})
 }
 

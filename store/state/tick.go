@@ -52,7 +52,7 @@ func tickStages() []tickStage {
 }
 
 func (a *applier) applyTick(p *command.Tick) error {
-	if err := a.recordProbe(p.Probe); err != nil {
+	if err := errors.Join(a.recordProbe(p.Probe), a.recordDoubt(p.Unconfirmed)); err != nil {
 		return err
 	}
 	return a.tick()

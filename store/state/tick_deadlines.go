@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strconv"
 	"time"
 
@@ -32,16 +33,15 @@ func purgeDeadlineKey(s *command.Session) []byte {
 	return deadlineKey(s.FinishedNs+int64(EvidenceAfterExpiry), deadlinePurge, s)
 }
 
-// dueDeadlines returns the keys of up to limit deadlines that are due, not parked, and not of an unfinished import.
-// The end of a legal hold is not due while the clock may be wrong, because correcting the clock would not bring it back.
+// dueDeadlines returns the keys of up to limit deadlines that are due, not paused or parked, and not of an unfinished import.
 func dueDeadlines(r scanner, ns int64, limit int) (all [][]byte) {
 	now := uint64Key(uint64(max(0, ns)))
-	keepHolds := metaUint64(r, metaVersion) >= sinceSteadyHolds && ns-steadySince(r, ns) < int64(steadyClockPeriod)
+	paused := pausedDeadlines(r, ns)
 	r.scan(deadlines, nil, nil, func(k, _ []byte) bool {
 		if len(k) < 8 || string(k[:8]) > now {
 			return false
 		}
-		if keepHolds && splitKey(k[8:], 2)[0] == deadlineHold {
+		if slices.Contains(paused, splitKey(k[8:], 2)[0]) {
 			return true
 		}
 		if !(task{deadlines, k}).isParked(r, ns) && !isImporting(r, rowTenant(deadlines, k, nil)) {

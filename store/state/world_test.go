@@ -53,6 +53,7 @@ var actions = map[command.Type]string{
 	command.Type_BEGIN_IMPORT: "tenant.import.begin", command.Type_FINISH_IMPORT: "tenant.import",
 	command.Type_ABANDON_IMPORT: "tenant.import.abandon",
 	command.Type_SET_BRANCH:     "client.branch",
+	command.Type_RESET_TIME:     "cluster.time.reset",
 	command.Type_PERMIT_BACKUP:  "config.propose",
 	command.Type_NOTE_SUBJECT:   "subject.review", command.Type_UNLINK_SUBJECT: "subject.unlink", command.Type_DETACH_SESSION: "session.detach",
 	command.Type_ATTACH: "session.attach", command.Type_DELETE_USER: "user.delete", command.Type_ANNOUNCE_DUE: "subject.due",

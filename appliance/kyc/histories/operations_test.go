@@ -12,7 +12,7 @@ import (
 
 // notPlayed holds the writing operations that no action calls, by the reason.
 var notPlayed = map[string]string{
-	"they change nodes, keys or storage, and no customer": `setup sealNode unsealNode resetHSMLogins setSealPolicy addSlot removeSlot inviteNode
+	"they change nodes, keys or storage, and no customer": `setup sealNode unsealNode resetHSMLogins setSealPolicy addSlot removeSlot resetTime inviteNode
 		transferLeadership rotateAuthority changeClusterCA rotateKeys enableBackup disableBackup runBackup removeStandby approveBackupChange
 		rejectBackupChange changeBackupSecret enableTier disableTier resizeMember changeMember removeMember rebuildGallery`,
 	"they act on a whole tenant, and need a whole node": `confirmTenantExport createTenant suspendTenant resumeTenant requestTenantAction

@@ -238,21 +238,21 @@ func adviseBeyondEnd(name, origin string) string {
 	return "choose a range within the log; if an auditor has verified more events, the log was rolled back"
 }
 
-// sizeAt returns the number of events before a time. It uses ts_mono, which never decreases.
+// sizeAt returns the number of events before a time. It uses ts_mono, which decreases only at a reset of the time.
 func (s *Service) sizeAt(ctx context.Context, name string, h state.LogHead, at time.Time) (int64, error) {
-	var failed error
-	size := sort.Search(int(h.Size), func(i int) bool {
+	from, failed := s.State.Log(name).FirstAfterReset(audit.Time(at.UnixNano()))
+	size := sort.Search(int(h.Size-from), func(i int) bool {
 		if failed = errors.Join(failed, ctx.Err()); failed != nil {
 			return true
 		}
-		leaf, err := s.readLeaf(name, int64(i))
+		leaf, err := s.readLeaf(name, from+int64(i))
 		if err != nil {
 			failed = err
 			return true
 		}
 		return leaf.TSMono >= audit.Time(at.UnixNano())
 	})
-	return int64(size), failed
+	return min(from+int64(size), h.Size), failed
 }
 
 // signedCheckpoint is a checkpoint with the signatures of its witnesses.

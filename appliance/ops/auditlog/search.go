@@ -143,7 +143,7 @@ func (s *Service) fillPage(ctx context.Context, log *state.Log, name string, h s
 }
 
 // readVerifiedEvent reads an event and verifies its inclusion in the tree. It returns false if the event is a
-// false positive of the index or is outside the query's time range.
+// false positive of the index.
 func (s *Service) readVerifiedEvent(log *state.Log, size int64, root tlog.Hash, seq int64, q *Query) ([]byte, bool, error) {
 	b, err := log.Leaf(seq)
 	if err != nil {
@@ -216,12 +216,15 @@ func (q *Query) bounds(log *state.Log, p *indexedSegment, below int64) (from, to
 
 // sizeAt returns the size of the log just before a time, clamped to the segment.
 func (p *indexedSegment) sizeAt(log *state.Log, at audit.Time) (int64, error) {
-	if from, to := p.index.Bounds(at, math.MaxInt64); from == to { // all events are earlier
-		return p.to, nil
+	reset, failed := log.FirstAfterReset(at)
+	if from, to := p.index.Bounds(at, math.MaxInt64); from == to || reset >= p.to { // all events are earlier
+		return p.to, failed
 	}
 	// The index narrows the search to the events around that time, and to none if all are later.
 	from, to := p.index.Bounds(at, at)
-	var failed error
+	if reset > p.from { // the index knows only the latest time so far
+		from, to = reset, p.to
+	}
 	n := sort.Search(int(min(to, p.to)-from), func(i int) bool {
 		b, err := log.Leaf(from + int64(i))
 		if err == nil {
@@ -236,12 +239,11 @@ func (p *indexedSegment) sizeAt(log *state.Log, at audit.Time) (int64, error) {
 	return from + int64(n), failed
 }
 
-// matches reports whether an event satisfies the query.
+// matches reports whether an event has the query's terms.
 func (q *Query) matches(l *audit.Leaf) bool {
 	is := func(want, have string) bool { return want == "" || want == have }
 	return is(q.Actor, l.Actor.ID) && is(q.Action, string(l.Action)) && is(q.Object, l.Object.ID) && is(q.Subject, l.SubjectRef) &&
-		is(q.Session, index.SessionOf(l)) &&
-		(q.After.IsZero() || l.TSMono >= audit.Time(q.After.UnixNano())) && (q.Before.IsZero() || l.TSMono < audit.Time(q.Before.UnixNano()))
+		is(q.Session, index.SessionOf(l))
 }
 
 // auditFacts returns the audit facts of a search. Search values are logged in clear only if an event contains

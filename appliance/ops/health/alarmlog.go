@@ -143,7 +143,7 @@ func alarmAction(a watch.Alarm) audit.Action {
 		return audit.NodeReadonly
 	case watch.Differs, watch.Undecided:
 		return audit.NodeQuarantine
-	case watch.ClockBehind, watch.Skewed:
+	case watch.ClockBehind, watch.ClockUnconfirmed, watch.Skewed:
 		return audit.NodeSkew
 	}
 	return audit.NodeAlarm

@@ -36,6 +36,9 @@ func (p *Probe) Sample(context.Context) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.Now()
+	for i, ns := range p.changes { // the time may have been set back
+		p.changes[i] = min(ns, now.UnixNano())
+	}
 	if now.Sub(p.sampled) > maxProbeGap {
 		p.set(false, p.sampled)
 	}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/clock"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/appliance/ops/tier"
@@ -80,7 +81,8 @@ func (r *Rotator) runRotationStep(ctx context.Context) error {
 // rotateRingKey replaces the key-ring's own key.
 func (r *Rotator) rotateRingKey(ctx context.Context, before time.Time) (did bool, err error) {
 	since, others, err := r.Keys.RingKeyStatus()
-	if err != nil || others == 0 && !since.Before(before) {
+	misdated := since.After(r.Now().Add(clock.MaxStep)) // the time was ahead, so the key would never seem old
+	if err != nil || others == 0 && !since.Before(before) && !misdated {
 		return false, err
 	}
 	if others == 0 {

@@ -25,7 +25,6 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
-	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -91,7 +90,7 @@ func (s *Service) Handle(mux *http.ServeMux) {
 		writeResponse(w, report, nil)
 	})
 	mux.HandleFunc("GET "+pingPath, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
-	mux.HandleFunc("POST "+certificatePath, s.serveCertificate)
+	mux.HandleFunc("POST "+certificatePath, s.serveCertificate(s.reissueCertificate))
 	mux.HandleFunc("POST "+transferPath, s.serveTransfer)
 	mux.HandleFunc("POST "+demotePath, s.serveDemote)
 	mux.HandleFunc("POST "+resizePath, s.serveResize)
@@ -372,34 +371,4 @@ func joinAt(ctx context.Context, t *Token, a JoinRequest, i int) (w *JoinRespons
 	}
 	w = &JoinResponse{}
 	return w, true, json.Unmarshal(b, w)
-}
-
-// serveCertificate renews a member's certificate for its existing key.
-func (s *Service) serveCertificate(w http.ResponseWriter, r *http.Request) {
-	b, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxJoin))
-	if err != nil {
-		writeResponse(w, nil, problem.New(problem.Malformed, "%v", err))
-		return
-	}
-	c, err := s.reissueCertificate(r.Context(), b, peer.SenderID(r))
-	writeResponse(w, c, err)
-}
-
-func (s *Service) reissueCertificate(ctx context.Context, request []byte, node string) (*JoinResponse, error) {
-	cert, by, err := s.issueCertificate(request, node)
-	if errors.Is(err, keys.ErrSealed) {
-		return nil, problem.New(problem.Sealed, "the node is sealed")
-	}
-	if err != nil {
-		return nil, err
-	}
-	key := pki.Fingerprint(cert)
-	if err := s.Directory.Admit(node, key); err != nil {
-		return nil, err
-	}
-	issued := &command.Event{Action: string(audit.KeyCertificateIssue), ObjectType: "node", ObjectId: node, ObjectSha256: key[:], Result: string(audit.OK)}
-	if err := s.Record(ctx, access.Caller{}, issued); err != nil {
-		return nil, err
-	}
-	return &JoinResponse{Certificate: cert.Raw, Authority: by.Raw}, nil
 }

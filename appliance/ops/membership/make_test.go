@@ -21,6 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/clock"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/cluster"
@@ -146,7 +147,10 @@ func (n *node) open(t testing.TB, how cluster.StartMode) {
 		}}, how)
 	must(t, err)
 	n.acts = &proposal.Proposer{Node: n.id, Cluster: n.raft, Now: n.house.now, Rand: rand.Reader}
-	n.Service = membership.New(membership.Config{Proposer: n.acts, Cluster: n.house.cluster, Release: "test", Address: n.address,
+	keeper := clock.New(n.house.now)
+	keeper.Update(clock.Round{Voters: 1, Readings: []clock.Reading{{}}})
+	n.Service = membership.New(membership.Config{Clock: keeper,
+		Proposer: n.acts, Cluster: n.house.cluster, Release: "test", Address: n.address,
 		Name: n.name, Raft: n.raft, State: n.state,
 		Keys: n.keys, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.local, Log: log})
 	n.directory.UpdateFromState(n.state)

@@ -141,7 +141,7 @@ func (s *Service) buildReport() Report {
 	r.Node, r.Release, r.Commands, r.Role, r.Leader, r.Applied, r.Hash = s.Node, s.Release, command.Version, status.Role,
 		status.Leader, index, fmt.Sprintf("%x", hash)
 	sum := s.Keys.RingSum()
-	r.Sealed, r.Ring, r.Clock = s.Keys.Sealed(), fmt.Sprintf("%x", sum), s.Now().UTC()
+	r.Sealed, r.Ring, r.Clock = s.Keys.Sealed(), fmt.Sprintf("%x", sum), s.Clock.System().UTC()
 	r.Trusts, r.Certified = s.Directory.TrustedCAs(), s.Identity.Issuer()
 	r.RoundTrips = s.roundTrips.measured()
 	r.Pictures, r.PictureBytes = format.MediaTypes(), int64(picture.DefaultLimits().Bytes)

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/clock"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/cluster"
@@ -55,6 +56,8 @@ type Config struct {
 	Port      *peer.Port
 	Identity  *Identity
 	Directory *Directory
+	// Clock is the source of Proposer.Now. KeepTime corrects it.
+	Clock *clock.Clock
 	// ProbeInterval is the time between measurements of the round trips. The default is a second.
 	ProbeInterval time.Duration
 	// Local returns this node's own report.
@@ -70,18 +73,22 @@ type Config struct {
 // Service manages the cluster's members. It is safe for concurrent use.
 type Service struct {
 	Config
-	joining          sync.Mutex // serialises joins and CA rotation steps
-	lastRenewAttempt time.Time  // last attempt to renew the certificate
-	exclusionLogged  time.Time  // when the node last logged that it is excluded
-	warnNotFinalised sync.Once  // logs once that no node can join yet
-	watch            peerTracker
-	roundTrips       roundTrips
-	denials          *rate.Limiter // limits the audit events of refused invitations
+	joining           sync.Mutex // serialises joins and CA rotation steps
+	lastRenewAttempt  time.Time  // last attempt to renew the certificate
+	renewalLog        rate.Sometimes
+	renewalUnrecorded bool       // a certificate was issued while no command could be committed
+	comparing         sync.Mutex // serialises the rounds of CompareClocks
+	exclusionLogged   time.Time  // when the node last logged that it is excluded
+	warnNotFinalised  sync.Once  // logs once that no node can join yet
+	watch             peerTracker
+	roundTrips        roundTrips
+	denials           *rate.Limiter // limits the audit events of refused invitations
 }
 
 // New returns a Service. Call Run to monitor the other members.
 func New(c Config) *Service {
-	return &Service{Config: c, watch: peerTracker{peers: map[string]*peerState{}}, denials: rate.NewLimiter(rate.Every(denialInterval), denialBurst)}
+	return &Service{Config: c, watch: peerTracker{peers: map[string]*peerState{}}, denials: rate.NewLimiter(rate.Every(denialInterval), denialBurst),
+		renewalLog: rate.Sometimes{Interval: renewRetryInterval}}
 }
 
 func (s *Service) view(read func(*state.View) error) error { return s.State.View(read) }

@@ -132,7 +132,7 @@ func (s *Service) pollPeers(ctx context.Context) {
 	for _, node := range s.Directory.Others(s.Node) {
 		all.Go(func() {
 			r, err := s.fetchReport(ctx, node)
-			received := s.Now() // read before any disk access, whose duration would look like clock skew
+			received := s.Clock.System() // read before any disk access, whose duration would look like clock skew
 			if err == nil && r.Directory != nil {
 				err = s.Directory.Set(r.Directory.Index, r.Directory.Members, r.Directory.Authorities)
 				r.Directory = nil

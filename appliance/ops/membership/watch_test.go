@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/appliance/base/clock"
 	"gatehouse/appliance/base/proposal"
 	alarm "gatehouse/cluster/watch"
 	"gatehouse/store/state"
@@ -18,10 +19,11 @@ func TestSlowDiskCausesNoClockSkew(t *testing.T) {
 	}
 	defer st.Close()
 	now, waits := time.Unix(1, 0), 0
-	s := New(Config{Proposer: &proposal.Proposer{Now: func() time.Time { return now }}, State: st, Local: func() Report {
-		now, waits = now.Add(10*time.Second), waits+1
-		return Report{}
-	}})
+	s := New(Config{Clock: clock.New(func() time.Time { return now }),
+		Proposer: &proposal.Proposer{Now: func() time.Time { return now }}, State: st, Local: func() Report {
+			now, waits = now.Add(10*time.Second), waits+1
+			return Report{}
+		}})
 	s.watch.peers["b"] = &peerState{}
 	for missing := range 2 {
 		s.recordPoll("b", &Report{Clock: now, Missing: missing}, now, nil)

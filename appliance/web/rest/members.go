@@ -130,6 +130,10 @@ func (s *Server) changeClusterCA(r *request, in api.ClusterCAChange) (*api.Clust
 	return s.getClusterCA(r)
 }
 
+func (s *Server) resetTime(r *request) (*api.TimeReset, error) {
+	return s.Members.ResetTime(r.ctx, r.who)
+}
+
 func (s *Server) finaliseVersion(r *request) (*api.Cluster, error) {
 	_, err := s.Members.Finalise(r.ctx, r.who)
 	return s.clusterAfter(err)

@@ -203,6 +203,13 @@ func (o operations) ChangeClusterCA(w http.ResponseWriter, req *http.Request) {
 	})
 }
 
+func (o operations) ResetTime(w http.ResponseWriter, req *http.Request) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.resetTime(r)
+		return respond[api.TimeReset](r, out, err)
+	})
+}
+
 func (o operations) FinaliseVersion(w http.ResponseWriter, req *http.Request) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.finaliseVersion(r)

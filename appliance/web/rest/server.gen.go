@@ -191,6 +191,9 @@ type ServerInterface interface {
 	// ResizeMember Change the workers or devices of a running node
 	// (PUT /v1/cluster/members/{member}/capacity)
 	ResizeMember(w http.ResponseWriter, r *http.Request, member string)
+	// ResetTime Propose to set the cluster's time to the servers' clocks, or approve another administrator's proposal
+	// (POST /v1/cluster/time/reset)
+	ResetTime(w http.ResponseWriter, r *http.Request)
 	// TransferLeadership Transfer leadership to another node
 	// (POST /v1/cluster/transfer)
 	TransferLeadership(w http.ResponseWriter, r *http.Request)
@@ -2728,6 +2731,20 @@ func (siw *ServerInterfaceWrapper) ResizeMember(w http.ResponseWriter, r *http.R
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.ResizeMember(w, r, member)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// ResetTime operation middleware
+func (siw *ServerInterfaceWrapper) ResetTime(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ResetTime(w, r)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -9104,6 +9121,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/cluster/members/{member}", wrapper.RemoveMember)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/cluster/members/{member}", wrapper.ChangeMember)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/cluster/members/{member}/capacity", wrapper.ResizeMember)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/time/reset", wrapper.ResetTime)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/transfer", wrapper.TransferLeadership)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/connectors", wrapper.ListConnectors)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/connectors/{connector}/secrets", wrapper.DropConnectorSecret)

@@ -11,10 +11,6 @@ import (
 	"gatehouse/store/audit"
 )
 
-// maxClockAhead is how far a leaf's time may be ahead of the auditor's clock, which may be badly set or in
-// another time zone.
-const maxClockAhead = 24 * time.Hour
-
 // checkEntries checks each leaf of an entries member against its position.
 func (v *verifier) checkEntries(s memberSpec, r io.Reader) error {
 	if v.next != s.first {
@@ -107,36 +103,6 @@ func (v *verifier) checkLeaf(seq int64, b []byte) {
 	}
 }
 
-// timeTracker tracks ts_mono across leaves.
-type timeTracker struct {
-	known  bool // whether latest is initialised
-	latest audit.Time
-}
-
-func (v *verifier) checkTime(seq int64, l *audit.Leaf) {
-	k := &v.clock
-	if !k.known {
-		v.v.FirstTime = l.TS
-		if last, ok := v.o.State.LastHead(v.m.Origin); ok && last.Size == seq && last.Latest > 0 {
-			k.latest = last.Latest
-		} else if seq > 0 {
-			k.latest = l.TSMono // may come from a leaf before the range
-		}
-		k.known = true
-	}
-	k.latest = max(k.latest, l.TS)
-	switch {
-	case l.TSMono != k.latest:
-		v.addFinding(stepTime, CodeTime, &seq, "record %d: ts_mono is %s, but the latest ts so far is %s", seq, l.TSMono, k.latest)
-	case l.TS < k.latest-audit.Time(v.o.ClockTolerance):
-		v.addFinding(stepTime, CodeTime, &seq, "record %d: ts %s is behind %s, by more than %s", seq, l.TS, k.latest, v.o.ClockTolerance)
-	case l.TS > audit.Time(v.o.Now.Add(maxClockAhead).UnixNano()):
-		v.addFinding(stepTime, CodeTime, &seq, "record %d: ts %s is in the future", seq, l.TS)
-	}
-	k.latest = max(k.latest, l.TSMono)
-	v.v.LastTime = k.latest
-}
-
 // checkErasures checks that erasures.jsonl matches the erasures in the leaves.
 func (v *verifier) checkErasures(f manifestEntry) {
 	if f.Size != v.erasures.size || f.SHA256 != hex.EncodeToString(v.erasures.sum.Sum(nil)) {
@@ -146,6 +112,7 @@ func (v *verifier) checkErasures(f manifestEntry) {
 
 // runFinalChecks runs the checks that need the whole bundle.
 func (v *verifier) runFinalChecks() {
+	v.reportWrongTime()
 	if v.m.From == v.m.To {
 		v.addNote("the bundle has no records: the range is empty")
 	}

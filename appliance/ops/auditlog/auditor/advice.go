@@ -61,7 +61,8 @@ func advise(v *bundle.Verdict, state *trust.AuditorState) string {
 	case bundle.CodeOrder, bundle.CodeAltered:
 		return "keep the bundle and ask for the same range again. If the new bundle fails in the same way, the log at the bank was changed."
 	case bundle.CodeTime:
-		return "ask the bank about its clocks at that time. To accept a clock that was behind, use --clock-tolerance."
+		return "ask the bank about its clocks at that time. If it has reset a time that was ahead, ask for a bundle that reaches that reset. " +
+			"To accept a clock that was behind, use --clock-tolerance."
 	case bundle.CodeDisclosure:
 		return "check that --secret is the key the bank used for the disclosure, then ask for the bundle again."
 	case bundle.CodeStale:

@@ -113,7 +113,7 @@ voters.
 Example:
   gatehouse cluster remove server-2`,
 		Run: cli.MethodOnArg((*client.Client).RemoveMember, describeCluster),
-	}, clusterFinaliseCommand(), {
+	}, clusterFinaliseCommand(), clusterResetTimeCommand(), {
 		Name: "cluster renew", Args: "--data DIR", Plain: true, Summary: "renew the expired certificate of a stopped node",
 		Manual: `
 A node renews its cluster certificate automatically, ten days before it expires. If the

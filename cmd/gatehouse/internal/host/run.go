@@ -21,6 +21,7 @@ import (
 	"golang.org/x/text/language"
 
 	"gatehouse/appliance"
+	"gatehouse/appliance/base/clock"
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/health"
@@ -172,7 +173,7 @@ func offsetClock(file string) func() time.Time {
 				}
 			}
 		}
-		return now.Add(by)
+		return clock.Shift(now, by)
 	}
 }
 

@@ -1,0 +1,95 @@
+package state
+
+import (
+	"cmp"
+	"encoding/binary"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/command"
+)
+
+// sinceClock is the version from which the state knows whether its time is confirmed, and people can reset it.
+const sinceClock = 7
+
+// steadyClockPeriod is how long the cluster's time must run confirmed and without a jump before retention deletes
+// anything. It gives an operator a day to notice clocks that are wrong by years.
+const steadyClockPeriod = 24 * time.Hour
+
+var (
+	// metaTicks is the key that holds the time of the last TICK, and the time of the last doubt or jump by more than
+	// steadyClockPeriod.
+	metaTicks = []byte("ticks")
+	metaClock = []byte("clock")
+)
+
+func loadClock(r reader) (*command.Clock, error) {
+	c, err := loadOptional[command.Clock](r, meta, metaClock)
+	return cmp.Or(c, &command.Clock{}), err
+}
+
+// Clock returns the record of doubts about the cluster's time.
+func (v *View) Clock() (*command.Clock, error) { return loadClock(v) }
+
+// LastTick returns the time of the last TICK, or 0. Unlike Time, it does not remember a clock that was ahead.
+func (v *View) LastTick() int64 {
+	last, _ := loadTicks(v)
+	return last
+}
+
+func loadTicks(r reader) (last, steadySince int64) {
+	if b := r.get(meta, metaTicks); len(b) == 16 {
+		return int64(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[8:]))
+	}
+	return 0, 0
+}
+
+func (a *applier) storeTicks(steadySince int64) {
+	a.put(meta, metaTicks, []byte(uint64Key(uint64(a.ProposedAtNs))+uint64Key(uint64(steadySince))))
+}
+
+// recordDoubt stores whether the clocks support the time of a TICK.
+func (a *applier) recordDoubt(doubt *command.UnconfirmedTime) error {
+	c, err := loadClock(a)
+	if err != nil || !a.isVersionActive(sinceClock) || proto.Equal(c.Unconfirmed, doubt) {
+		return err
+	}
+	c.Unconfirmed = doubt
+	return a.store(meta, metaClock, c)
+}
+
+func isTimeUnconfirmed(r reader) bool {
+	c, err := loadClock(r)
+	return err != nil || c.Unconfirmed != nil
+}
+
+func (a *applier) trackClock() bool {
+	a.storeTicks(steadySince(a, a.ProposedAtNs))
+	return isClockSteady(a, a.ProposedAtNs)
+}
+
+func isClockSteady(r reader, now int64) bool {
+	return now-steadySince(r, now) >= int64(steadyClockPeriod)
+}
+
+// steadySince returns the time of the last doubt or jump, as a TICK at the time now finds it.
+func steadySince(r reader, now int64) int64 {
+	last, since := loadTicks(r)
+	if time.Duration(now-last).Abs() > steadyClockPeriod || isTimeUnconfirmed(r) {
+		return now
+	}
+	return since
+}
+
+// pausedDeadlines returns the kinds of deadline that wait while the time may be wrong, because correcting it would not
+// undo them. Retention postpones its own.
+func pausedDeadlines(r reader, now int64) []string {
+	switch {
+	case isTimeUnconfirmed(r):
+		return []string{deadlineHold, deadlinePurge, deadlineFace, deadlineShorten}
+	case metaUint64(r, metaVersion) >= sinceSteadyHolds && !isClockSteady(r, now):
+		return []string{deadlineHold}
+	}
+	return nil
+}

@@ -1,0 +1,232 @@
+package state
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"math"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"gatehouse/store/command"
+)
+
+// redater adjusts the rows that govern running periods when the time goes back. A period that began at a time which is
+// now in the future begins anew, so none gets shorter. What has expired stays so, and the rest keeps its remaining time.
+//
+// Customers' records and legal holds keep their dates, which can only delay a deletion. The work is one entry, so that
+// no request sees it half done; it grows with the open sessions and cases.
+type redater struct {
+	*applier
+	from, to int64
+}
+
+func (r redater) run() error {
+	r.rowBudget = math.MaxInt
+	for _, step := range []func() error{r.completeErasures, r.moveDeadlines, r.moveCases, r.moveRetention, r.moveSettings, r.moveKeyAges} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// move adjusts the times in a message and in those that it contains.
+func (r redater) move(m protoreflect.Message) {
+	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+		switch f.Name() {
+		case "until_ns", "link_until_ns", "holder_until_ns", "up_until_ns", "expires_ns", "due_ns", "starts_ns":
+			m.Set(f, protoreflect.ValueOfInt64(min(v.Int(), r.to)+max(0, v.Int()-r.from)))
+		case "at_ns", "created_ns", "since_ns", "rotated_ns", "lapsed_ns", "signed_out_ns", "key_ns", "secret_ns", "same_creator_ns",
+			"emergency_ns", "emergency_secret_ns", "imported_ns", "activated_ns", "checked_ns", "minute_ns", "opened_ns", "redeemed_ns",
+			"from_ns":
+			m.Set(f, protoreflect.ValueOfInt64(min(v.Int(), r.to)))
+		case "hsm_key", "deletion", "imported": // other rows refer to their times
+		default:
+			r.moveInside(f, v)
+		}
+		return true
+	})
+}
+
+func (r redater) moveInside(f protoreflect.FieldDescriptor, v protoreflect.Value) {
+	switch {
+	case f.Message() == nil, f.IsMap():
+	case f.IsList():
+		for i := range v.List().Len() {
+			r.move(v.List().Get(i).Message())
+		}
+	default:
+		r.move(v.Message())
+	}
+}
+
+// each calls do for the keys that a table has now, from a key on. It leaves out unfinished imports and deleted tenants.
+func (r redater) each(t table, prefix, from []byte, do func(k []byte) error) error {
+	var all [][]byte
+	r.scan(t, prefix, from, func(k, v []byte) bool {
+		if !isTenantDormant(r, rowTenant(t, k, v)) {
+			all = append(all, bytes.Clone(k))
+		}
+		return true
+	})
+	for _, k := range all {
+		if err := do(k); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// eachDeadline calls do for the deadlines that now lie ahead.
+func (r redater) eachDeadline(do func(row []byte, kind, tenant, id string) error) error {
+	return r.each(deadlines, nil, []byte(uint64Key(uint64(r.to)+1)), func(k []byte) error {
+		parts := splitKey(k[8:], 3)
+		return do(k, parts[0], parts[1], parts[2])
+	})
+}
+
+// completeErasures completes the erasures that TICKs would continue only at the time at which they began.
+func (r redater) completeErasures() error {
+	return r.eachDeadline(func(row []byte, kind, tenant, id string) error {
+		if kind != deadlineErase || r.get(deadlines, row) == nil {
+			return nil
+		}
+		return r.resumeDeletion(kind, row, tenant, id)
+	})
+}
+
+func (r redater) moveDeadlines() error {
+	err := r.eachDeadline(func(row []byte, kind, tenant, id string) error {
+		switch kind {
+		case deadlineExpire:
+			return r.moveSession(key(tenant, id))
+		case deadlineBacklogBatch, deadlinePromote:
+			r.put(deadlines, append([]byte(uint64Key(uint64(r.to))), row[8:]...), nil)
+			r.del(deadlines, row)
+		case deadlineBackoff:
+			return r.runDeadline(row, kind, tenant, id, 0)
+		}
+		return nil
+	})
+	return errors.Join(err, r.each(jobs, nil, nil, r.moveSession), r.each(logins, nil, nil, func(k []byte) error {
+		l, err := load[command.Login](r, logins, k)
+		if err == nil {
+			r.endLogin(loginRow{k, l})
+		}
+		return err
+	}))
+}
+
+// moveSession adjusts the deadline and the link of a session that can still take pictures.
+func (r redater) moveSession(k []byte) error {
+	s, err := loadOptional[command.Session](r, sessions, k)
+	if s == nil {
+		return err
+	}
+	moved := &command.Session{ExpiresNs: s.ExpiresNs, Ticket: s.Ticket}
+	r.move(moved.ProtoReflect())
+	if isCollecting(s) {
+		r.del(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+		r.put(deadlines, deadlineKey(moved.ExpiresNs, deadlineExpire, s), nil)
+	}
+	s.ExpiresNs = moved.ExpiresNs
+	return r.store(sessions, k, s)
+}
+
+// moveCases adjusts the deadlines of the open cases, and ends their claims.
+func (r redater) moveCases() error {
+	return r.each(queue, nil, nil, func(place []byte) error {
+		parts := splitKey(place, 3)
+		k := key(parts[0], sessionAtPosition([]byte(parts[2])))
+		c, err := load[command.Case](r, cases, k)
+		if err != nil {
+			return corruptRowError(cases, k, err)
+		}
+		assignee := c.Assignee
+		if err := r.dequeueCase(c); err != nil {
+			return err
+		}
+		r.move(c.ProtoReflect())
+		c.Assignee = assignee
+		return errors.Join(r.enqueueCase(c), r.saveCase(c), r.moveSession(k))
+	})
+}
+
+// moveRetention restarts the delay of shorter periods, and the search for expired data.
+func (r redater) moveRetention() error {
+	return r.each(retentions, nil, nil, func(k []byte) error {
+		row, err := loadRetention(r, string(k))
+		if err != nil {
+			return err
+		}
+		if row.FromNs != 0 {
+			r.del(deadlines, periodsDeadlineKey(string(k), row))
+			row.FromNs = r.to + int64(ShorteningDelay)
+			r.put(deadlines, periodsDeadlineKey(string(k), row), nil)
+		}
+		row.Looked = ""
+		return r.store(retentions, k, row)
+	})
+}
+
+// moveSettings adjusts the credentials, the settings and the counters.
+func (r redater) moveSettings() error {
+	for _, of := range []struct {
+		table  table
+		prefix []byte
+		row    proto.Message
+	}{
+		{tenants, nil, &command.Tenant{}},
+		{clients, nil, &command.Client{}},
+		{users, nil, &command.User{}},
+		{providers, nil, &command.Provider{}},
+		{invitations, nil, &command.Invitation{}},
+		{lists, nil, &command.List{}},
+		{policyStatuses, nil, &command.Standing{}},
+		{usages, nil, &command.Usage{}},
+		{meta, fullRescreeningKey(""), &command.FullRescreening{}},
+	} {
+		if err := r.each(of.table, of.prefix, nil, func(k []byte) error { return r.moveRow(of.table, k, of.row) }); err != nil {
+			return err
+		}
+	}
+	return errors.Join(
+		r.moveRow(meta, metaBackup, &command.Backup{}),
+		r.moveRow(meta, metaSecondBackup, &command.Backup{}),
+		r.moveRow(meta, key(metaProbed), &command.Probed{}),
+		r.each(meta, tenantPrefix(metaOutage), key(metaOutage, uint64Key(uint64(r.to))), r.dropMeta),
+		r.each(meta, tenantPrefix("parked"), nil, r.dropMeta),
+	)
+}
+
+func (r redater) dropMeta(k []byte) error {
+	r.del(meta, k)
+	return nil
+}
+
+func (r redater) moveRow(t table, k []byte, row proto.Message) error {
+	b := r.get(t, k)
+	if b == nil {
+		return nil
+	}
+	if err := proto.Unmarshal(b, row); err != nil {
+		return corruptRowError(t, k, err)
+	}
+	r.move(row.ProtoReflect())
+	return r.store(t, k, row)
+}
+
+// moveKeyAges keeps keys replaceable: a rotation takes those that are older than its request.
+func (r redater) moveKeyAges() error {
+	if int64(metaUint64(r, metaRotate)) > r.to {
+		r.put(meta, metaRotate, []byte(uint64Key(uint64(r.to))))
+	}
+	return r.each(shards, nil, nil, func(k []byte) error {
+		if b := r.get(shards, k); len(b) == 12 && int64(binary.BigEndian.Uint64(b[4:])) > r.to {
+			r.put(shards, k, encodeEpoch(binary.BigEndian.Uint32(b), r.to))
+		}
+		return nil
+	})
+}

@@ -1,0 +1,97 @@
+package state
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"time"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// TimeResetID is the id in the response to a RESET_TIME that has set the time.
+const TimeResetID = "time"
+
+// resetTime stores a proposal to set the cluster's time, or carries out another person's. Four eyes are required
+// whatever any tenant's settings say.
+func (a *applier) resetTime(p *command.ResetTime) error {
+	if p.ToNs <= 0 || !isValidName(p.Home) {
+		return refuse(Malformed)
+	}
+	c, err := loadClock(a)
+	if err != nil {
+		return err
+	}
+	from, e := a.monotonicTime(), a.Events[0]
+	addFact(e, "from", audit.Time(from).String())
+	addFact(e, "to", audit.Time(p.ToNs).String())
+	if approves, err := a.approvesReset(c, p); err != nil || !approves {
+		e.Action = string(audit.ConfigPropose)
+		c.Proposal, c.Proposed = &command.Proposal{By: a.Actor, AtNs: from}, p
+		return cmp.Or(err, a.store(meta, metaClock, c))
+	}
+	if err := a.requireFourEyesIn(p.Home, c.Proposal); err != nil {
+		return err
+	}
+	e.Action = string(audit.TimeReset)
+	addFact(e, "proposed_by", c.Proposal.By.GetId())
+	a.ProposedAtNs, a.answer.Id = p.ToNs, TimeResetID
+	a.put(meta, metaTime, []byte(uint64Key(uint64(p.ToNs))))
+	a.storeTicks(p.ToNs)
+	c.Unconfirmed, c.Proposal, c.Proposed = nil, nil, nil
+	if p.ToNs < from {
+		c.ResetFromNs, c.ResetToNs = from, p.ToNs
+	}
+	if err := errors.Join(a.store(meta, metaClock, c), a.logReset(e)); err != nil || p.ToNs >= from {
+		return err
+	}
+	if err := (redater{a, from, p.ToNs}).run(); err != nil {
+		return err
+	}
+	return a.dropLapsedProposals()
+}
+
+// approvesReset reports whether another person's proposal waits, and is about the same clocks. Its age is measured by
+// those clocks, because the state's time stands still while it is ahead.
+func (a *applier) approvesReset(c *command.Clock, p *command.ResetTime) (bool, error) {
+	age := time.Duration(p.ToNs - c.Proposed.GetToNs())
+	if c.Proposal == nil || c.Proposal.By.GetId() == a.Actor.GetId() || c.Proposed.Home != p.Home || age < -time.Minute || age >= ProposalTTL {
+		return false, nil
+	}
+	why, err := lapseOf(a, p.Home, c.Proposal, a.monotonicTime())
+	return why == "", err
+}
+
+// logReset writes the event to every audit log, before anything else has the new time. Each log is verified by itself.
+func (a *applier) logReset(e *command.Event) error {
+	if err := a.recordEvents(a.Events); err != nil {
+		return err
+	}
+	a.Events = nil
+	all, _ := a.keySuffixes(tenants, nil, "", math.MaxInt)
+	for _, tenant := range all {
+		if a.get(heads, key(resolveLogRow(a, tenant))) == nil {
+			continue
+		}
+		e.Id = a.deriveEventID(0)
+		if _, err := a.appendEvent(tenant, e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// redateStraggler gives the new time to a command that was on its way during a reset. It would move the time ahead again.
+func (a *applier) redateStraggler() error {
+	const within = int64(time.Minute) // twice what a proposer waits for a commit
+	now := int64(metaUint64(a, metaTime))
+	if a.ProposedAtNs <= now+within {
+		return nil
+	}
+	c, err := loadClock(a)
+	if now < c.ResetToNs+within && a.ProposedAtNs < c.ResetFromNs+within && a.ProposedAtNs > c.ResetFromNs-within {
+		a.ProposedAtNs = now
+	}
+	return err
+}
