@@ -128,6 +128,8 @@ func auditedRoutes() (all []access.Route) {
 		switch r.Operation {
 		case "downloadTenantExport", "confirmTenantExport", "listTenantErasures": // need an approved export: TestTenantRoutesNeedTheirLeaf
 			continue
+		case "resetTime": // needs a wrong time: TestTwoPeopleBringBackASingleNode
+			continue
 		case "setup", "transferLeadership", "removeMember": // setup is for a node without a tenant
 			continue
 		case "approveBackupChange", "rejectBackupChange", "resendAudit", "setClientLimits", "setUserBranch": // need a proposal, a sink or an operator
