@@ -227,9 +227,12 @@ func (p *provider) explainError(err error) *problem.Problem {
 		bad.Detail = fmt.Sprintf("the node cannot resolve the host name of %s", p.row.Name)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		bad.Detail = fmt.Sprintf("%s did not answer within %v", p.row.Name, idp.Timeout)
-	case off.Abs() > skewAllowed && !errors.As(err, &answer), errors.As(err, &expired):
+	case off.Abs() > skewAllowed && !errors.As(err, &answer):
 		bad.Detail = fmt.Sprintf("the clocks of this node and of %s differ by %v", p.row.Name, off.Abs().Round(time.Second))
 		bad.Next = "correct the clock that is wrong, and sign in again"
+	case errors.As(err, &expired):
+		bad.Detail = fmt.Sprintf("the ID token of %s expired at %s", p.row.Name, expired.Expiry.UTC().Format(time.RFC3339))
+		bad.Next = "sign in again; if it happens again, ask your administrator to check the clocks and the lifetime of ID tokens"
 	case errors.As(err, &answer): // the body may contain details that a page should not show
 		return p.refusal(answer.ErrorCode)
 	}

@@ -50,6 +50,10 @@ const (
 	PromptStepUp                     // and the provider must prove that it has asked
 )
 
+// promptMaxAge is the max_age, in seconds, that goes with prompt=login and obliges the provider to send auth_time. It is not zero,
+// because Entra ID lets the token expire that long after the authentication. The check of auth_time does not depend on it.
+const promptMaxAge = "300"
+
 // SignedOutError means that the provider has reused a session from before the user signed out. The sign-in must begin
 // again, with PromptAfterSignOut.
 type SignedOutError struct{ Tenant string }
@@ -73,7 +77,7 @@ func (s *Service) BeginProviderSignIn(ctx context.Context, tenant, origin string
 	options := []oauth2.AuthCodeOption{oidc.Nonce(b.Nonce), oauth2.S256ChallengeOption(b.Verifier)}
 	if prompt != PromptIfNeeded { // OpenID Connect Core 1.0, 3.1.2.1
 		b.Again, b.Anew = s.Now(), prompt == PromptAfterSignOut
-		options = append(options, oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", "0"))
+		options = append(options, oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", promptMaxAge))
 	}
 	if one.row.FormPost {
 		options = append(options, oauth2.SetAuthURLParam("response_mode", "form_post"))

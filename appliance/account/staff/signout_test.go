@@ -8,10 +8,12 @@ import (
 	"errors"
 	"maps"
 	"net/url"
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
@@ -60,7 +62,11 @@ func (w *signOnWorld) signIn(prompt staff.Prompt, sid string, began time.Time) (
 	if asks := to.Query().Get("prompt") == "login"; asks != (prompt != staff.PromptIfNeeded) {
 		w.t.Errorf("prompt %d leads to %s", prompt, to)
 	}
-	code := w.token(map[string]any{"nonce": to.Query().Get("nonce"), "groups": []string{"kyc-review"}, "sid": sid, "auth_time": began.Unix()})
+	claims := map[string]any{"nonce": to.Query().Get("nonce"), "groups": []string{"kyc-review"}, "sid": sid, "auth_time": began.Unix()}
+	if maxAge, err := strconv.ParseInt(to.Query().Get("max_age"), 10, 64); err == nil { // as Entra ID does
+		claims["exp"] = began.Unix() + maxAge
+	}
+	code := w.token(claims)
 	in, err := w.FinishProviderSignIn(w.t.Context(), w.visitor(), d.Cookie, url.Values{"state": {to.Query().Get("state")}, "code": {code}})
 	if err != nil {
 		return "", err
@@ -86,6 +92,16 @@ func TestSignOutEndsSingleSignOn(t *testing.T) {
 	for _, prompt := range []staff.Prompt{staff.PromptAfterSignOut, staff.PromptIfNeeded} {
 		_, err = w.signIn(prompt, "b", w.clock())
 		must(t, err)
+	}
+}
+
+func TestPromptNeedsANewPasswordWhateverTheMaxAge(t *testing.T) {
+	w := newSignOnWorld(t)
+	for _, prompt := range []staff.Prompt{staff.PromptAfterSignOut, staff.PromptStepUp} {
+		_, err := w.signIn(prompt, "a", w.clock().Add(-2*time.Second))
+		assert.NoError(t, err, "prompt %d, with a new password", prompt)
+		_, err = w.signIn(prompt, "a", w.clock().Add(-2*time.Minute))
+		assert.ErrorContains(t, err, "did not ask for a password again", "prompt %d, with an old password within max_age", prompt)
 	}
 }
 
