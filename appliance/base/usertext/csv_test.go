@@ -11,18 +11,41 @@ import (
 	"gatehouse/appliance/base/usertext"
 )
 
-func TestNoCellStartsAFormula(t *testing.T) {
-	for _, first := range "=+-@\t\r\n\x00" {
-		if cell := string(first) + "1"; usertext.Cell(cell) != "'"+cell {
-			t.Errorf("%q becomes %q", cell, usertext.Cell(cell))
-		}
-	}
+func csvLine(t *testing.T, separator rune, cells ...string) string {
 	var file strings.Builder
-	if err := usertext.NewCSVWriter(&file).WriteAll([][]string{{"", "a=b", "=A1", `a",=A1`, "a\n=A1"}}); err != nil {
-		t.Fatal(err)
+	require.NoError(t, usertext.NewCSVWriter(&file, separator).WriteAll([][]string{cells}))
+	return file.String()
+}
+
+func TestNoCellStartsAFormula(t *testing.T) {
+	for cell, want := range map[string]string{
+		"":            "",
+		"Anna-Lena=b": "Anna-Lena=b",
+		"=A1":         "'=A1",
+		"-1":          "'-1",
+		"\x001":       "'\x001",
+		"a; b":        `"a; b"`,
+		"Anna;=1+1;x": `"Anna;'=1+1;x"`,
+		"a\t@b":       "\"a\t'@b\"",
+		`a,"+1`:       `"a,""'+1"`,
+	} {
+		assert.Equal(t, "x,"+want+"\r\n", csvLine(t, ',', "x", cell), "the cell %q", cell)
 	}
-	rows, err := csv.NewReader(strings.NewReader(file.String())).ReadAll()
-	require.NoError(t, err)
-	require.Len(t, rows, 1, "rows")
-	assert.Equal(t, []string{"", "a=b", "'=A1", `a",=A1`, "a\n=A1"}, rows[0], "rows[0]")
+}
+
+func FuzzCSVHasNoFormulaAtAnySeparator(f *testing.F) {
+	for _, cell := range []string{"Anna;=1+1;x", "a\t+1", "a, -1", "a\n=A1", "a\r@b", `a;"=1`, "\t=1"} {
+		f.Add(cell)
+	}
+	f.Fuzz(func(t *testing.T, cell string) {
+		for _, separator := range ",;\t" {
+			line := csvLine(t, separator, cell, cell)
+			assert.NotRegexp(t, `(^|[,;\t\r\n])[ "]*[-=+@]`, line, "a formula")
+			r := csv.NewReader(strings.NewReader(line))
+			r.Comma = separator
+			row, err := r.Read()
+			require.NoError(t, err, "reading %q", line)
+			assert.Len(t, row, 2, "cells of %q", line)
+		}
+	})
 }

@@ -143,8 +143,7 @@ func (s *Service) ExportList(ctx context.Context, c access.Caller, q Query, sepa
 	}
 	return func(w io.Writer) error {
 		_, err := io.WriteString(w, "\uFEFF") // without a byte order mark, Excel misreads accents
-		out := usertext.NewCSVWriter(w)
-		out.Comma = separator
+		out := usertext.NewCSVWriter(w, separator)
 		err = cmp.Or(err, out.Write([]string{"customer", "reference", "name", "birth_date", "country", "document_type", "document_number",
 			"document_expiry", "branch", "status", "risk", "risk_reason", "pep", "true_match", "next_review", "since"}))
 		for _, subject := range found.Subjects {
@@ -159,8 +158,7 @@ func (s *Service) ExportList(ctx context.Context, c access.Caller, q Query, sepa
 				err = nil
 			}
 		}
-		out.Flush()
-		return cmp.Or(err, out.Error())
+		return cmp.Or(err, out.Flush())
 	}, nil
 }
 

@@ -2,7 +2,6 @@ package batch
 
 import (
 	"bufio"
-	"encoding/csv"
 	"fmt"
 	"io"
 	"slices"
@@ -78,20 +77,20 @@ func (s *Summary) add(c *row) {
 
 // report writes the result as CSV. Its last column counts down to 0, so that a truncated file shows.
 type report struct {
-	csv       *csv.Writer
+	csv       usertext.CSVWriter
 	started   bool
 	remaining int
 	fileNote  string // for the first row
 }
 
 func newReport(w io.Writer, rows int, semicolon bool, fileNote string) *report {
-	buffered := bufio.NewWriterSize(w, 64<<10) // csv.NewWriter keeps this buffer
+	buffered := bufio.NewWriterSize(w, 64<<10) // NewCSVWriter keeps this buffer
 	buffered.WriteString("\ufeff")             // or Excel reads the file in the local code page
-	r := &report{csv: csv.NewWriter(buffered), remaining: rows, fileNote: fileNote}
-	if r.csv.UseCRLF = true; semicolon {
-		r.csv.Comma = ';'
+	separator := ','
+	if semicolon {
+		separator = ';'
 	}
-	return r
+	return &report{csv: usertext.NewCSVWriter(buffered, separator), remaining: rows, fileNote: fileNote}
 }
 
 func (r *report) write(page []row) error {
@@ -106,9 +105,6 @@ func (r *report) write(page []row) error {
 		r.remaining--
 		cells := append(page[i].cells(), r.fileNote, strconv.Itoa(r.remaining))
 		r.fileNote = ""
-		for i := range cells {
-			cells[i] = usertext.Cell(cells[i])
-		}
 		lines = append(lines, cells)
 	}
 	return r.csv.WriteAll(lines)

@@ -40,8 +40,7 @@ func (s *Service) writeCSV(ctx context.Context, c access.Caller, q Query, w io.W
 	if _, err := io.WriteString(w, "\uFEFF"); err != nil { // without a byte order mark, Excel misreads accents
 		return err
 	}
-	out := usertext.NewCSVWriter(w)
-	out.Comma = separator
+	out := usertext.NewCSVWriter(w, separator)
 	if err := out.Write([]string{"session", "customer", "reference", "name", "state", "outcome_of_rules", "reasons", "created_at", "submitted_at",
 		"finished_at", "consent_given_at", "consent_channel", "consent_text_version", "note", "kind"}); err != nil {
 		return err
@@ -60,8 +59,8 @@ func (s *Service) writeCSV(ctx context.Context, c access.Caller, q Query, w io.W
 				return err
 			}
 		}
-		if out.Flush(); out.Error() != nil || last == "" {
-			return out.Error()
+		if err := out.Flush(); err != nil || last == "" {
+			return err
 		}
 		q.Last = last
 	}

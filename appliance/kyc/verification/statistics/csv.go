@@ -52,7 +52,7 @@ func WriteCSV(w io.Writer, r *Report) error {
 	if _, err := io.WriteString(w, "\ufeff"); err != nil { // without it, Excel does not read UTF-8
 		return err
 	}
-	return usertext.NewCSVWriter(w).WriteAll(rows)
+	return usertext.NewCSVWriter(w, ',').WriteAll(rows)
 }
 
 func (p Period) eachBreakdown(do func(section, name, value string)) {
