@@ -60,6 +60,9 @@ func (s Server) Check(ctx context.Context) []Check {
 		s.checkDiskSpace(),
 		s.checkDiskSpeed(ctx),
 	}
+	if s.hasFapolicyd() {
+		all = append(all, s.checkFapolicyd(ctx))
+	}
 	all = append(all, s.checkGPUs(ctx)...)
 	running := s.IsRunning()
 	for _, address := range s.Listen {

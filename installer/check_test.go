@@ -62,10 +62,9 @@ func TestChecksOfTheMachine(t *testing.T) {
 			"service user": {installer.Pass, "none yet"}, "C library": {installer.Pass, "2.34"}},
 	}, {
 		"bad", "2.28", map[string]string{
-			"proc/meminfo":             "MemTotal:        1000000 kB\n",
-			"proc/sys/vm/memfd_noexec": "2\n",
-			"etc/passwd":               "gatehouse:x:0:0::/:/bin/sh\n",
-		}, map[string]said{"memory": {installer.Fail, "at least 2 GiB"}, "kernel": {installer.Fail, "sysctl vm.memfd_noexec=1"},
+			"proc/meminfo": "MemTotal:        1000000 kB\n",
+			"etc/passwd":   "gatehouse:x:0:0::/:/bin/sh\n",
+		}, map[string]said{"memory": {installer.Fail, "at least 2 GiB"},
 			"service user": {installer.Fail, "root"}, "C library": {installer.Fail, "2.34"}},
 	}} {
 		t.Run(c.name, func(t *testing.T) {

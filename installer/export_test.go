@@ -17,3 +17,6 @@ var (
 
 // LookupGroups resolves the value of SupplementaryGroups=.
 var LookupGroups = lookupGroups
+
+// CheckFapolicyd runs that check alone.
+var CheckFapolicyd = Server.checkFapolicyd

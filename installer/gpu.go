@@ -114,16 +114,32 @@ func (i *Installation) packSteps() ([]Step, error) {
 	}}}, nil
 }
 
-// packRemovalSteps returns the steps that delete the CUDA packs of a node that no longer uses a GPU.
+// librarySteps returns the step that unpacks the CUDA pack into the release.
+func (i *Installation) librarySteps() ([]Step, error) {
+	_, err := os.Stat(i.CUDAPackOf(i.Version))
+	hasPack := err == nil || i.GPU.Pack != ""
+	if !i.GPU.NeedsPack || !hasPack || i.hasLibraries(i.Version) {
+		return nil, nil
+	}
+	return []Step{{"unpack the CUDA pack into " + i.librariesOf(i.Version), func(ctx context.Context) error {
+		if err := i.InstallLibraries(i.Version, i.PackSum); err != nil {
+			return err
+		}
+		return i.AllowReleases(ctx, i.Run)
+	}}}, nil
+}
+
+// packRemovalSteps returns the steps that delete the CUDA packs and libraries of a node that no longer uses a GPU.
 func (i *Installation) packRemovalSteps() (steps []Step, err error) {
 	if !i.GPU.RemovePacks {
 		return nil, nil
 	}
 	versions, err := i.Releases()
 	for _, v := range versions {
-		path := i.CUDAPackOf(v)
-		if _, err := os.Lstat(path); err == nil {
-			steps = append(steps, Step{"remove " + path, func(context.Context) error { return os.Remove(path) }})
+		for _, path := range []string{i.CUDAPackOf(v), i.librariesOf(v)} {
+			if _, err := os.Lstat(path); err == nil {
+				steps = append(steps, Step{"remove " + path, func(ctx context.Context) error { return errors.Join(os.RemoveAll(path), i.updateTrust(ctx)) }})
+			}
 		}
 	}
 	return steps, err

@@ -1,9 +1,12 @@
 package installer_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -11,12 +14,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/installer"
+	"gatehouse/installer/bundle"
 )
 
 const (
-	gpuUnit   = "/etc/systemd/system/gatehouse-gpu.service"
-	gpuDropIn = "/etc/systemd/system/gatehouse.service.d/gpu.conf"
-	gpuPack   = "/opt/gatehouse/releases/1.0.0/gatehouse-cuda.pack"
+	gpuUnit    = "/etc/systemd/system/gatehouse-gpu.service"
+	gpuDropIn  = "/etc/systemd/system/gatehouse.service.d/gpu.conf"
+	gpuPack    = "/opt/gatehouse/releases/1.0.0/gatehouse-cuda.pack"
+	gpuLibrary = "/opt/gatehouse/releases/1.0.0/lib/libcudart.so.13"
 )
 
 func runSteps(t *testing.T, i *installer.Installation) []string {
@@ -27,7 +32,11 @@ func runSteps(t *testing.T, i *installer.Installation) []string {
 
 func addGPU(t *testing.T, i *installer.Installation) {
 	t.Helper()
-	save(t, i.Root, "medium/cuda.pack", "libraries")
+	var pack strings.Builder
+	require.NoError(t, bundle.Write(&pack, "cuda-1", []bundle.Source{{Name: "libcudart.so.13", Bytes: 7, From: strings.NewReader("library")}}))
+	save(t, i.Root, "medium/cuda.pack", pack.String())
+	manifest := regexp.MustCompile(`(?s)\{.*\}\n`).FindString(pack.String())
+	i.PackSum = fmt.Sprintf("%x", sha256.Sum256([]byte(manifest)))
 	i.GPU = installer.GPUSetup{Access: true, NeedsPack: true, Pack: i.Root + "/medium/cuda.pack"}
 	runSteps(t, i)
 }
@@ -46,8 +55,8 @@ func TestGPUIsAddedAndRemoved(t *testing.T) {
 	has(false)
 	addGPU(t, i)
 	has(true)
-	b, err := os.ReadFile(i.Root + installer.CUDAPack)
-	assert.Equal(t, "libraries", string(b), "ReadFile: %v", err)
+	b, err := os.ReadFile(i.Root + installer.CUDALibraries + "/libcudart.so")
+	assert.Equal(t, "library", string(b), "ReadFile: %v", err)
 	if again := runSteps(t, i); len(again) > 0 {
 		t.Errorf("again: %q", again)
 	}

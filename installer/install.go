@@ -73,6 +73,7 @@ type Installation struct {
 	Restart bool     // a running service is restarted
 	PINFile string   // of the HSM, if the node has one
 	GPU     GPUSetup
+	PackSum string // SHA-256 of the manifest of the release's CUDA pack
 	// NewConfig, if not empty, replaces the text of the existing configuration file.
 	NewConfig string
 	// Join joins a cluster as the service's user, before the service starts. If it is nil, the node creates a
@@ -95,11 +96,15 @@ type Step struct {
 // ReleaseSteps returns the steps that install the release beside the others. If there is no current release,
 // or no node that depends on it, it becomes current.
 func (i *Installation) ReleaseSteps() (steps []Step, err error) {
-	switch same, err := i.isInstalled(); {
-	case err != nil:
+	installed, err := i.isInstalled()
+	if err != nil {
 		return nil, err
-	case !same:
+	}
+	if !installed {
 		steps = append(steps, Step{"copy release " + i.Version + " to " + i.Release(i.Version), i.copyRelease})
+	}
+	if i.hasFapolicyd() && (!installed || !i.isTrustCurrent()) {
+		steps = append(steps, Step{"list the releases in " + trustFile, i.updateTrust})
 	}
 	now, err := i.Current()
 	if err != nil {
@@ -181,7 +186,7 @@ func (i *Installation) Steps() ([]Step, error) {
 		return nil, err
 	}
 	for _, more := range []func() ([]Step, error){
-		i.userSteps, i.packSteps, i.fileSteps, i.packRemovalSteps, i.directorySteps, i.pinSteps, i.restoreSteps, i.serviceSteps,
+		i.userSteps, i.packSteps, i.librarySteps, i.fileSteps, i.packRemovalSteps, i.directorySteps, i.pinSteps, i.restoreSteps, i.serviceSteps,
 	} {
 		s, err := more()
 		if err != nil {

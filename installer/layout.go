@@ -1,6 +1,7 @@
 package installer
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +18,7 @@ import (
 //
 //	/opt/gatehouse/releases/VERSION/bin/gatehouse
 //	/opt/gatehouse/releases/VERSION/gatehouse-cuda.pack    on a node with a GPU
+//	/opt/gatehouse/releases/VERSION/lib                    the files of that pack
 //	/opt/gatehouse/current  -> releases/VERSION    what the service runs
 //	/opt/gatehouse/previous -> releases/VERSION    what it ran before
 //	/usr/bin/gatehouse      -> /opt/gatehouse/current/bin/gatehouse
@@ -121,6 +123,11 @@ func (l Layout) InstallRelease(version string, binary io.Reader) (err error) {
 	}
 	killpoint.At(killpoint.ReleasePlaced)
 	return disk.SyncDir(filepath.Dir(to))
+}
+
+// AllowReleases lets the service run the installed releases under SELinux and fapolicyd. It follows each change to their files.
+func (l Layout) AllowReleases(ctx context.Context, run RunFunc) error {
+	return errors.Join(l.Relabel(ctx, run, l.Home()), l.updateTrust(ctx))
 }
 
 // SwitchRelease makes an installed version current and records the previous version. It takes effect at the

@@ -97,11 +97,6 @@ func (s Server) checkKernel() Check {
 		return warnCheck(name, err.Error(), "")
 	}
 	release := unix.ByteSliceToString(u.Release[:])
-	// The recognition libraries are loaded from memory (memfd_create(2)).
-	if b, err := os.ReadFile(s.path("/proc/sys/vm/memfd_noexec")); err == nil && strings.TrimSpace(string(b)) == "2" {
-		return failCheck(name, release+", vm.memfd_noexec = 2",
-			"the node loads its libraries from memory: run 'sysctl vm.memfd_noexec=1' and set it in /etc/sysctl.d as well")
-	}
 	if isOlder(release, oldestKernel) {
 		return warnCheck(name, release, "use a newer version of the operating system: Gatehouse is made for "+oldestKernel+" and newer")
 	}

@@ -36,6 +36,9 @@ func (i *Installation) RemovalSteps() (steps []Step, err error) {
 			return err
 		}})
 	}
+	if i.exists(trustFile) {
+		steps = append(steps, Step{"remove " + trustFile, i.updateTrust})
+	}
 	if len(steps) > 0 && i.hasSystemd() {
 		steps = append(steps, Step{"reload the systemd units", func(ctx context.Context) error { return i.Run(ctx, "systemctl", "daemon-reload") }})
 	}

@@ -1,19 +1,21 @@
 package cli
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 
+	"golang.org/x/sys/unix"
+
 	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine/onnx"
+	"gatehouse/installer"
 	"gatehouse/installer/bundle"
 )
 
@@ -60,10 +62,7 @@ func (c *Call) cudaRuntime() (none onnx.Library, err error) {
 		}
 		c.CUDA.Dir = filepath.Join(cache, "gatehouse", "cuda")
 	}
-	dir, err := filepath.Abs(c.CUDA.Dir)
-	if err == nil {
-		err = unpackCUDA(c.CUDA.Pack, dir)
-	}
+	dir, err := locateCUDA(c.CUDA.Pack, c.CUDA.Dir, installer.UnpackLibraries)
 	if err != nil {
 		return none, fmt.Errorf("--runtime %s: %w", c.CUDA.Pack, err)
 	}
@@ -99,38 +98,32 @@ func restartWithLibraries(dir string) error {
 	return syscall.Exec(self, os.Args, os.Environ())
 }
 
-// withMissingCUDA calls use with the pack and those of its files that dir lacks or has with
-// other contents. If there are none, the pack is not needed and is not opened.
-func withMissingCUDA(pack, dir string, use func(*bundle.Bundle, []bundle.File) error) error {
+// locateCUDA returns the directory from which the pack's libraries are loaded: that of the installed release if it has
+// them all, and otherwise dir. If files are missing or altered in dir, it opens the pack and calls provide.
+func locateCUDA(pack, dir string, provide func(b *bundle.Bundle, missing []bundle.File, dir string) error) (string, error) {
 	known, err := assets.CUDAPack.Open()
 	if err != nil {
-		return err
+		return "", err
 	}
 	var list bundle.Manifest
 	if err := json.Unmarshal(known, &list); err != nil {
-		return err
+		return "", err
 	}
-	missing := slices.DeleteFunc(list.Files, func(f bundle.File) bool {
-		sum, err := FileSum(filepath.Join(dir, f.Name))
-		return err == nil && sum == f.SHA256
-	})
+	if pack == installer.CUDAPack && len(installer.MissingLibraries(list.Files, installer.CUDALibraries)) == 0 {
+		return filepath.EvalSymlinks(installer.CUDALibraries) // an upgrade moves the link while this process runs
+	}
+	if dir, err = filepath.Abs(dir); err != nil {
+		return "", err
+	}
+	if err := checkNoexec(dir); err != nil {
+		return "", err
+	}
+	missing := installer.MissingLibraries(list.Files, dir)
 	if len(missing) == 0 {
-		return nil
+		return dir, nil
 	}
-	f, err := os.Open(pack)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	st, err := f.Stat()
-	if err != nil {
-		return err
-	}
-	b, err := bundle.OpenWithManifest(f, st.Size(), known)
-	if err != nil {
-		return ExplainCUDAPackError(err)
-	}
-	return use(b, missing)
+	err = installer.ReadCUDAPack(pack, fmt.Sprintf("%x", sha256.Sum256(known)), func(b *bundle.Bundle) error { return provide(b, missing, dir) })
+	return dir, ExplainCUDAPackError(err)
 }
 
 // ExplainCUDAPackError rewords an error from opening a bundle, which speaks of releases, for a CUDA pack.
@@ -144,78 +137,22 @@ func ExplainCUDAPackError(err error) error {
 	return err
 }
 
-// CheckCUDA reads what unpackCUDA would take from the pack, and writes nothing.
+// CheckCUDA checks that a node would find or could unpack the pack's libraries. It writes nothing.
 func CheckCUDA(pack, dir string) error {
-	return withMissingCUDA(pack, dir, func(b *bundle.Bundle, missing []bundle.File) error {
-		for _, want := range missing {
-			from, err := b.File(want.Name)
-			if err == nil {
-				_, err = io.Copy(io.Discard, from) // reading verifies the hash
-			}
-			if err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
-
-// unpackCUDA checks the files in dir, and extracts missing or altered ones from the pack.
-func unpackCUDA(pack, dir string) error {
-	return withMissingCUDA(pack, dir, func(b *bundle.Bundle, missing []bundle.File) error { return unpackFiles(b, missing, dir) })
-}
-
-func unpackFiles(b *bundle.Bundle, missing []bundle.File, dir string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	if err := removeOtherLibraries(b, dir); err != nil {
-		return err
-	}
-	for _, want := range missing {
-		from, err := b.File(want.Name)
-		if err == nil {
-			err = unpackTo(filepath.Join(dir, want.Name), from)
-		}
-		if err != nil {
-			return err
-		}
-		// Some libraries are loaded by their unversioned name.
-		if name, _, ok := strings.Cut(want.Name, ".so."); ok {
-			if err := os.Symlink(want.Name, filepath.Join(dir, name+".so")); err != nil && !errors.Is(err, os.ErrExist) {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// removeOtherLibraries deletes the libraries that another release has unpacked into dir, and their links.
-// After an upgrade or a rollback, a link would otherwise load the wrong version.
-func removeOtherLibraries(b *bundle.Bundle, dir string) error {
-	entries, err := os.ReadDir(dir)
-	for _, e := range entries {
-		path, name := filepath.Join(dir, e.Name()), e.Name()
-		if target, err := os.Readlink(path); err == nil {
-			name = target
-		}
-		if strings.HasPrefix(e.Name(), "lib") && !slices.ContainsFunc(b.Files, func(f bundle.File) bool { return f.Name == name }) {
-			err = errors.Join(err, os.Remove(path))
-		}
-	}
+	_, err := locateCUDA(pack, dir, func(*bundle.Bundle, []bundle.File, string) error { return nil }) // opening the pack has verified it
 	return err
 }
 
-// unpackTo writes from to path atomically.
-func unpackTo(path string, from io.Reader) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".cuda-")
-	if err != nil {
-		return err
+// checkNoexec refuses a directory, which need not exist yet, if the loader cannot map libraries from it.
+func checkNoexec(dir string) error {
+	var st unix.Statfs_t
+	at := dir
+	for unix.Statfs(at, &st) != nil && at != filepath.Dir(at) {
+		at = filepath.Dir(at)
 	}
-	defer os.Remove(f.Name())
-	_, err = io.Copy(f, from)
-	if err = errors.Join(err, f.Chmod(0o500), f.Close()); err != nil {
-		return err
+	if st.Flags&unix.ST_NOEXEC != 0 {
+		return fmt.Errorf("the CUDA libraries cannot be loaded from %s, whose disk is mounted noexec: unpack them into the release with "+
+			"'gatehouse install --runtime FILE', or link that directory to another disk", dir)
 	}
-	return os.Rename(f.Name(), path)
+	return nil
 }

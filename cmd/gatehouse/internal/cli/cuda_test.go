@@ -2,15 +2,11 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"testing"
 	"time"
-
-	"gatehouse/installer/bundle"
 )
 
 const restartTestVariable = "GATEHOUSE_TEST_LIBRARIES"
@@ -52,21 +48,5 @@ func TestRestartWithLibraries(t *testing.T) {
 				t.Errorf("got %.100q, %v; want %q", out, err, c.want)
 			}
 		})
-	}
-}
-
-func TestLibrariesOfAnotherReleaseAreRemoved(t *testing.T) {
-	dir := t.TempDir()
-	for _, name := range []string{"cards.json", "liba.so.1", "libb.so.1"} {
-		if err := os.WriteFile(dir+"/"+name, nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	b := &bundle.Bundle{Manifest: bundle.Manifest{Files: []bundle.File{{Name: "liba.so.1"}, {Name: "libb.so.2"}}}}
-	if err := errors.Join(os.Symlink("liba.so.1", dir+"/liba.so"), os.Symlink("libb.so.1", dir+"/libb.so"), removeOtherLibraries(b, dir)); err != nil {
-		t.Fatal(err)
-	}
-	if left, err := fs.Glob(os.DirFS(dir), "*"); err != nil || fmt.Sprint(left) != "[cards.json liba.so liba.so.1]" {
-		t.Errorf("left: %v, %v", left, err)
 	}
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -26,19 +27,7 @@ func ownPackSum() (string, error) {
 
 // checkCUDAPack reads a whole CUDA pack, and checks that its manifest has this SHA-256.
 func checkCUDAPack(file, sum string) error {
-	st, err := os.Stat(file)
-	if err == nil && !st.Mode().IsRegular() { // opening a pipe would block
-		err = bundle.ErrFormat
-	}
-	var f *os.File
-	if err == nil {
-		f, err = os.Open(file)
-	}
-	if err == nil {
-		defer f.Close()
-		_, err = bundle.OpenWithManifestSum(f, st.Size(), sum)
-	}
-	if err != nil {
+	if err := installer.ReadCUDAPack(file, sum, func(*bundle.Bundle) error { return nil }); err != nil {
 		return &cli.InputError{File: file, Err: cli.UnwrapPathError(cli.ExplainCUDAPackError(err))}
 	}
 	return nil
@@ -54,17 +43,18 @@ func (r *runFlags) checkRuntime() []installer.Check {
 	if err == nil {
 		err = checkCUDAPack(check.Found, sum)
 	}
-	if err == nil {
+	unusable := cli.CheckCUDA(r.setting("runtime"), filepath.Join(r.config.Data, "cuda"))
+	if err = cmp.Or(err, unusable); err == nil {
 		return []installer.Check{check}
 	}
 	check.Verdict, check.Found, check.Remedy = installer.Fail, err.Error(), "run 'gatehouse install --runtime FILE' with the CUDA pack of this release"
-	if cli.CheckCUDA(r.setting("runtime"), filepath.Join(r.config.Data, "cuda")) == nil { // the node starts from the unpacked files
+	if unusable == nil { // the node starts from the unpacked files
 		check.Verdict = installer.Warn
 	}
 	return []installer.Check{check}
 }
 
-// provideCUDAPack makes sure that a release will find its CUDA pack, if the node uses a GPU or a pack is
+// provideCUDAPack makes sure that a release will find its CUDA pack unpacked, if the node uses a GPU or a pack is
 // given. The release keeps a valid pack of its own, or gets the given one, or shares that of the current
 // release if it accepts it. Otherwise nothing is changed, and the error is upgrade.ErrUnfit.
 func provideCUDAPack(ctx context.Context, l installer.Layout, version, given string) error {
@@ -97,14 +87,17 @@ func provideCUDAPack(ctx context.Context, l installer.Layout, version, given str
 			return err
 		}
 	}
+	now, err := l.Current()
+	if err != nil {
+		return err
+	}
 	if checkCUDAPack(l.CUDAPackOf(version), v.CUDAPack) == nil {
-		return nil
+		if upgrade.CompareVersions(version, now) < 0 { // it has run as it is, and a full disk must not prevent a rollback
+			return nil
+		}
+		return l.InstallLibraries(version, v.CUDAPack)
 	}
 	if given == "" {
-		now, err := l.Current()
-		if err != nil {
-			return err
-		}
 		if given = l.CUDAPackOf(now); checkCUDAPack(given, v.CUDAPack) != nil {
 			return fmt.Errorf("release %s %w: the node uses a GPU, and the release's CUDA pack is missing or damaged; name it with --runtime FILE",
 				version, upgrade.ErrUnfit)
@@ -113,5 +106,5 @@ func provideCUDAPack(ctx context.Context, l installer.Layout, version, given str
 	if err := l.InstallCUDAPack(version, given); err != nil {
 		return fmt.Errorf("cannot copy the CUDA pack, which takes about 2 GB: %w", err)
 	}
-	return l.Relabel(ctx, runProgram, l.CUDAPackOf(version))
+	return l.InstallLibraries(version, v.CUDAPack)
 }

@@ -73,12 +73,17 @@ func TestUpgradeCarriesTheCUDAPack(t *testing.T) {
 
 	writeFile(t, l.Root+installer.ConfigFile, "a-later-setting: 1\ndevice: cuda:0\nruntime: "+installer.CUDAPack+"\n")
 	must(t, l.InstallCUDAPack("1.0.0", oldPack))
+	must(t, provide("1.0.0", ""))
 	must(t, provide("1.0.1", ""))
 	a, err1 := os.Stat(l.CUDAPackOf("1.0.0"))
 	b, err2 := os.Stat(l.CUDAPackOf("1.0.1"))
 	if must(t, errors.Join(err1, err2)); !os.SameFile(a, b) {
 		t.Error("an unchanged pack is stored twice")
 	}
+	a, err1 = os.Stat(l.Release("1.0.0") + "/lib/libcudart.so")
+	b, err2 = os.Stat(l.Release("1.0.1") + "/lib/libcudart.so")
+	must(t, errors.Join(err1, err2))
+	assert.True(t, os.SameFile(a, b), "an unchanged library is stored once")
 	err := provide("2.0.0", "")
 	refused(err, "--runtime FILE")
 	assert.ErrorIs(t, err, upgrade.ErrUnfit)
@@ -90,6 +95,11 @@ func TestUpgradeCarriesTheCUDAPack(t *testing.T) {
 	must(t, provide("1.0.0", ""))
 	must(t, checkCUDAPack(l.CUDAPackOf("1.0.0"), oldSum))
 	must(t, checkCUDAPack(l.CUDAPackOf("2.0.0"), newSum))
+	for version, want := range map[string]string{"1.0.0": "old", "1.0.1": "old", "2.0.0": "new"} {
+		library, err := os.ReadFile(l.Release(version) + "/lib/libcudart.so")
+		require.NoError(t, err)
+		assert.Equal(t, want, string(library), "the library of release %s", version)
+	}
 }
 
 func TestInstallChangesOnlyTheDevices(t *testing.T) {

@@ -32,6 +32,9 @@ type gpuFaultLog struct {
 
 // openGPUFaultLog reads the previous process's record, and notes that this process uses devices.
 func openGPUFaultLog(dir string, devices []onnx.Device, now time.Time) (*gpuFaultLog, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
 	l := &gpuFaultLog{path: filepath.Join(dir, "cards.json")}
 	b, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

@@ -278,7 +278,7 @@ func (in *installFlags) configure(c *cli.Call, i *installer.Installation) error 
 		}
 	})
 	i.Config, i.Data, i.KeyFile = exampleConfig(settings, values), in.config.Data, in.config.SealFile
-	i.PINFile = in.config.HSM.PINFile
+	i.PINFile, i.PackSum = in.config.HSM.PINFile, in.packSum
 	i.GPU.Access, i.GPU.NeedsPack = in.setting("runtime") != "", in.setting("runtime") == installer.CUDAPack
 	if i.KeyFile == "" && node == nil {
 		i.KeyFile = i.Data + ".seal" // the node's default

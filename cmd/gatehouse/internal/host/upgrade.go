@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -177,12 +178,13 @@ func (u *upgradeOptions) runStage(ctx context.Context, c *cli.Call, args []strin
 			filepath.Dir(l.Release(b.Version)), err)
 	}
 	if err == nil {
-		err = l.Relabel(ctx, runProgram, l.Home())
+		err = l.AllowReleases(ctx, runProgram) // provideCUDAPack runs the program
 	}
 	if err == nil {
 		if err = provideCUDAPack(ctx, l, b.Version, u.pack); err != nil && isNew {
 			err = errors.Join(err, os.RemoveAll(l.Release(b.Version)))
 		}
+		err = cmp.Or(err, l.AllowReleases(ctx, runProgram))
 	}
 	if errors.Is(err, upgrade.ErrUnfit) {
 		return c.FailWithCode(err, cli.ExitRefused)
@@ -234,7 +236,8 @@ func (u *upgradeOptions) newServer(c *cli.Call, nodes *upgradeCluster) *upgrade.
 		MaxVersion: readCommandVersion,
 		Test:       func(ctx context.Context, binary string) error { return runProgram(ctx, binary, "models", "verify") },
 		Prepare: func(ctx context.Context, version string) error {
-			return provideCUDAPack(ctx, installer.Layout{Root: u.root}, version, u.pack)
+			l := installer.Layout{Root: u.root}
+			return cmp.Or(provideCUDAPack(ctx, l, version, u.pack), l.AllowReleases(ctx, runProgram))
 		},
 		Logf: func(format string, args ...any) { fmt.Fprintln(progress, cli.OneLine(fmt.Sprintf(format, args...))) },
 	}
