@@ -6371,7 +6371,8 @@ type GetSessionParams struct {
 // AddAttachmentParams defines parameters for AddAttachment.
 type AddAttachmentParams struct {
 	// Internal Keep the file out of the customer's data copy. Default: `true` if the session has or had a finding
-	Internal *bool `form:"internal,omitempty" json:"internal,omitempty"`
+	Internal       *bool           `form:"internal,omitempty" json:"internal,omitempty"`
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// FileName In UTF-8, which may be percent-encoded
 	FileName string `json:"File-Name"`

@@ -37,7 +37,7 @@ info:
     each. What it answers says `test: true`.
 
     **Idempotency.** Every POST accepts `Idempotency-Key`, except those of the seal and
-    the cluster, whose answers are never stored. Repeating a request with the same key
+    the cluster, whose answers are never stored, and a few that are harmless to repeat. Repeating a request with the same key
     has no further effect and returns the same answer for 24 hours, even after a crash.
     The same key with a different request is refused (422). Keys belong to the
     credential.
@@ -2757,7 +2757,7 @@ paths:
       tags: [policy]
       summary: Replace the tenant's settings
       description: |
-        The document is YAML or JSON, up to 64 KiB: thresholds as error rates, accepted
+        The document is YAML or JSON, up to 128 KiB: thresholds as error rates, accepted
         documents, review policy and branding. `docs/reference/settings.md` describes it.
 
         The new version counts at once on all nodes. If the settings require a second
@@ -3829,8 +3829,10 @@ paths:
       summary: Attach a file of due diligence
       description: |
         The body is a PDF or a picture of at most 100 MiB. The session must be decided, in review, or a monitoring record. The file is
-        kept, backed up, exported and erased like the session's pictures.
+        kept, backed up, exported and erased like the session's pictures. A session takes 100 files. If a request is repeated with its
+        `Idempotency-Key` after the file was removed, the answer is 404.
       parameters:
+        - {$ref: "#/components/parameters/IdempotencyKey"}
         - {name: File-Name, in: header, required: true, description: "In UTF-8, which may be percent-encoded", schema: {type: string, maxLength: 2400}}
         - {name: internal, in: query, description: "Keep the file out of the customer's data copy. Default: `true` if the session has or had a finding", schema: {type: boolean}}
       requestBody:

@@ -51,6 +51,8 @@ type AttachmentInfo struct {
 	Internal bool `json:"internal,omitempty"`
 	// Disclose says that the customer may get the file although IsInternalByDefault holds.
 	Disclose bool `json:"-"`
+	// IdempotencyKey identifies the request, so that repeating it attaches nothing more. It may be empty.
+	IdempotencyKey string `json:"-"`
 }
 
 func attachmentPlace(evidence string) keys.FieldLocation {
@@ -78,6 +80,24 @@ func (s *Service) Attach(ctx context.Context, c access.Caller, session string, i
 	case !state.AcceptsAttachments(row):
 		return nil, problem.New(problem.SessionClosed, "the session has no decision yet").WithAdvice("attach the file to one that is decided or in review")
 	}
+	upload, err := s.newAttachmentUpload(c, row.Id, info, file)
+	if err != nil {
+		return nil, err
+	}
+	switch replay, err := upload.findReplay(s.store.State, c.Client); {
+	case err != nil:
+		return nil, err
+	case replay != nil:
+		return s.findAttachment(ctx, c, row.Id, replay.Id)
+	case len(state.Attachments(row)) >= state.MaxAttachments:
+		return nil, proposal.Refusal(state.TooManyAttachments)
+	}
+	return s.storeAttachment(ctx, c, row, info, upload)
+}
+
+// storeAttachment receives a file that the session has room for, and commits it.
+func (s *Service) storeAttachment(ctx context.Context, c access.Caller, row *command.Session, info AttachmentInfo,
+	file *attachmentUpload) (*Attachment, error) {
 	u, err := s.store.SubjectKey(c.Tenant, row.Subject)
 	if err != nil {
 		return nil, err
@@ -88,7 +108,10 @@ func (s *Service) Attach(ctx context.Context, c access.Caller, session string, i
 		}
 	}
 	in := bufio.NewReaderSize(file, sniffBytes)
-	head, _ := in.Peek(sniffBytes) // a read error comes again below
+	head, err := in.Peek(sniffBytes)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
 	kind, ok := format.Detect(head)
 	if !ok {
 		return nil, problem.New(problem.NotAPicture, "the file is empty, or not in one of the formats %s", format.Names()).WithField("file").
@@ -109,8 +132,16 @@ func (s *Service) Attach(ctx context.Context, c access.Caller, session string, i
 	e.Blob, e.Stored, e.Size = ref.Name, ref.Stored, ref.Size
 	added := attachmentEvent(c, audit.SessionAttach, row, e)
 	added.Reason = "added"
-	_, err = s.store.Propose(ctx, c, command.Type_ATTACH, &command.Attach{Session: row.Id, Evidence: e}, nil, added)
-	return &Attachment{info, e, row}, err
+	idem, err := file.idempotency()
+	if err != nil {
+		return nil, err
+	}
+	answer, err := s.store.Propose(ctx, c, command.Type_ATTACH, &command.Attach{Session: row.Id, Evidence: e}, idem, added)
+	if err != nil {
+		return nil, err
+	}
+	// If a repetition has overtaken this request, the id is that of its attachment.
+	return s.findAttachment(ctx, c, row.Id, answer.Id)
 }
 
 // IsInternalByDefault reports whether a session's files might tell the customer of a finding: one stands under their reference, or the

@@ -130,6 +130,9 @@ func (m *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 	if err := m.checkVersion(read.JSON, out.Settings, recent); err != nil {
 		return nil, err
 	}
+	if err := m.checkSize(kind, len(text)); err != nil {
+		return nil, err
+	}
 	if err := m.checkConnectors(c.Tenant, now, out.Policy); err != nil {
 		return nil, err
 	}
@@ -179,6 +182,16 @@ func (m *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 		}
 		return nil
 	})
+}
+
+// checkSize refuses settings that are too large for a node of an earlier release, until the upgrade is finalised.
+func (m *Manager) checkSize(kind string, size int) error {
+	const earlierLimit, raisedIn = 64 << 10, 7
+	version, err := m.State.ActiveVersion()
+	if err == nil && kind == state.Settings && size > earlierLimit && version < raisedIn {
+		return problem.NotFinalised("the settings cannot exceed 64 KiB", "leave a language out of capture.texts")
+	}
+	return err
 }
 
 // hasMember reports whether a JSON object has a member, whatever its value.

@@ -28,9 +28,6 @@ import (
 // format is the format version of the settings document.
 const format = 1
 
-// maxSettings is the size limit in bytes, five times the size of all texts in all languages.
-const maxSettings = 64 << 10
-
 // Settings holds a tenant's settings. Omitted values take the built-in defaults.
 type Settings struct {
 	Format int `json:"format"` // 1
@@ -183,9 +180,9 @@ type NamedCalibration struct {
 // have changed.
 func ReadSettings(text []byte, around *Environment) (*Settings, *strictyaml.Document, error) {
 	s := &Settings{}
-	if len(text) > maxSettings {
+	if len(text) > ruleset.MaxDocument {
 		d := &strictyaml.Document{}
-		d.AddMistake("", "the document has %d bytes, at most %d are allowed", len(text), maxSettings)
+		d.AddMistake("", "the document has %d bytes, at most %d are allowed", len(text), ruleset.MaxDocument)
 		return s, d, d.Err()
 	}
 	d := strictyaml.Read(text, s)

@@ -9,9 +9,11 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
+	"gatehouse/appliance/kyc/kyctest/banktest"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/engine/pack"
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 )
 
 func models() *pack.Calibration {
@@ -108,8 +110,8 @@ func TestWrongSettings(t *testing.T) {
 	require.Len(t, all, 4, "Mistakes")
 	assert.Equal(t, 5, all[2].Line, "Mistakes[2].Line")
 	assert.Equal(t, 17, all[3].Line, "Mistakes[3].Line")
-	_, _, err = policy.ReadSettings([]byte(strings.Repeat(" ", 65<<10)), around())
-	assert.ErrorAs(t, err, &all)
+	_, _, err = policy.ReadSettings([]byte(strings.Repeat(" ", 128<<10+1)), around())
+	assert.ErrorContains(t, err, "at most 131072", "oversized settings")
 }
 
 // A publisher's list can be required before it is imported.
@@ -148,4 +150,13 @@ func FuzzSettings(f *testing.F) {
 			t.Fatal("settings of another format")
 		}
 	})
+}
+
+func TestLargeSettingsWaitForTheUpgrade(t *testing.T) {
+	text := []byte("format: 1\n#" + strings.Repeat("x", 127<<10))
+	before, after := banktest.NewAt(t, 6), banktest.New(t)
+	_, err := before.Policies.Change(t.Context(), before.Officer, state.Settings, text, nil, nil)
+	assert.ErrorContains(t, err, "cannot exceed 64 KiB", "before the upgrade")
+	_, err = after.Policies.Change(t.Context(), after.Officer, state.Settings, text, nil, nil)
+	assert.NoError(t, err, "after the upgrade")
 }

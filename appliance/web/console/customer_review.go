@@ -183,7 +183,12 @@ func (v *requestContext) addAttachment() error {
 	if err := cmp.Or(u.err(), v.requirePurpose(u.text("purpose"))); err != nil {
 		return err
 	}
+	idem, err := v.uploadKey(u)
+	if err != nil {
+		return err
+	}
 	info := customers.AttachmentInfo{Name: u.text("name"), Internal: u.text("internal") != "", Disclose: u.text("disclose") != ""}
+	info.IdempotencyKey = string(idem.Key)
 	a, err := v.Subjects.Attach(v.ctx(), v.who, v.r.PathValue("session"), info, bytes.NewReader(u.parts["file"]))
 	return v.afterAttachment(a, u.text("case"), "attached", err)
 }

@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -86,12 +87,15 @@ func TestPeriodicReview(t *testing.T) {
 	progress := officer.post(t, customer+"/link", url.Values{"expires_in": {"900"}}).want(t, 303).header.Get("Location")
 	officer.get(t, progress).want(t, 200).has(t, "/capture")
 
-	officer.upload(t, "POST", "/console/sessions/"+a.Text(t, "id")+"/attachments",
-		uploadForm(t, map[string]string{"key": "k", "purpose": "review", "name": "Funds <b>", "file": "%PDF-1.7 funds"})).want(t, 303)
+	for range 2 {
+		officer.upload(t, "POST", "/console/sessions/"+a.Text(t, "id")+"/attachments",
+			uploadForm(t, map[string]string{"key": "k", "purpose": "review", "name": "Funds <b>", "file": "%PDF-1.7 funds"})).want(t, 303)
+	}
 	officer.post(t, customer+"/review", url.Values{"note": {"Income confirmed"}}).want(t, 303)
 	officer.post(t, customer+"/consent", url.Values{"confirm": {"yes"}, "purpose": {"compliance"}}).want(t, 303)
 	officer.get(t, due).want(t, 200).has(t, "Nothing is due")
 	profile := officer.get(t, customer+"?purpose=compliance").want(t, 200).has(t, "Periodic review recorded", "Funds &lt;b&gt;", "<dt>Withdrawn", "Cancelled")
+	assert.Len(t, regexp.MustCompile(`href="[^"]+/attachments/`).FindAllString(profile.page, -1), 1, "files after a form was sent twice")
 	file := officer.get(t, find(t, profile.page, `href="([^"]+/attachments/[^"]+)"`)).want(t, 200).has(t, "%PDF-1.7 funds")
 	assert.Equal(t, "application/octet-stream", file.header.Get("Content-Type"), "a browser may show the file: Content-Type")
 	assert.Regexp(t, `^attachment`, file.header.Get("Content-Disposition"), "a browser may show the file")

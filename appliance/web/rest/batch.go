@@ -69,7 +69,7 @@ func (s *Server) SendScreening(w http.ResponseWriter, r *http.Request, c access.
 // ReceiveCustomers reads a form with a file of customers, which may also have the named fields. The caller must parse
 // and close the run.
 func (s *Server) ReceiveCustomers(w http.ResponseWriter, r *http.Request, c access.Caller, fields ...string) (_ *batch.Run, o batch.Options, err error) {
-	r.Body = http.MaxBytesReader(w, r.Body, batch.MaxFile+FormOverhead)
+	limitBody(w, r, batch.MaxFile+FormOverhead)
 	parts, err := newFormReader(r)
 	var run *batch.Run
 	defer func() {

@@ -1,7 +1,6 @@
 package rest
 
 import (
-	"net/http"
 	"strings"
 	"unicode/utf8"
 
@@ -21,7 +20,7 @@ func (s *Server) addBlocked(r *request) (*api.BlocklistEntry, error) {
 		return nil, err
 	}
 	defer release()
-	r.Body = http.MaxBytesReader(r.w, r.Body, int64(picture.DefaultLimits().Bytes)+FormOverhead)
+	limitBody(r.w, r.Request, int64(picture.DefaultLimits().Bytes)+FormOverhead)
 	in, err := readFields(r.Request, map[string]int{"face": picture.DefaultLimits().Bytes, "session": maxText, "reason": maxReason * utf8.UTFMax})
 	if err != nil {
 		return nil, err

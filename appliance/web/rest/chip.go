@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"mime/multipart"
-	"net/http"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
@@ -68,7 +67,7 @@ func (f *chipForm) add(p *multipart.Part) error {
 
 // putChip stores one reading of a document's chip, completely or not at all.
 func (s *Server) putChip(r *request, id string) (*api.Chip, error) {
-	r.Body = http.MaxBytesReader(r.w, r.Body, chip.MaxSize+FormOverhead)
+	limitBody(r.w, r.Request, chip.MaxSize+FormOverhead)
 	parts, err := newFormReader(r.Request)
 	if err != nil {
 		return nil, err

@@ -137,11 +137,16 @@ func attachmentResult(a *customers.Attachment, err error) (*api.Attachment, erro
 }
 
 func (s *Server) addAttachment(r *request, id string, p api.AddAttachmentParams) (*api.Attachment, error) {
+	if err := checkIdempotencyKey(r.key); err != nil {
+		return nil, err
+	}
+	limitBody(r.w, r.Request, customers.MaxAttachmentBytes)
 	name, err := url.PathUnescape(p.FileName)
 	if err != nil { // the name has a percent sign of its own
 		name = p.FileName
 	}
 	info := customers.AttachmentInfo{Name: name, Internal: opt.Value(p.Internal), Disclose: p.Internal != nil && !*p.Internal}
+	info.IdempotencyKey = opt.Value(r.key)
 	return attachmentResult(s.Subjects.Attach(r.ctx, r.who, id, info, r.Body))
 }
 

@@ -249,10 +249,11 @@ func TestAttachmentsAndConsent(t *testing.T) {
 		"the reference comes without a purpose, or not with one: subject_ref")
 	attach := func(query, content string) *appliancetest.Response {
 		return b.officer.Do(t, "POST", path+"/attachments"+query, &appliancetest.Body{Kind: "application/octet-stream", Bytes: []byte(content)},
-			"File-Name: Geh%C3%A4lter.html")
+			"File-Name: Geh%C3%A4lter.html", "Idempotency-Key: k"+query)
 	}
 	attach("", "<script>alert(1)</script>").Refused(t, "not-a-picture")
 	funds := attach("", "%PDF-1.7 funds").Want(t, 201).Text(t, "id")
+	assert.Equal(t, funds, attach("", "%PDF-1.7 funds").Want(t, 201).Text(t, "id"), "id after a repeated request")
 	press := attach("?internal=true", "%PDF-1.7 press").Want(t, 201).Text(t, "id")
 	got := b.officer.Do(t, "GET", path+"/attachments/"+funds, nil, forCompliance).Want(t, 200)
 	assert.Equal(t, "%PDF-1.7 funds", string(got.Body), "Body")

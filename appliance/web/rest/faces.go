@@ -31,7 +31,7 @@ func (s *Server) searchFaces(r *request) (*api.FaceSearch, error) {
 		return nil, err
 	}
 	defer release()
-	r.Body = http.MaxBytesReader(r.w, r.Body, int64(picture.DefaultLimits().Bytes)+FormOverhead)
+	limitBody(r.w, r.Request, int64(picture.DefaultLimits().Bytes)+FormOverhead)
 	in, err := readFields(r.Request, map[string]int{"face": picture.DefaultLimits().Bytes, "session": maxText, "k": maxText,
 		"fpir": maxText, "list": maxText, "engine": maxText})
 	if err != nil {

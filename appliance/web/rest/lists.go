@@ -192,7 +192,7 @@ func listReadingResponse(r *list.Reading, now time.Time) *api.ListReading {
 // values of the named fields, which may follow the files.
 func (s *Server) ReceiveList(w http.ResponseWriter, r *http.Request, c access.Caller, fields ...string) (_ *screening.Upload,
 	said map[string]string, err error) {
-	r.Body = http.MaxBytesReader(w, r.Body, screening.MaxFiles*screening.MaxFile+FormOverhead)
+	limitBody(w, r, screening.MaxFiles*screening.MaxFile+FormOverhead)
 	parts, err := newFormReader(r)
 	if err != nil {
 		return nil, nil, err

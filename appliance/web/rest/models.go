@@ -56,7 +56,7 @@ func (s *Server) importModels(r *request) (*api.Models, error) {
 // ReceivePack imports the model pack that a multipart form names or contains. The file is streamed, so it must be
 // the last part.
 func (s *Server) ReceivePack(w http.ResponseWriter, r *http.Request, c access.Caller, key *api.IdempotencyKey) error {
-	r.Body = http.MaxBytesReader(w, r.Body, packs.MaxPackSize+FormOverhead)
+	limitBody(w, r, packs.MaxPackSize+FormOverhead)
 	parts, err := newFormReader(r)
 	if err != nil {
 		return err

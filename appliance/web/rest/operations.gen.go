@@ -933,7 +933,7 @@ func (o operations) AddConnectorSecret(w http.ResponseWriter, req *http.Request,
 func (o operations) TestConnector(w http.ResponseWriter, req *http.Request, params api.TestConnectorParams) {
 	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
 		var in api.ConnectorTestRequest
-		if err := r.readJSON(&in, maxPolicy); err != nil {
+		if err := r.readPolicyJSON(&in); err != nil {
 			return err
 		}
 		if err := r.checkKey(); err != nil {
@@ -961,7 +961,7 @@ func (o operations) GetRules(w http.ResponseWriter, req *http.Request, params ap
 func (o operations) ChangeRules(w http.ResponseWriter, req *http.Request, params api.ChangeRulesParams) {
 	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
 		var in api.PolicyRequest
-		if err := r.readJSON(&in, maxPolicy); err != nil {
+		if err := r.readPolicyJSON(&in); err != nil {
 			return err
 		}
 		if err := r.checkKey(); err != nil {
@@ -975,7 +975,7 @@ func (o operations) ChangeRules(w http.ResponseWriter, req *http.Request, params
 func (o operations) TryRules(w http.ResponseWriter, req *http.Request, params api.TryRulesParams) {
 	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
 		var in api.PolicyTrialRequest
-		if err := r.readJSON(&in, maxPolicy); err != nil {
+		if err := r.readPolicyJSON(&in); err != nil {
 			return err
 		}
 		if err := r.checkKey(); err != nil {
@@ -1024,7 +1024,7 @@ func (o operations) GetSettings(w http.ResponseWriter, req *http.Request, params
 func (o operations) ChangeSettings(w http.ResponseWriter, req *http.Request, params api.ChangeSettingsParams) {
 	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
 		var in api.PolicyRequest
-		if err := r.readJSON(&in, maxPolicy); err != nil {
+		if err := r.readPolicyJSON(&in); err != nil {
 			return err
 		}
 		if err := r.checkKey(); err != nil {
@@ -1038,7 +1038,7 @@ func (o operations) ChangeSettings(w http.ResponseWriter, req *http.Request, par
 func (o operations) TrySettings(w http.ResponseWriter, req *http.Request, params api.TrySettingsParams) {
 	o.s.serve(w, req, 200, params.IdempotencyKey, func(r *request) error {
 		var in api.PolicyTrialRequest
-		if err := r.readJSON(&in, maxPolicy); err != nil {
+		if err := r.readPolicyJSON(&in); err != nil {
 			return err
 		}
 		if err := r.checkKey(); err != nil {
@@ -1377,7 +1377,7 @@ func (o operations) DetachSession(w http.ResponseWriter, req *http.Request, sess
 }
 
 func (o operations) AddAttachment(w http.ResponseWriter, req *http.Request, session string, params api.AddAttachmentParams) {
-	o.s.serve(w, req, 201, nil, func(r *request) error {
+	o.s.serve(w, req, 201, params.IdempotencyKey, func(r *request) error {
 		out, err := o.s.addAttachment(r, session, params)
 		return respond[api.Attachment](r, out, err)
 	})

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/store/blob"
 	"gatehouse/store/disk"
 )
@@ -49,6 +50,34 @@ func (r *request) readJSON(into any, most int64) error {
 	r.hash = requestHash(r.Request, b)
 	return decodeStrict(b, into)
 }
+
+// readPolicyJSON is like readJSON for a body with rules or settings. A refusal names the limit of the document, which
+// is the one that its author must meet.
+func (r *request) readPolicyJSON(into any) error {
+	err := r.readJSON(into, maxPolicy)
+	if errors.As(err, new(*http.MaxBytesError)) {
+		return problem.New(problem.TooLarge, "the document is too large").WithLimit(strconv.Itoa(ruleset.MaxDocument) + " bytes")
+	}
+	return err
+}
+
+// limitBody limits an upload. If the request declares a greater length, the first read fails, so that nothing is received
+// or stored in vain.
+func limitBody(w http.ResponseWriter, r *http.Request, most int64) {
+	if r.ContentLength > most {
+		r.Body = oversizedBody{r.Body, most}
+		return
+	}
+	r.Body = http.MaxBytesReader(w, r.Body, most)
+}
+
+// oversizedBody is a body that is refused unread.
+type oversizedBody struct {
+	io.Closer
+	limit int64
+}
+
+func (b oversizedBody) Read([]byte) (int, error) { return 0, &http.MaxBytesError{Limit: b.limit} }
 
 // readOptionalJSON is like readJSON for an operation whose body may be left out.
 func (r *request) readOptionalJSON(into any) error {

@@ -39,7 +39,7 @@ func (s *Server) verify(r *request, params api.VerifyParams) (*api.Session, erro
 	if err != nil {
 		return nil, err
 	}
-	r.Body = http.MaxBytesReader(r.w, r.Body, maxVerificationBytes())
+	limitBody(r.w, r.Request, maxVerificationBytes())
 	parts, err := newFormReader(r.Request)
 	if err != nil {
 		return nil, err
@@ -235,7 +235,7 @@ func (s *Server) compareFaces(r *request) (*api.Comparison, error) {
 		return nil, err
 	}
 	defer release()
-	r.Body = http.MaxBytesReader(r.w, r.Body, 2*int64(picture.DefaultLimits().Bytes)+FormOverhead)
+	limitBody(r.w, r.Request, 2*int64(picture.DefaultLimits().Bytes)+FormOverhead)
 	in, err := readPictures(r.Request, "a", "b")
 	if err != nil {
 		return nil, err
@@ -260,7 +260,7 @@ func (s *Server) readDocument(r *request) (*api.Document, error) {
 		return nil, err
 	}
 	defer release()
-	r.Body = http.MaxBytesReader(r.w, r.Body, int64(picture.DefaultLimits().Bytes)+FormOverhead)
+	limitBody(r.w, r.Request, int64(picture.DefaultLimits().Bytes)+FormOverhead)
 	in, err := readPictures(r.Request, "document_front")
 	if err != nil {
 		return nil, err

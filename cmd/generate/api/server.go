@@ -61,7 +61,7 @@ func (e *endpoint) serverMethod() (string, error) {
 	case e.RequestBody != nil:
 		body, args = body+"var in "+e.RequestBody.goType()+"\n", args+", in"
 		if slices.Contains(e.Handler, "large-body") {
-			check("r.readJSON(&in, maxPolicy)")
+			check("r.readPolicyJSON(&in)")
 		} else if e.RequestBody.Required {
 			check("r.readJSON(&in, maxJSON)")
 		} else {

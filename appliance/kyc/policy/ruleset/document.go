@@ -9,10 +9,13 @@ import (
 	"gatehouse/appliance/base/strictyaml"
 )
 
+// MaxDocument is the size limit of a rule set or of the settings, in bytes. It leaves room in a command, and holds five
+// translations of the capture page in a script of three bytes a letter.
+const MaxDocument = 128 << 10
+
 // These limits are checked before a rule set is compiled. The default set has about 65 rules in 21 KiB. They
 // allow several times that, and keep each rule short enough to review.
 const (
-	maxDocument  = 128 << 10
 	maxRules     = 200
 	maxCondition = 1024 // bytes; also keeps the parser's work small
 	maxText      = 500
@@ -74,9 +77,9 @@ type scoreBand struct {
 // parseSet parses a document and records its mistakes in the draft.
 func parseSet(document []byte) (*setDocument, *strictyaml.Document) {
 	s := &setDocument{}
-	if len(document) > maxDocument {
+	if len(document) > MaxDocument {
 		d := &strictyaml.Document{}
-		d.AddMistake("", "the rule set has %d bytes, at most %d are allowed", len(document), maxDocument)
+		d.AddMistake("", "the rule set has %d bytes, at most %d are allowed", len(document), MaxDocument)
 		return s, d
 	}
 	d := strictyaml.Read(document, s)

@@ -18,9 +18,6 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
-// maxPolicyDocument is the API's size limit for a rules or settings file.
-const maxPolicyDocument = 128 << 10
-
 // PolicyCommands returns the commands for a tenant's rules and settings, which are both versioned documents.
 func PolicyCommands() []cli.Command {
 	return []cli.Command{
@@ -254,7 +251,7 @@ func (o *policyOptions) defineVersion(fs *flag.FlagSet, usage string) {
 
 // sendDocument reads file, passes it to do, and prints the result or the file's mistakes.
 func sendDocument[T any](c *cli.Call, file string, do func(*client.Client, string) (*T, error), human func(*T) string) error {
-	text, err := cli.ReadSmall(file, maxPolicyDocument)
+	text, err := cli.ReadSmall(file, ruleset.MaxDocument)
 	if err != nil {
 		return err
 	}
