@@ -41,7 +41,11 @@ func TestLostKeyFileIsReplacedAtItsPath(t *testing.T) {
 
 	n.LoseKeyFile(t)
 	waitForMetric(t, admin, keyFileAlarmRaised)
-	assert.Contains(t, string(admin.Do(t, "GET", "/v1/go-live", nil).Want(t, 200).Body), "a key file that is missing", "go-live checklist")
+	assert.Contains(t, string(admin.Do(t, "GET", "/v1/go-live", nil).Want(t, 200).Body), "A key file is missing", "go-live checklist")
+	for _, slot := range getSeal(t, n).Slots {
+		assert.Equal(t, slot.Path != nil, slot.Problem != nil, "whether the %s slot is marked", slot.Kind)
+	}
+	acknowledge(t, admin, "key_file_failing").Refused(t, "cluster-state")
 	admin.Do(t, "DELETE", "/v1/seal/slots/"+shares, nil).Refused(t, "last-one")
 
 	repairKeyFile(t, n)

@@ -227,10 +227,10 @@ func (n *Node) prepareListeners() error {
 	if err != nil {
 		return err
 	}
-	n.apiHandler = gate.NewStartupHandler(n.members.ExclusionProblem, n.members.UnreachablePeers)
+	n.apiHandler = gate.NewStartupHandler(n.members.StartProblem, n.members.UnreachablePeers)
 	n.api.Prepare(n.prepareCaptures(pages.Beside(n.apiHandler)), n.cert.TLSConfig(true), n.Log)
 	if n.console != nil {
-		n.consoleHandler = gate.NewStartupHandler(n.members.ExclusionProblem, n.members.UnreachablePeers)
+		n.consoleHandler = gate.NewStartupHandler(n.members.StartProblem, n.members.UnreachablePeers)
 		n.console.Prepare(pages.Beside(n.consoleHandler), n.cert.TLSConfig(false), n.Log)
 	}
 	return nil

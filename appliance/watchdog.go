@@ -106,6 +106,7 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 	beside.Go(func() { n.watchTrust(ctx) })
 	var migration models.Watcher
 	for task.Sleep(ctx, healthCheckInterval) == nil {
+		health.UpdateStateAlarms(n.state, n.watchdog) // first, because it tells which events are acknowledged
 		ends, which := n.cert.Expiry(), "it"
 		if other := n.capture.cert.Expiry(); other.Before(ends) {
 			ends, which = other, "the one of --capture-certificate"
@@ -152,10 +153,9 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 				n.setAlarm(watch.ErasureLate, late)
 			}
 		}
-		health.UpdateStateAlarms(n.state, n.watchdog)
 		copied, where := n.raft.LastDuplicate(), ""
 		if copied != nil {
-			where = fmt.Sprintf("a copy of %s was started at %s", copied.Node, copied.Address)
+			where = fmt.Sprintf("a copy of %s was started at %s, %s", copied.Node, copied.Address, copied.At.UTC().Format(time.RFC3339))
 		}
 		n.watchdog.SetAlarm(watch.Copied, copied != nil && time.Since(copied.At) < copiedAlarmDuration, where)
 		voters := n.voters()
@@ -246,7 +246,7 @@ func (n *Node) addWatchdogReport(r *membership.Report) {
 		return
 	}
 	for _, a := range n.watchdog.Alarms() {
-		r.Alarms = append(r.Alarms, a.Kind)
+		r.AddAlarm(a)
 	}
 	r.Stalled = slices.Contains(r.Alarms, watch.Stalled)
 	r.AddStateHashes(n.state.StateHashes())

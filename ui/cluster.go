@@ -18,23 +18,23 @@ const (
 
 // Cluster is the cluster status page, as one node sees it.
 type Cluster struct {
-	Verdict Verdict
-	Why     string
-	Advice  []Advice // what to do, the most urgent first
-	Alarms  []Alarm
-	From    string // the node that was queried
-	At      time.Time
-	Nodes   []Node
-	Cards   []GPU // GPUs of that node
-	Whole   bool  // also show per-node figures, for the cluster's operators
+	Verdict  Verdict
+	Why      string
+	Problems []HealthProblem // the most urgent first
+	From     string          // the node that was queried
+	At       time.Time
+	Nodes    []Node
+	Cards    []GPU // GPUs of that node
+	Whole    bool  // also show per-node figures, for the cluster's operators
 
 	TenantKeys []TenantKey
 }
 
-// Advice is a recommended action.
-type Advice struct {
-	Text    string
-	Runbook string // URL; optional
+// HealthProblem is an entry of the list of problems.
+type HealthProblem struct {
+	api.HealthProblem
+	URL            string // of its section of the manual
+	MayAcknowledge bool
 }
 
 // TenantKey is the row of a tenant that has a key in the HSM.
@@ -144,6 +144,9 @@ type TenantRequest struct {
 }
 
 // GoLive is the page that says what is left to do before the first real customer.
-type GoLive struct{ *api.GoLive }
+type GoLive struct {
+	*api.GoLive
+	Others []HealthProblem // the problems that no item shows
+}
 
 func (*GoLive) template() string { return "go-live" }

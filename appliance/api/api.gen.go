@@ -1204,6 +1204,12 @@ func (e WebhookEvent) Valid() bool {
 	}
 }
 
+// AcknowledgeRequest defines model for AcknowledgeRequest.
+type AcknowledgeRequest struct {
+	// Alarm The problem's `kind`
+	Alarm string `json:"alarm"`
+}
+
 // AdditionalEvents Events that are sent only on request: session.rectified, subject.unlinked, subject.consent_withdrawn, subject.due
 type AdditionalEvents = []string
 
@@ -2014,6 +2020,9 @@ type Cluster struct {
 	// NewestVersion Newest command version that all nodes support
 	NewestVersion int64 `json:"newest_version"`
 
+	// Problems The problems that the caller may see, the most urgent first. It is empty only if a write can commit
+	Problems *HealthProblems `json:"problems,omitempty"`
+
 	// Quorum A majority of the voters answers
 	Quorum bool `json:"quorum"`
 }
@@ -2808,7 +2817,10 @@ type GalleryTaskName string
 type GoLive struct {
 	Items []GoLiveItem `json:"items"`
 
-	// Ready All items have passed
+	// Problems The problems that the caller may see, the most urgent first. It is empty only if a write can commit
+	Problems *HealthProblems `json:"problems,omitempty"`
+
+	// Ready All items have passed, and a write can commit
 	Ready bool `json:"ready"`
 }
 
@@ -2823,6 +2835,29 @@ type GoLiveItem struct {
 	Problem *string `json:"problem,omitempty"`
 	Title   string  `json:"title"`
 }
+
+// HealthProblem defines model for HealthProblem.
+type HealthProblem struct {
+	Cause string `json:"cause"`
+
+	// Fix What to do, with the command
+	Fix string `json:"fix"`
+
+	// Kind The name of an alarm, or a code such as `no_majority`, `no_leader`, `no_commit` or `node_down`
+	Kind string `json:"kind"`
+
+	// Nodes Names of the nodes that have it; empty if it concerns the whole cluster
+	Nodes []string `json:"nodes"`
+
+	// Past It is about a past event, and can be acknowledged
+	Past bool `json:"past"`
+
+	// Runbook Its section of the manual
+	Runbook string `json:"runbook"`
+}
+
+// HealthProblems The problems that the caller may see, the most urgent first. It is empty only if a write can commit
+type HealthProblems = []HealthProblem
 
 // HitJudgement Give either `list` and `entry`, or `group`
 type HitJudgement struct {
@@ -4373,13 +4408,16 @@ type SealSlot struct {
 	CreatedAt time.Time `json:"created_at"`
 
 	// HsmKey Label of the key in the HSM
-	HsmKey    *string      `json:"hsm_key,omitempty"`
-	HsmToken  *string      `json:"hsm_token,omitempty"`
-	Id        string       `json:"id"`
-	Kind      SealSlotKind `json:"kind"`
-	Path      *string      `json:"path,omitempty"`
-	Shares    *int         `json:"shares,omitempty"`
-	Threshold *int         `json:"threshold,omitempty"`
+	HsmKey   *string      `json:"hsm_key,omitempty"`
+	HsmToken *string      `json:"hsm_token,omitempty"`
+	Id       string       `json:"id"`
+	Kind     SealSlotKind `json:"kind"`
+	Path     *string      `json:"path,omitempty"`
+
+	// Problem Why its key file would not unseal the node
+	Problem   *string `json:"problem,omitempty"`
+	Shares    *int    `json:"shares,omitempty"`
+	Threshold *int    `json:"threshold,omitempty"`
 }
 
 // SealSlotKind defines model for SealSlotKind.
@@ -4855,11 +4893,14 @@ type Status struct {
 
 	// Placements Where the node that answers runs each model; only with a GPU, and for administrators of the platform
 	Placements *[]ModelPlacement `json:"placements,omitempty"`
-	Retention  *Retention        `json:"retention,omitempty"`
-	Role       string            `json:"role"`
-	Sealed     bool              `json:"sealed"`
-	SetUp      bool              `json:"set_up"`
-	StateHash  string            `json:"state_hash"`
+
+	// Problems The problems that the caller may see, the most urgent first. It is empty only if a write can commit
+	Problems  *HealthProblems `json:"problems,omitempty"`
+	Retention *Retention      `json:"retention,omitempty"`
+	Role      string          `json:"role"`
+	Sealed    bool            `json:"sealed"`
+	SetUp     bool            `json:"set_up"`
+	StateHash string          `json:"state_hash"`
 
 	// Test For a tenant without real customers. It cannot be changed later, and is absent for
 	// all others. `specimens`: only specimens are accepted, and each names its outcome. No
@@ -6707,6 +6748,9 @@ type RotateClientKeyJSONRequestBody = RotationRequest
 
 // SetClientLimitsJSONRequestBody defines body for SetClientLimits for application/json ContentType.
 type SetClientLimitsJSONRequestBody = ClientLimits
+
+// AcknowledgeAlarmJSONRequestBody defines body for AcknowledgeAlarm for application/json ContentType.
+type AcknowledgeAlarmJSONRequestBody = AcknowledgeRequest
 
 // ChangeClusterCAJSONRequestBody defines body for ChangeClusterCA for application/json ContentType.
 type ChangeClusterCAJSONRequestBody = ClusterCAChange

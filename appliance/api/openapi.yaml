@@ -257,6 +257,7 @@ paths:
       operationId: checkGoLive
       x-roles: [platform_admin, tenant_admin, compliance]
       x-while: {suspended: false, locked: false}
+      x-traits: [local]
       x-client: GoLive
       tags: [administration]
       summary: What is left to do before the first real customer
@@ -511,6 +512,37 @@ paths:
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/cluster/acknowledge:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: acknowledgeAlarm
+      x-roles: [platform_admin, tenant_admin]
+      x-while: {suspended: false, locked: true}
+      x-audit: node.alarm.acknowledge
+      x-client: AcknowledgeAlarm
+      tags: [administration]
+      summary: End an alarm about a past event
+      description: |
+        The next such event raises the alarm again. The cluster's alarms need the role `platform_admin`;
+        another tenant's administrator acknowledges only what that tenant sees. An emergency credential
+        is refused, and for a week so are the credentials that it has issued.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/AcknowledgeRequest"}
+            example: {alarm: emergency_access}
+      responses:
+        "200": {description: What was acknowledged, content: {application/json: {schema: {$ref: "#/components/schemas/HealthProblem"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+
   /v1/cluster/transfer:
     parameters: [{$ref: "#/components/parameters/Version"}]
     post:
@@ -5856,6 +5888,7 @@ components:
           items: {$ref: "#/components/schemas/LogHead"}
         jobs: {$ref: "#/components/schemas/StatusJobs"}
         disk: {$ref: "#/components/schemas/StatusDisk"}
+        problems: {$ref: "#/components/schemas/HealthProblems"}
         alarms:
           type: array
           description: Anomaly alarms of the caller's tenant. The platform tenant also gets the alarms of the node that answers, and `load_high`
@@ -6078,6 +6111,29 @@ components:
         score: {type: number, format: double}
         rate: {type: number, format: double}
         extrapolated: {type: boolean, description: The score is above the calibration's measurements}
+    HealthProblems:
+      type: array
+      description: The problems that the caller may see, the most urgent first. It is empty only if a write can commit
+      items: {$ref: "#/components/schemas/HealthProblem"}
+
+    HealthProblem:
+      type: object
+      required: [kind, nodes, cause, fix, runbook, past]
+      properties:
+        kind: {type: string, description: "The name of an alarm, or a code such as `no_majority`, `no_leader`, `no_commit` or `node_down`"}
+        nodes: {type: array, items: {type: string}, description: Names of the nodes that have it; empty if it concerns the whole cluster}
+        cause: {type: string}
+        fix: {type: string, description: "What to do, with the command"}
+        runbook: {type: string, description: Its section of the manual}
+        past: {type: boolean, description: "It is about a past event, and can be acknowledged"}
+
+    AcknowledgeRequest:
+      type: object
+      additionalProperties: false
+      required: [alarm]
+      properties:
+        alarm: {type: string, maxLength: 64, description: The problem's `kind`}
+
     StatusAlarm:
       type: object
       required: [alarm, detail, next]
@@ -6149,6 +6205,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Member"}
         authority: {$ref: "#/components/schemas/Authority"}
+        problems: {$ref: "#/components/schemas/HealthProblems"}
         advice:
           type: array
           description: What needs to be done; empty if all is well
@@ -6847,7 +6904,8 @@ components:
       type: object
       required: [ready, items]
       properties:
-        ready: {type: boolean, description: All items have passed}
+        ready: {type: boolean, description: "All items have passed, and a write can commit"}
+        problems: {$ref: "#/components/schemas/HealthProblems"}
         items: {type: array, items: {$ref: "#/components/schemas/GoLiveItem"}}
     GoLiveItem:
       type: object
@@ -6878,6 +6936,7 @@ components:
         hsm_token: {type: string}
         hsm_key: {type: string, description: Label of the key in the HSM}
         cluster: {type: boolean, description: The slot unseals every node}
+        problem: {type: string, description: Why its key file would not unseal the node}
     SlotRequest:
       type: object
       required: [kind]

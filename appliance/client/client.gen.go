@@ -80,6 +80,11 @@ func (c *Client) Invite(ctx context.Context, body api.InvitationRequest) (*api.I
 	return doJSON[api.Invitation](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cluster", "invitations"}}.withJSON(body))
 }
 
+// AcknowledgeAlarm calls POST /v1/cluster/acknowledge: End an alarm about a past event.
+func (c *Client) AcknowledgeAlarm(ctx context.Context, body api.AcknowledgeRequest) (*api.HealthProblem, error) {
+	return doJSON[api.HealthProblem](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cluster", "acknowledge"}}.withJSON(body))
+}
+
 // Transfer calls POST /v1/cluster/transfer: Transfer leadership to another node.
 func (c *Client) Transfer(ctx context.Context, body api.TransferRequest) (*api.Cluster, error) {
 	return doJSON[api.Cluster](ctx, c, request{method: http.MethodPost, path: []string{"v1", "cluster", "transfer"}}.withJSON(body))

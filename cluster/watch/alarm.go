@@ -221,43 +221,43 @@ func (k Kind) Description() string {
 func (k Kind) Advice() string {
 	switch k {
 	case Stalled:
-		return "Check the storage: the kernel log (dmesg), the array, the hypervisor. If the node has stopped with exit code 11, start it once " +
-			"the disk responds again; nothing else is needed. If it is the only node, wait for the disk and do not stop the node."
+		return "Check the storage: the kernel log ('journalctl -k'), the array, the hypervisor. If the node has stopped with exit code 11, start it " +
+			"once the disk responds again; nothing else is needed. If it is the only node, wait for the disk and do not stop the node."
 	case SlowDisk:
-		return "Check the storage for other load, an IOPS limit or a degraded array (iostat -x, dmesg). The alarm ends after 30 s of fast writes."
+		return "Check the storage for other load, an IOPS limit or a degraded array ('iostat -x'). The alarm ends after 30 s of fast writes."
 	case Full:
-		return "Free space on the data disk or enlarge it. The node accepts evidence again by itself once twice the reserve is free. Do not " +
-			"delete anything in the data directory by hand."
+		return "Free space on the data disk, enlarge it, or move old pictures away with 'gatehouse tier enable'. The node accepts evidence again " +
+			"once twice the reserve is free. Do not delete anything in the data directory by hand."
 	case ClockBehind:
-		return "Check time synchronisation (chronyc tracking, timedatectl) on this node and the others, whose clocks may be ahead, and correct the wrong one."
+		return "Check time synchronisation ('chronyc tracking') on this node and the others, whose clocks may be ahead, and correct the wrong one."
 	case SnapshotsUnreadable:
 		return "Check raft/snapshots in the data directory: its owner and mode, and the kernel log for disk errors. If the disk is damaged, " +
 			"replace the node: 'gatehouse cluster replace NODE'."
 	case LogGrowing:
 		return "Search the node's log for 'failed to take snapshot', and check raft/snapshots in the data directory: its owner and mode, and the " +
-			"free disk space. If you find nothing, restart the node before the disk is full."
+			"free disk space. If you find nothing, run 'systemctl restart gatehouse' before the disk is full."
 	case LeaderKept:
 		return "Check which nodes answer ('gatehouse cluster status') and bring back those that do not. Then deal with the other alarm."
 	case Skewed:
-		return "Check time synchronisation (chronyc tracking, timedatectl) on both nodes and correct the wrong clock."
+		return "Check time synchronisation ('chronyc tracking') on both nodes and correct the wrong clock."
 	case ZoneMajority:
 		return "Move a node to another availability zone with 'gatehouse cluster replace NODE'. If a node's --zone is wrong, correct it and restart the node."
 	case SlowLink:
-		return "'gatehouse cluster status' names the nodes. Check the network between them. For a distant site, use a standby instead of a voter."
+		return "Check the network between these nodes. For a distant site, use a standby instead of a voter: 'gatehouse standby init'."
 	case Differs:
 		return "Call the vendor and leave the node's data directory unchanged. Do not start a node that has stopped with exit code 12: replace it " +
 			"with 'gatehouse cluster replace NODE'."
 	case Undecided:
-		return "Bring back the third node: it decides which is right. Until then, do not restore anything or remove a node. Call the vendor and " +
-			"keep all data directories."
+		return "Bring back the third node ('systemctl start gatehouse'): it decides which is right. Until then, do not restore anything or " +
+			"remove a node. Call the vendor and keep all data directories."
 	case Expiring:
 		return "Run 'gatehouse certificate install' with a new certificate, or replace the files that the settings name. " +
 			"The node loads the new ones without a restart."
 	case Copied:
-		return "This node's log says where the copy was started. Delete it there: only one of the two may ever run. This alarm ends ten minutes " +
-			"after the last attempt."
+		return "Run 'systemctl disable --now gatehouse' where the copy was started, and delete it: only one of the two may ever run. " +
+			"This alarm ends ten minutes after the last attempt."
 	case VoteWithheld:
-		return "If all other nodes answer, do nothing: the alarm ends by itself. Otherwise start the nodes that do not."
+		return "If all other nodes answer, do nothing: the alarm ends by itself. Otherwise run 'systemctl start gatehouse' on those that do not."
 	case BackupLate:
 		return "'gatehouse backup status' says why. Check that both folders of the backup are mounted, writable and not full, and that a node is unsealed."
 	case DeviceFailed:
@@ -288,16 +288,16 @@ func (k Kind) Advice() string {
 	case TenantLocked:
 		return "Run 'gatehouse tenant keys'. Unless the key was withdrawn on purpose, restore it or the HSM; the tenant is then unlocked within seconds."
 	case TenantKeyUnchecked:
-		return "Repair the connection to the HSM before you restart or seal this node."
+		return "Repair the connection to the HSM before you restart or seal this node. 'gatehouse tenant keys' shows its answer."
 	case TrustUnreadable:
 		return "Check that this node reaches the others. If no node can read the store, run 'gatehouse trust remove all' and import the files again."
 	case TrustStale:
 		return "'gatehouse trust status' names the stale items. Import their current files with 'gatehouse trust import', and have a colleague approve them."
 	case EmergencyAccess:
-		return "Confirm that it was agreed: the event client.emergency names the credential. If not, revoke it, and replace that secret."
+		return "Confirm that it was agreed: the event client.emergency names the credential. If not, run 'gatehouse client revoke', and replace that secret."
 	case ApproversRelated:
 		return "Find the approval in the tenant's audit log and confirm that two different people hold the credentials. A tenant can refuse such " +
-			"pairs in its settings."
+			"pairs in its settings. If one person holds both, run 'gatehouse client revoke'."
 	case TierFailing:
 		return "'gatehouse tier status' says why. Check that the tier and the backup are mounted on every node, writable and not full."
 	case BackupKeepsKeys:
@@ -306,7 +306,8 @@ func (k Kind) Advice() string {
 	case StandbyLate:
 		return "Run 'gatehouse standby status' on the standby. If it is gone for good, run 'gatehouse standby remove'."
 	case FenceInvalid:
-		return "Find out whether a standby was promoted. If so, stop this cluster. If not, find out who wrote the file, and delete it."
+		return "Find out whether a standby was promoted. If so, run 'systemctl disable --now gatehouse' on all nodes of this cluster. " +
+			"If not, find out who wrote the file, and delete it."
 	case RescreeningStalled:
 		return "'gatehouse lists status' names the list, and the leader's log has the cause. Check that the leader is unsealed. If the cause is a " +
 			"list entry, correct it and import the list again."
@@ -319,15 +320,15 @@ func (k Kind) Advice() string {
 	case PackNotLoaded:
 		return "'gatehouse models status' shows the cause for each node. Free memory or disk space, or drop the next pack: 'gatehouse models retire NAME'."
 	case ManyErrors:
-		return "The reports list the reasons for failures, and the nodes' logs have the causes."
+		return "The reports list the reasons for failures, and the nodes' logs have the causes: 'journalctl -u gatehouse'."
 	case ManyAttacks:
-		return "Look in the reports for the branch and the signals, and tell the fraud team. Revoke the API client if it is misused."
+		return "Look in the reports for the branch and the signals, and tell the fraud team. If an API client is misused, run 'gatehouse client revoke'."
 	case ManyRejections:
-		return "Look in the reports for the branch and the reasons. If the rules or settings have just changed, undo that."
+		return "Look for the branch and the reasons: 'gatehouse session list --outcome rejected'. If the rules or settings have just changed, undo that."
 	case VolumeHigh:
-		return "Look in the reports for the branch, and ask whether a campaign or a batch explains it."
+		return "Look for the branch ('gatehouse session list --order newest'), and ask whether a campaign or a batch explains it."
 	case VolumeLow:
-		return "Unless it is a holiday, check the systems that send verifications, their keys, and the network."
+		return "Unless it is a holiday, check the systems that send verifications, their keys ('gatehouse client list'), and the network."
 	case LoadHigh:
 		return "Bring back any node that is away, and postpone batches. If it recurs, add CPUs or a GPU: 'gatehouse capacity' names the limit."
 	}

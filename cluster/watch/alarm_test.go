@@ -3,6 +3,8 @@ package watch_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"gatehouse/cluster/watch"
 )
 
@@ -38,4 +40,26 @@ func TestEveryAlarmSaysWhatIsWrongAndWhatToDo(t *testing.T) {
 	if k := watch.Kind("none"); k.Description() != "" || k.Advice() != "" {
 		t.Error("an alarm that there is none of")
 	}
+}
+
+func TestEveryAlarmNamesACommand(t *testing.T) {
+	for _, k := range append(watch.Kinds(), watch.AnomalyKinds()...) {
+		assert.Regexp(t, `'(gatehouse|systemctl|journalctl|chronyc|iostat) [^']+'`, k.Advice(), "advice of %s", k)
+	}
+}
+
+func TestAcknowledgementCoversOnlyItsOwnPastEvents(t *testing.T) {
+	d := watch.New(watch.Config{})
+	first := watch.Alarm{Kind: watch.EmergencyAccess, Detail: "on Monday"}
+	d.SetAlarm(first.Kind, true, first.Detail)
+	d.SetAcknowledged(first.Occurrences())
+	assert.Empty(t, d.Alarms(), "alarms after the acknowledgement")
+	d.SetAlarm(first.Kind, true, first.Detail)
+	assert.Empty(t, d.Alarms(), "alarms after the same event")
+	d.SetAlarm(first.Kind, true, "on Monday; on Tuesday")
+	assert.Equal(t, []watch.Alarm{{Kind: first.Kind, Detail: "on Tuesday"}}, d.Alarms(), "alarms after another event")
+
+	present := watch.Alarm{Kind: watch.Full}
+	_, raised := present.Without(present.Occurrences())
+	assert.True(t, raised, "a present condition stays raised")
 }

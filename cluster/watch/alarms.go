@@ -12,8 +12,9 @@ const maxPendingAlarms = 64
 type alarmSet struct {
 	pending chan Alarm
 
-	mu sync.Mutex
-	on map[Kind]Alarm
+	mu           sync.Mutex
+	on           map[Kind]Alarm
+	acknowledged []string // fingerprints of past events
 }
 
 func newAlarmSet() alarmSet {
@@ -23,6 +24,22 @@ func newAlarmSet() alarmSet {
 func (a *alarmSet) set(k Kind, on bool, detail string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.update(k, on, detail)
+}
+
+func (a *alarmSet) setAcknowledged(occurrences []string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.acknowledged = occurrences
+	for k, alarm := range a.on {
+		a.update(k, true, alarm.Detail)
+	}
+}
+
+// update is set for a caller that holds the lock.
+func (a *alarmSet) update(k Kind, on bool, detail string) {
+	rest, raised := Alarm{Kind: k, Detail: detail}.Without(a.acknowledged)
+	on, detail = on && raised, rest.Detail
 	if _, was := a.on[k]; was == on {
 		if on { // notify only once, but keep the latest detail
 			a.on[k] = Alarm{Kind: k, Detail: detail}

@@ -105,6 +105,9 @@ func (w *Watchdog) Alarms() []Alarm { return w.alarms.listActive() }
 // SetAlarm raises or clears an alarm, and reports a change to OnAlarm. It does not block.
 func (w *Watchdog) SetAlarm(k Kind, on bool, detail string) { w.alarms.set(k, on, detail) }
 
+// SetAcknowledged ends the alarms about these past events, and keeps SetAlarm from raising them again.
+func (w *Watchdog) SetAcknowledged(occurrences []string) { w.alarms.setAcknowledged(occurrences) }
+
 // healthCheck detects a condition that raises an alarm.
 type healthCheck struct {
 	kind    Kind

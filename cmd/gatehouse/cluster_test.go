@@ -168,7 +168,7 @@ func TestClusterOfANodeWithoutPort(t *testing.T) {
 	s := startNode(t)
 	o := s.runAs(t, "admin", "cluster", "status", "--json")
 	c := decodeOne[jsonObject](t, o.stdout)
-	c.assertFields(t, "status", "cluster", "leader", "quorum", "active_version", "newest_version", "members", "advice")
+	c.assertFields(t, "status", "cluster", "leader", "quorum", "active_version", "newest_version", "members", "advice", "problems")
 	all := decodeField[[]jsonObject](t, c, "members")
 	require.Zero(t, o.code, "exit code: %+v", o)
 	require.Len(t, all, 1, "decodeField")

@@ -134,6 +134,7 @@ const (
 	MonitoringUpdate Action = "monitoring.update"
 
 	NodeAlarm         Action = "node.alarm"
+	AlarmAcknowledge  Action = "node.alarm.acknowledge"
 	NodeMemberChange  Action = "node.member.change"
 	NodeMemberDemote  Action = "node.member.demote"
 	NodeMemberInvite  Action = "node.member.invite"
@@ -378,6 +379,7 @@ var actionDescriptions = []actionDescription{
 	{action: MonitoringStart, text: "a customer was put under monitoring", since: 5},
 	{action: MonitoringUpdate, text: "the name or other data of a monitored customer was replaced", since: 5},
 	{action: NodeAlarm, text: "an alarm of a node was raised, or has ended", since: 4},
+	{action: AlarmAcknowledge, text: "an alarm about a past event was acknowledged", since: 7},
 	{action: NodeMemberChange, text: "the cluster's record of a node was changed"},
 	{action: NodeMemberDemote, text: "a node lost its vote"},
 	{action: NodeMemberInvite, text: "a node was invited to join the cluster"},

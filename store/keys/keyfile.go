@@ -150,13 +150,22 @@ func (f *sealFile) openKeyFileSlot(s *storedSlot, o *openedSlot) error {
 }
 
 // VerifyKeyFiles checks that every key file would unseal the store now. Otherwise a lost one would show only at the next start.
-func (s *Store) VerifyKeyFiles() error {
+func (s *Store) VerifyKeyFiles() (first error) {
 	for _, sl := range s.seal.Load().slotsOfKind(File) {
-		if err := s.verifyKeyFile(sl.ID); err != nil && !errors.Is(err, ErrNoSlot) { // a slot may be removed meanwhile
-			return fmt.Errorf("slot %s: %w", sl.ID, err)
+		err := s.verifyKeyFile(sl.ID)
+		s.keyFileErrors.Store(sl.ID, err)
+		if first == nil && err != nil && !errors.Is(err, ErrNoSlot) { // a slot may be removed meanwhile
+			first = fmt.Errorf("slot %s: %w", sl.ID, err)
 		}
 	}
-	return nil
+	return first
+}
+
+// KeyFileError returns why a slot failed the last VerifyKeyFiles, or nil. It does not read the file, whose medium may hang.
+func (s *Store) KeyFileError(slot string) error {
+	last, _ := s.keyFileErrors.Load(slot)
+	err, _ := last.(error)
+	return err
 }
 
 // verifyKeyFile tries the key file of a slot. It takes no lock, because the file's medium may hang; if the secret was

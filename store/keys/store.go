@@ -32,6 +32,8 @@ type Store struct {
 	shared    atomic.Pointer[[]storedSlot] // the cluster slots of the key-ring file
 	ring      atomic.Pointer[ring]         // nil while sealed
 
+	keyFileErrors sync.Map // slot → the error of its last check by VerifyKeyFiles
+
 	mu      sync.RWMutex // read-locked to use keys, write-locked to replace them
 	page    *keyPage     // nil while sealed
 	tenants sync.Map     // id → *Tenant of this page

@@ -88,5 +88,5 @@ func (v *View) DescribeEmergencies(only string) (string, error) {
 			found = append(found, fmt.Sprintf("tenant %s at %s", t.Id, time.Unix(0, t.EmergencyNs).UTC().Format(time.RFC3339)))
 		}
 	}
-	return strings.Join(found, ", "), err
+	return strings.Join(found, "; "), err
 }

@@ -36,6 +36,7 @@ const (
 	SetUpAlready       Refusal = "set_up_already"
 	LastAdministrator  Refusal = "last_administrator"
 	LastTenantAdmin    Refusal = "last_tenant_admin"
+	EmergencyActor     Refusal = "emergency_actor"
 	SessionClosed      Refusal = "session_closed" // the session's state does not allow the command
 	SessionExpired     Refusal = "session_expired"
 	TicketInvalid      Refusal = "ticket_invalid" // the link or the token is used, replaced or expired

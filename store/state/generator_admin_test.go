@@ -223,6 +223,9 @@ func (g *generator) authorityMove() {
 		g.step(g.command(command.Type_SET_API_AUTHORITY, "", &command.SetAPIAuthority{Activate: hash(next)}))
 	case 4:
 		g.step(g.command(command.Type_SET_SEAL_POLICY, "", &command.SealPolicy{RequireHsm: g.oneIn(2)}))
+		if g.knows(state.SinceAcknowledgements) {
+			g.step(g.command(command.Type_ACKNOWLEDGE_ALARM, "", &command.AcknowledgeAlarm{Home: "ten_a", Occurrences: []string{g.name("event")}}))
+		}
 	case 5:
 		c := client("ten_a", g.name("cli"))
 		c.EmergencySecretNs = 1

@@ -101,6 +101,19 @@ func (a *applier) checkFourEyes(self Refusal, proposals []*command.Proposal) (cr
 	return creator, nil
 }
 
+// CheckApprover returns why a client or user cannot be the second approver of a proposal now, or "". It ignores roles.
+func (v *View) CheckApprover(tenant, id string, p *command.Proposal) (Refusal, error) {
+	a := &applier{
+		tx:      tx{tableReader: v.tableReader, corrected: true},
+		Command: &command.Command{Tenant: tenant, ProposedAtNs: v.Time(), Actor: &command.Actor{Id: id}},
+	}
+	_, err := a.checkFourEyes(SamePerson, []*command.Proposal{p})
+	if r := (refusalError{}); errors.As(err, &r) {
+		return r.code, nil
+	}
+	return "", err
+}
+
 // coolingOffPeriod returns how long a credential stays tied to its issuer. settings may be nil.
 func coolingOffPeriod(settings *command.Policy) time.Duration {
 	return time.Duration(max(settings.GetCoolingOffHours(), MinCoolingOffHours)) * time.Hour
@@ -199,5 +212,5 @@ func (v *View) DescribeSameCreatorApprovals(ns int64) (string, error) {
 			found = append(found, fmt.Sprintf("tenant %s at %s", t.Id, time.Unix(0, t.SameCreatorNs).UTC().Format(time.RFC3339)))
 		}
 	}
-	return strings.Join(found, ", "), err
+	return strings.Join(found, "; "), err
 }

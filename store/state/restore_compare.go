@@ -135,6 +135,8 @@ func (m *restoreMerger) reportMeta(k []byte) error {
 		m.report.add(clusterKept, "", name, "The storage tier stays as it was last, and keeps the pictures that have moved there.")
 	case string(metaSealPolicy):
 		m.report.add(clusterKept, "", name, "The seal policy is the newest one.")
+	case string(metaAcknowledged):
+		m.report.add(clusterKept, "", name, "Acknowledged alarms stay acknowledged.")
 	case string(metaHSMLogins):
 		m.report.add(clusterKept, "", name, "The count of failed HSM logins is the newest one.")
 	case string(metaSetup):

@@ -19,7 +19,8 @@ const start = int64(1_700_000_000_000_000_000)
 // actions maps a command type to the action of its event.
 var actions = map[command.Type]string{
 	command.Type_SET_API_AUTHORITY: "key.rotate", command.Type_SET_SEAL_POLICY: "seal.policy",
-	command.Type_FOUND: "cluster.found", command.Type_SETUP: "setup.complete", command.Type_CREATE_TENANT: "tenant.create",
+	command.Type_ACKNOWLEDGE_ALARM: "node.alarm.acknowledge",
+	command.Type_FOUND:             "cluster.found", command.Type_SETUP: "setup.complete", command.Type_CREATE_TENANT: "tenant.create",
 	command.Type_CREATE_CLIENT: "client.create", command.Type_REVOKE_CLIENT: "client.revoke", command.Type_CREATE_SESSION: "session.create",
 	command.Type_ADD_EVIDENCE: "session.evidence.add", command.Type_SUBMIT: "session.submit", command.Type_RETRY: "session.retry",
 	command.Type_COMPLETE: "decision.make", command.Type_RETURN: "session.return", command.Type_FAIL: "session.fail",

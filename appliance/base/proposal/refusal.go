@@ -260,6 +260,9 @@ func Refusal(r state.Refusal) error {
 			"the cluster's active version does not allow this, or a member does not support it: 'gatehouse cluster status' shows the versions")
 	case state.LastAdministrator:
 		return problem.New(problem.LastOne, "cannot remove the last platform_admin")
+	case state.EmergencyActor:
+		return problem.New(problem.Forbidden, "an emergency credential cannot acknowledge an alarm, nor for a week can those that it has issued").
+			WithAdvice("ask another administrator, or let the alarm end by itself")
 	case state.LastTenantAdmin:
 		return problem.New(problem.LastOne, "cannot remove the tenant's last tenant_admin: nobody could manage its credentials any more").
 			WithAdvice("first create another: 'gatehouse client create --role tenant_admin', or invite a user and let them set up their sign-in")

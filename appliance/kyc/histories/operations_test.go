@@ -14,7 +14,7 @@ import (
 var notPlayed = map[string]string{
 	"they change nodes, keys or storage, and no customer": `setup sealNode unsealNode resetHSMLogins setSealPolicy addSlot removeSlot inviteNode
 		transferLeadership rotateAuthority changeClusterCA rotateKeys enableBackup disableBackup runBackup removeStandby approveBackupChange
-		rejectBackupChange changeBackupSecret enableTier disableTier resizeMember changeMember removeMember rebuildGallery`,
+		rejectBackupChange changeBackupSecret enableTier disableTier resizeMember changeMember removeMember rebuildGallery acknowledgeAlarm`,
 	"they act on a whole tenant, and need a whole node": `confirmTenantExport createTenant suspendTenant resumeTenant requestTenantAction
 		approveTenantAction setQuota setTenantKey removeTenantKey importTenant abandonTenantImport setTariff`,
 	"they change credentials, and the staff of a history are fixed": `createClient setTokenIssuer removeTokenIssuer rotateClientKey endClientOverlap

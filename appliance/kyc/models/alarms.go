@@ -35,7 +35,7 @@ func (w *Watcher) Check(s *Service) (a Alarms, err error) {
 		w.progressedAt, w.loadedAt = at, at
 	}
 	if isRolledBackAutomatically(now.Models) {
-		a.RolledBack = now.Other.Name + ": " + now.Rollback.Reason
+		a.RolledBack = fmt.Sprintf("%s at %s: %s", now.Other.Name, time.Unix(0, now.Rollback.AtNs).UTC().Format(time.RFC3339), now.Rollback.Reason)
 	}
 	if now.total.Finished() || now.total.Waiting != w.waiting {
 		w.waiting, w.progressedAt = now.total.Waiting, at

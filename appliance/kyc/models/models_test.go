@@ -230,7 +230,7 @@ func TestAlarms(t *testing.T) {
 	for range 2 { // two nodes notice the fault
 		w.must(models.RollBackCanary(t.Context(), w.Cluster.Store.Proposer, revision, "too slow"))
 	}
-	assert.Equal(t, models.Alarms{RolledBack: "new: too slow"}, after(0), "after")
+	assert.Regexp(t, `^new at 2\S+: too slow$`, after(0).RolledBack, "alarm after the rollback")
 	w.want(state.StageShadow, "cause of the rollback")
 	w.must(w.take("anna", state.StepRetire))
 

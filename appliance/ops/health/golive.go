@@ -29,6 +29,7 @@ const (
 	// withholdingVersion is the first API version that withholds scores and suspicions from operators.
 	withholdingVersion = 2
 
+	asOfficer    = " --profile compliance.json"
 	editSettings = "gatehouse settings show >settings.yaml && $EDITOR settings.yaml && gatehouse settings activate settings.yaml"
 )
 
@@ -85,18 +86,16 @@ func (l *checklist) add(name, title string, findings ...finding) {
 }
 
 // Check returns the items of the caller's tenant, after those of the nodes if it runs the cluster.
-func (g *GoLive) Check(c access.Caller) (*api.GoLive, error) {
-	l := &checklist{Ready: true}
-	platform, err := state.Read(g.State, func(v *state.View) (bool, error) { return v.IsPlatformTenant(c.Tenant) })
+// Their fixes work in this order on the first day.
+func (g *GoLive) Check(ctx context.Context, c access.Caller) (*api.GoLive, error) {
+	d, err := g.Diagnose(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	o, err := g.Members.Overview()
-	if err != nil {
-		return nil, err
-	}
+	o, platform := d.Overview, d.Platform
+	l := &checklist{Ready: d.CanWrite(), Problems: &d.Problems}
 	if platform {
-		g.checkNodes(l, o)
+		g.checkNodes(l, d)
 	}
 	l.add("specimens", "Specimens are refused",
 		failIf(c.Test != "", "this is a test tenant", "gatehouse tenant create --organisation NAME --out FILE"),
@@ -119,46 +118,57 @@ func onNodes(o *membership.Overview, named bool, problem, fix string, failed fun
 	return failIf(len(names) > 0, "these nodes "+problem+": "+strings.Join(names, ", "), fix)
 }
 
-func (g *GoLive) checkNodes(l *checklist, o *membership.Overview) {
-	voters, unknown := 0, false
-	for _, m := range o.Members {
-		if m.Votes() {
-			voters++
+// listed returns the most urgent problem of some kinds as a finding.
+func (d *Diagnosis) listed(kinds ...watch.Kind) finding {
+	for _, p := range d.unredacted {
+		if slices.Contains(kinds, watch.Kind(p.Kind)) {
+			return finding{p.Cause, p.Fix}
 		}
-		unknown = unknown || !m.Up || m.Report.Sealed || m.Report.Setup == nil
 	}
+	return finding{}
+}
+
+// OtherProblems returns the problems of a go-live list that none of its items shows.
+func OtherProblems(l *api.GoLive) []membership.Problem {
+	return slices.DeleteFunc(slices.Clone(opt.Value(l.Problems)), func(p membership.Problem) bool {
+		return slices.ContainsFunc(l.Items, func(item api.GoLiveItem) bool { return opt.Value(item.Problem) == p.Cause })
+	})
+}
+
+func (g *GoLive) checkNodes(l *checklist, d *Diagnosis) {
+	o := d.Overview
+	voters, _ := o.CountVoters()
+	var few finding
+	if voters < 3 {
+		few = cmp.Or(d.listed(membership.NodeJoining, membership.TwoVoters), finding{fmt.Sprintf("%d of 3 nodes vote", voters), "gatehouse cluster invite"})
+	}
+	unknown := slices.ContainsFunc(o.Members, func(m membership.MemberStatus) bool { return m.Report.Setup == nil })
 	l.add("nodes", "Three nodes vote",
-		failIf(unknown, "a node is down or sealed, or runs an earlier release", "gatehouse cluster status"),
-		failIf(voters < 3 && len(o.Members) >= 3, "a node has no vote yet", "gatehouse cluster status --watch 2s --until-steady"),
-		failIf(voters < 3, fmt.Sprintf("%d of 3 nodes vote", voters), "gatehouse cluster invite"),
-		failIf(uint64(o.Newest) > o.Active, "the upgrade is not finalised", "gatehouse cluster finalise"))
+		d.listed(membership.NoMajority, membership.NoLeader, membership.NoCommit, membership.NodeDown, membership.NodeRejected, membership.NodeSealed),
+		failIf(unknown, "a node runs an earlier release", "gatehouse upgrade apply"),
+		few,
+		d.listed(membership.NotFinalised))
 	certify := "gatehouse cluster ca create"
 	if ca, _ := state.Read(g.State, (*state.View).APIAuthority); ca.GetNextKey() != nil { // the state reports its own errors
 		certify = "gatehouse cluster ca switch"
 	}
 	l.add("certificate", "Clients can trust every node through a CA",
 		onNodes(o, true, "have a self-signed certificate", certify, func(r *membership.Report) bool { return r.Setup.SelfSigned }),
-		onNodes(o, true, "have a certificate that expires within 30 days", "gatehouse certificate request",
-			func(r *membership.Report) bool { return slices.Contains(r.Alarms, watch.Expiring) }))
-	const hsm = "gatehouse seal policy --require-hsm"
-	hasHSM := slices.ContainsFunc(o.Members, func(m membership.MemberStatus) bool { return m.Report.Setup.Has(keys.HSM) })
+		d.listed(watch.Expiring))
 	l.add("unseal_secrets", "A copied disk is useless, and people can unseal every node",
-		onNodes(o, true, "have a key file that is missing or does not open its slot", "gatehouse seal add file --path PATH",
-			func(r *membership.Report) bool { return slices.Contains(r.Alarms, watch.KeyFileFailing) }),
+		d.listed(watch.KeyFileFailing),
 		onNodes(o, true, "have no shares or passphrase", "gatehouse seal add shamir --cluster --threshold 2 --shares 3",
 			func(r *membership.Report) bool { return !r.Setup.Has(keys.Shamir) && !r.Setup.Has(keys.Passphrase) }),
-		onNodes(o, true, "have a key file, which undoes the HSM", hsm, func(r *membership.Report) bool { return hasHSM && r.Setup.Has(keys.File) }),
+		d.listed(membership.HSMBypassed),
 		onNodes(o, true, "have their key file or its old copy on the data's file system (move it, or use an HSM)",
 			"gatehouse install --seal-file PATH --restart",
 			func(r *membership.Report) bool { return r.Setup.KeyBesideData }),
-		onNodes(o, true, "cannot use their HSM", "gatehouse seal status", func(r *membership.Report) bool {
-			return slices.Contains(r.Alarms,
-				watch.HSMFailing)
-		}))
+		d.listed(watch.HSMFailing))
 	both := g.Backup.Status()
 	b := both.Worst()
 	l.add("backup", "The backup is current, and a restore was tried",
 		failIf(b.Target == "", "there is no backup", "gatehouse backup enable --to DIR --keys-to DIR --new-secret"),
+		d.listed(watch.BackupLate, watch.BackupNotDrilled),
 		failIf(cmp.Or(b.Problem, both.LagProblem()) != "", cmp.Or(b.Problem, both.LagProblem()), "gatehouse backup status"),
 		failIf(b.Drilled.IsZero() || both.DrillOverdue(g.Now()), "no drill has restored it lately; a node runs the first one within minutes",
 			"gatehouse backup drill --from DIR --keys-from DIR --scratch DIR"))
@@ -179,24 +189,27 @@ func (g *GoLive) checkTenant(l *checklist, tenant string, platform bool) error {
 	return g.State.View(func(v *state.View) error {
 		admins, err1 := v.HasTwoHolders(tenant, state.TenantAdmin)
 		operators, err2 := v.HasTwoHolders(tenant, state.PlatformAdmin)
-		retention, err3 := v.Retention(tenant)
-		clients, err4 := v.Clients(tenant, "", math.MaxInt)
-		invite := "gatehouse user invite --name NAME --role tenant_admin"
+		clients, err3 := v.Clients(tenant, "", math.MaxInt)
+		create := "gatehouse client create --name second-admin --out second-admin.json --role tenant_admin"
 		if platform {
-			invite += " --role platform_admin"
+			create += " --role platform_admin"
 		}
 		l.add("second_administrator", "There is a second administrator",
 			failIf(!admins || platform && !operators, "there is only one; an invited user counts after the first sign-in, and an emergency credential never",
-				invite))
+				create))
+		var officer string // is created by the first fix that needs one
+		if !slices.ContainsFunc(clients, func(c *command.Client) bool {
+			return c.RevokedNs == 0 && slices.Contains(c.Roles, string(access.Compliance))
+		}) {
+			officer = "gatehouse client create --name compliance --out compliance.json --role compliance && "
+		}
 		l.add("screening", "Customers are screened", failIf(unscreened != "", unscreened+"; importing needs the role compliance",
-			"gatehouse lists import FILE && gatehouse lists activate LIST"))
-		next := retention.GetNext()
-		l.add("retention", "Data is deleted in time",
-			failIf(retention.GetPeriods() == nil && next == nil, "there are no retention periods",
-				"gatehouse retention set --pictures 5y --templates 5y --results 5y"),
-			failIf(retention.GetPeriods() == nil && retention.GetFromNs() == 0, "a second person must approve the periods",
-				fmt.Sprintf("gatehouse retention approve --pictures %dm --templates %dm --results %dm", next.GetPictures(), next.GetTemplates(),
-					next.GetResults())))
+			officer+"gatehouse lists import FILE"+asOfficer+" && gatehouse lists activate LIST"+asOfficer))
+		if unscreened != "" {
+			officer = ""
+		}
+		periods, err4 := checkRetention(v, tenant, clients, officer)
+		l.add("retention", "Data is deleted in time", periods)
 		l.add("consent", "Customers consent to the bank's own text",
 			failIf(len(settings.Capture.Consent) == 0, "the built-in text is shown: set capture.consent", editSettings))
 		limited := settings.API.MinimumVersion >= withholdingVersion
@@ -213,4 +226,56 @@ func (g *GoLive) checkTenant(l *checklist, tenant string, platform bool) error {
 				editSettings)) // last, because it guards the others
 		return cmp.Or(err1, err2, err3, err4)
 	})
+}
+
+// checkRetention keeps the first administrator from proposing the periods. On the first day, that person has created
+// all other credentials, so none of them could approve. officer is the command that creates the approver, if there is none.
+func checkRetention(v *state.View, tenant string, clients []*command.Client, officer string) (finding, error) {
+	r, err := v.Retention(tenant)
+	if err != nil || r.GetPeriods() != nil || r.GetFromNs() != 0 {
+		return finding{}, err
+	}
+	periods := " --pictures 5y --templates 5y --results 5y"
+	if next := r.GetNext(); next != nil {
+		periods = fmt.Sprintf(" --pictures %dm --templates %dm --results %dm", next.Pictures, next.Templates, next.Results)
+	}
+	approve := "gatehouse retention approve" + periods
+	both := officer + "gatehouse retention set" + periods + " --profile second-admin.json && " + approve + asOfficer
+	if r.GetNext() == nil {
+		return finding{"there are no retention periods; they need two people, neither of whom has just created the other's credential", both}, nil
+	}
+	approver, err := findApprover(v, tenant, clients, &command.Proposal{By: r.ProposedBy, AtNs: r.ProposedNs})
+	if approver == "" {
+		return finding{"nobody can approve the proposed periods now: the other credentials are newer, or tied to the proposer's",
+			"gatehouse retention withdraw && " + both}, err
+	}
+	return finding{"a second person must approve the periods, such as " + approver, approve + " --profile FILE"}, err
+}
+
+// findApprover returns the id of a client or user who can approve proposed retention periods now, or "".
+func findApprover(v *state.View, tenant string, clients []*command.Client, p *command.Proposal) (string, error) {
+	users, err := v.Users(tenant, "", math.MaxInt)
+	if err != nil {
+		return "", err
+	}
+	approves := func(role string) bool {
+		return slices.Contains(access.RouteOf("approveRetention").Roles, access.Role(role))
+	}
+	var candidates []string
+	for _, c := range clients {
+		if c.RevokedNs == 0 && slices.ContainsFunc(c.Roles, approves) {
+			candidates = append(candidates, c.Id)
+		}
+	}
+	for _, u := range users {
+		if u.DisabledNs == 0 && slices.ContainsFunc(u.Roles, approves) {
+			candidates = append(candidates, u.Id)
+		}
+	}
+	for _, id := range candidates {
+		if refusal, err := v.CheckApprover(tenant, id, p); err != nil || refusal == "" {
+			return id, err
+		}
+	}
+	return "", nil
 }

@@ -220,7 +220,7 @@ func (m *Metrics) registerCluster(s Sources) {
 				return 0
 			}},
 		{"gatehouse_cluster_advice", "Number of problems that need attention; 'gatehouse cluster status' lists them.",
-			func(o *membership.Overview) float64 { return float64(len(o.Advice)) }},
+			func(o *membership.Overview) float64 { return float64(len(o.Problems(nil))) }},
 	} {
 		m.registerGauge(g.name, g.help, nil, func() float64 {
 			o, err := s.Members.Overview()

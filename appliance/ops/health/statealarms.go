@@ -22,10 +22,13 @@ const (
 // them, even after a restart.
 func UpdateStateAlarms(s *state.State, watchdog *watch.Watchdog) {
 	var fault, related, emergency string
-	var parked []string
+	var parked, acknowledged []string
 	err := s.View(func(v *state.View) (err error) {
 		for _, t := range v.ParkedTasks(maxParkedInAlarm) {
 			parked = append(parked, t.String())
+		}
+		if acknowledged, err = v.Acknowledged(); err != nil {
+			return err
 		}
 		if related, err = v.DescribeSameCreatorApprovals(v.Time()); err != nil {
 			return err
@@ -42,6 +45,7 @@ func UpdateStateAlarms(s *state.State, watchdog *watch.Watchdog) {
 	if err != nil && !errors.Is(err, state.ErrNotFound) {
 		return // the node is about to stop
 	}
+	watchdog.SetAcknowledged(acknowledged)
 	watchdog.SetAlarm(watch.CommandFault, fault != "", fault)
 	watchdog.SetAlarm(watch.ApproversRelated, related != "", related)
 	watchdog.SetAlarm(watch.EmergencyAccess, emergency != "", emergency)

@@ -138,7 +138,7 @@ func TestAnOlderCopyHasNoVote(t *testing.T) {
 	}
 	older.says.Store(&membership.Report{Workers: 1, Alarms: []watch.Kind{watch.VoteWithheld}})
 	testwait.For(t, "the status says why nobody leads, though two of three answer", func() bool {
-		return strings.HasPrefix(left.overview(t).Advice[0], "2 of 3 voters answer, but 1 of them cannot vote yet")
+		return strings.HasPrefix(left.advice(t), "2 of 3 voters answer, but 1 of them cannot vote yet")
 	})
 	other.again(t)
 	testwait.For(t, "it votes again", func() bool { return !older.raft.IsRolledBack() && older.reads(t) })

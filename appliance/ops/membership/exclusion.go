@@ -5,10 +5,12 @@ import (
 	"errors"
 	"net"
 	"strings"
+	"syscall"
 	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/cluster/pki"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 )
@@ -36,6 +38,26 @@ func (s *Service) ExclusionProblem() *problem.Problem {
 	p.Next = "run 'gatehouse cluster status' on another node to see whether this one is still a member: if not, wipe its directory, and it can " +
 		"join again as a new node"
 	return p
+}
+
+// StartProblem returns why a starting node cannot join members that are running, or nil.
+func (s *Service) StartProblem() *problem.Problem {
+	if p := s.ExclusionProblem(); p != nil {
+		return p
+	}
+	for _, node := range s.Directory.Others(s.Node) {
+		if s.watch.get(node).isRejected() {
+			p := rejectedProblem(s.Directory.Name(node))
+			return problem.New(problem.Unavailable, "%s", strings.TrimSuffix(p.Cause, ".")).WithAdvice(p.Fix)
+		}
+	}
+	return nil
+}
+
+// isRejected reports whether the member runs, but either side does not accept the other's certificate.
+func (p peerState) isRejected() bool {
+	isSilent := errors.Is(p.err, syscall.ECONNREFUSED) || errors.Is(p.err, context.DeadlineExceeded)
+	return errors.Is(p.err, pki.ErrExpired) || errors.Is(p.err, pki.ErrUntrusted) || p.refused && !isSilent
 }
 
 // UnreachablePeers lists the names and addresses of the members that do not respond, or returns "".

@@ -29,7 +29,7 @@ func TestRemovedWhileItWasOff(t *testing.T) {
 	b.open(t, cluster.Restart)
 	b.run()
 	testwait.For(t, "it is turned away", func() bool { return b.ExclusionProblem() != nil })
-	if advice := strings.Join(b.overview(t).Advice, "\n"); !strings.Contains(advice, b.ExclusionProblem().Detail) ||
+	if advice := b.advice(t); !strings.Contains(advice, b.ExclusionProblem().Detail) ||
 		!strings.Contains(advice, "wipe its directory") {
 		t.Errorf("what to do:\n%s", advice)
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/manual"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -70,16 +69,4 @@ func (o *Overview) ZoneMajority() string {
 		}
 	}
 	return ""
-}
-
-// addLocationAdvice appends what is wrong with the places of the nodes.
-func (o *Overview) addLocationAdvice() {
-	if shared := o.ZoneMajority(); shared != "" {
-		o.Advice = append(o.Advice, manual.Cite(shared+": if it fails, nothing can be written. Move a node to another zone with 'gatehouse cluster replace'.",
-			"docs/runbook.md#a-majority-shares-a-zone"))
-	}
-	if links := o.SlowLinks(); links != "" {
-		o.Advice = append(o.Advice, manual.Cite(fmt.Sprintf("a round trip takes %s, more than %v, which slows down writes: check the network. "+
-			"For a distant site, use a standby.", links, maxRoundTrip), "docs/runbook.md#a-link-between-nodes-is-slow"))
-	}
 }

@@ -1,7 +1,6 @@
 package membership_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -50,7 +49,7 @@ func (n *node) restartAt(t *testing.T, l audit.Location) {
 func (n *node) waitForAdvice(t *testing.T, text string, want bool) {
 	t.Helper()
 	testwait.For(t, "the advice about "+text, func() bool {
-		return slices.ContainsFunc(n.overview(t).Advice, func(a string) bool { return strings.Contains(a, text) }) == want
+		return strings.Contains(n.advice(t), text) == want
 	})
 }
 
@@ -68,10 +67,10 @@ func TestStatusWarnsOfLocations(t *testing.T) {
 	// Only b and c are far apart, and a learns of it from their reports.
 	b.distant.Store(&c.id)
 	c.distant.Store(&b.id)
-	a.waitForAdvice(t, "a round trip takes", true)
+	a.waitForAdvice(t, "A round trip", true)
 	if links := a.overview(t).SlowLinks(); !strings.HasSuffix(links, "between b and c") && !strings.HasSuffix(links, "between c and b") {
 		t.Errorf("the slow links are %q", links)
 	}
 	b.distant.Store(nil)
-	a.waitForAdvice(t, "a round trip takes", false)
+	a.waitForAdvice(t, "A round trip", false)
 }

@@ -50,6 +50,8 @@ type Report struct {
 	RoundTrips map[string]time.Duration `json:"round_trips_ns,omitempty"`
 	// Alarms lists the node's active alarms. A newer release may send unknown kinds.
 	Alarms []alarm.Kind `json:"alarms,omitempty"`
+	// Details holds what was measured for each alarm. Earlier releases do not send it.
+	Details map[alarm.Kind]string `json:"details,omitempty"`
 	// Trusts lists the CAs that the node trusts, and Certified is the CA that issued its certificate. Each is
 	// the SHA-256 of the CA's certificate, in hex. Releases without CA rotation send neither.
 	Trusts    []string    `json:"trusts,omitempty"`
@@ -64,6 +66,18 @@ type Report struct {
 	// Directory is set if the caller's directory is older. A node that was down might otherwise reject a
 	// leader that it does not know.
 	Directory *DirectoryUpdate `json:"directory,omitempty"`
+}
+
+// maxDetail keeps a report with every alarm below maxReport.
+const maxDetail = 2000
+
+// AddAlarm adds an active alarm to the report.
+func (r *Report) AddAlarm(a alarm.Alarm) {
+	if r.Details == nil {
+		r.Details = map[alarm.Kind]string{}
+	}
+	r.Alarms = append(r.Alarms, a.Kind)
+	r.Details[a.Kind] = fmt.Sprintf("%.*s", maxDetail, a.Detail)
 }
 
 // CanVerify reports whether the node can process verifications.

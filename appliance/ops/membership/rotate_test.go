@@ -170,7 +170,7 @@ func TestAuthorityIsRotated(t *testing.T) {
 		}
 		o := n.overview(t)
 		assert.True(t, o.Quorum, "%s: Quorum", n.name)
-		assert.Empty(t, o.Advice, "%s: Advice", n.name)
+		assert.Empty(t, o.Problems(nil), "%s: problems", n.name)
 	}
 	if got, want := h.nodes[0].steps(t), []string{"trust " + now, "switch " + now, "drop " + before}; !slices.Equal(got, want) {
 		t.Errorf("the log has %v, want %v", got, want)
@@ -226,8 +226,8 @@ func TestRotationWaitsForEveryNode(t *testing.T) {
 		r := n.rotation(t)
 		assert.Equal(t, membership.Introducing, r.Phase, "%s: Phase", n.name)
 		assert.Equal(t, before, r.Authority, "%s: Authority", n.name)
-		advice := strings.Join(n.overview(t).Advice, "\n")
-		assert.Contains(t, advice, "authority waits for "+c.name+", which does not answer", n.name)
+		advice := n.advice(t)
+		assert.Contains(t, advice, c.name+" does not answer. The rotation of the cluster's authority waits for it", n.name)
 	}
 	next := leader.authority(t) // the latest
 	for _, by := range []*pki.Authority{first, next} {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
@@ -107,17 +106,4 @@ func (s *Service) checkSealPolicy(a *JoinRequest) (untried []TenantKey, err erro
 func (s *Service) NeedsHSM() bool {
 	_, err := s.checkSealPolicy(&JoinRequest{Commands: command.Version})
 	return err != nil
-}
-
-// addSealAdvice names the nodes whose key file undoes the others' HSM: all nodes hold the same keys.
-func (o *Overview) addSealAdvice() {
-	if !slices.ContainsFunc(o.Members, func(m MemberStatus) bool { return m.Report.Setup.Has(keys.HSM) }) {
-		return
-	}
-	for _, m := range o.Members {
-		if m.Report.Setup.Has(keys.File) {
-			o.Advice = append(o.Advice, manual.Cite(m.Label()+" has a key file, so the HSM protects nothing: run 'gatehouse seal policy --require-hsm'.",
-				"docs/operations/keys.md#use-an-hsm"))
-		}
-	}
 }

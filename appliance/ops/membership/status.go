@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/task"
@@ -33,7 +32,9 @@ type Overview struct {
 	Members []MemberStatus
 	// Rotation is the status of the CA rotation, or nil if there is no CA yet.
 	Rotation *CARotation
-	Advice   []string // recommended operator actions, if any
+
+	acknowledged []string         // fingerprints of past events
+	exclusion    *problem.Problem // why the others reject this node
 }
 
 // MemberStatus is the status of one member.
@@ -47,6 +48,8 @@ type MemberStatus struct {
 	Skew   time.Duration // its clock's offset from this node's
 	Expiry time.Time     // expiry of this node's own certificate; zero for other members
 	Error  string        // why it is unreachable
+	// Rejected is set if it runs, but is unreachable because a certificate is not accepted.
+	Rejected bool
 	// Commands is the newest command version that the member has announced.
 	Commands uint32
 	Replaces string // name of the member that it will replace, if any
@@ -61,13 +64,6 @@ func (m *MemberStatus) Votes() bool { return m.Role == "leader" || m.Role == "vo
 // Label returns the member's name, or else its ID.
 func (m *MemberStatus) Label() string { return cmp.Or(m.Name, m.Node) }
 
-// warnSkew is the clock difference that causes a warning. It is chosen to be far more than servers with NTP
-// differ by.
-const warnSkew = 2 * time.Second
-
-// warnExpiry is the remaining lifetime at which an unrenewed certificate causes a warning.
-const warnExpiry = 7 * 24 * time.Hour
-
 // Overview returns the status of the cluster. It sends no requests: its data is at most one poll old.
 func (s *Service) Overview() (*Overview, error) {
 	o := &Overview{Cluster: s.Cluster, Leader: s.Raft.Status().Leader, Newest: command.Version}
@@ -75,6 +71,9 @@ func (s *Service) Overview() (*Overview, error) {
 	var authority *command.Authority
 	err := s.view(func(v *state.View) (err error) {
 		o.Active = v.Version()
+		if o.acknowledged, err = v.Acknowledged(); err != nil {
+			return err
+		}
 		if authority, err = v.CA(); err != nil && !errors.Is(err, state.ErrNotFound) {
 			return err
 		}
@@ -95,7 +94,6 @@ func (s *Service) Overview() (*Overview, error) {
 		o.Rotation = s.rotationStatus(authority, rows)
 	}
 	newest, _ := s.State.Applied()
-	voters, up, withheld := 0, 0, 0
 	for i, k := range membersFromRows(rows) {
 		if k.Removed {
 			continue
@@ -120,25 +118,27 @@ func (s *Service) Overview() (*Overview, error) {
 		default:
 			m.Role = "joining"
 		}
-		if m.Votes() {
-			voters++
-			if m.Up {
-				up++
-				if slices.Contains(m.Report.Alarms, alarm.VoteWithheld) {
-					withheld++
-				}
-			}
-		}
 		o.Members = append(o.Members, m)
 	}
+	voters, up := o.CountVoters()
 	o.Quorum = up > voters/2 && o.Leader != ""
-	if p := s.ExclusionProblem(); p != nil {
-		o.Advice = append(o.Advice, p.Detail+". "+p.Next)
-	}
-	o.addAdvice(voters, up, withheld)
-	o.addLocationAdvice()
-	o.addSealAdvice()
+	o.exclusion = s.ExclusionProblem()
 	return o, nil
+}
+
+// CountVoters returns how many members vote, and how many of those answer.
+func (o *Overview) CountVoters() (voters, up int) {
+	return len(o.names((*MemberStatus).Votes)), len(o.names(func(m *MemberStatus) bool { return m.Votes() && m.Up }))
+}
+
+// names returns the labels of the members that match.
+func (o *Overview) names(match func(*MemberStatus) bool) (all []string) {
+	for i := range o.Members {
+		if m := &o.Members[i]; match(m) {
+			all = append(all, m.Label())
+		}
+	}
+	return all
 }
 
 // MayNeedShares names the members whose own slots are not known to unseal them: they are down, starting or sealed, or
@@ -173,108 +173,9 @@ func (s *Service) memberStatus(k Member, newest uint64) MemberStatus {
 		m.RoundTrip = s.roundTrips.measured()[k.Node]
 	} else if w.err != nil {
 		m.Error = w.err.Error()
+		m.Rejected = w.isRejected()
 	}
 	return m
-}
-
-// rotationBlockers returns the names of the unreachable members that the CA rotation is waiting for.
-func (o *Overview) rotationBlockers() (names []string) {
-	if o.Rotation == nil {
-		return nil
-	}
-	for _, w := range o.Rotation.Waits {
-		i := slices.IndexFunc(o.Members, func(m MemberStatus) bool { return m.Node == w.Node })
-		switch {
-		case !w.Away || i < 0:
-		case o.Members[i].Name != "":
-			names = append(names, o.Members[i].Name)
-		default:
-			names = append(names, w.Node)
-		}
-	}
-	return names
-}
-
-// addAdvice appends recommended actions, the most urgent first. withheld is the number of voters that are up but
-// cannot vote until all voters are up.
-func (o *Overview) addAdvice(voters, up, withheld int) {
-	say := func(format string, args ...any) { o.Advice = append(o.Advice, fmt.Sprintf(format, args...)) }
-	cite := func(ref, format string, args ...any) { say("%s", manual.Cite(fmt.Sprintf(format, args...), ref)) }
-	switch {
-	case o.Quorum:
-	case up == voters, up-withheld > voters/2:
-		say("the leader is changing: try again shortly.")
-	case up > voters/2:
-		cite("docs/runbook.md#no-majority",
-			"%d of %d voters answer, but %d of them cannot vote yet: nothing can be written. Start the missing nodes.", up, voters, withheld)
-	default:
-		cite("docs/runbook.md#no-majority",
-			"%d of %d voters answer, which is not a majority: nothing can be written. Start the missing nodes, or put their disks into other "+
-				"servers. If a majority of the disks is lost for good, see 'gatehouse help data recover'.", up, voters)
-	}
-	joining := 0
-	for _, m := range o.Members {
-		name := m.Label()
-		switch {
-		case !m.Up && m.NoVote:
-			cite("docs/runbook.md#one-node-is-down",
-				"the inference node %s does not answer. The other nodes take its verifications, but an erasure cannot reach its disk: check that "+
-					"server. If it will not come back, run 'gatehouse cluster remove %s' and wipe its disk.", name, name)
-		case !m.Up:
-			cite("docs/runbook.md#one-node-is-down",
-				"%s does not answer: check that server. If it will not come back, run 'gatehouse cluster replace %s'.", name, name)
-		case m.Report.Sealed:
-			cite("docs/runbook.md#a-node-is-sealed",
-				"%s is sealed: run 'gatehouse unseal' there, with --file, --hsm, --passphrase-file FILE or --share-file FILE.", name)
-		case m.Report.Full:
-			cite("docs/runbook.md#a-disk-is-full", "%s has a full disk: free some space there.", name)
-		}
-		for _, k := range m.Report.Alarms {
-			switch {
-			case !m.Up, k == alarm.Full, k == alarm.Skewed, k == alarm.ZoneMajority, k == alarm.SlowLink: // these have their own messages
-			case k.Description() == "":
-				say("%s has an alarm that this node does not know, %.64q: see the log there.", name, k)
-			default:
-				cite(k.Runbook(), "%s says: %s %s", name, k.Description(), k.Advice())
-			}
-		}
-		if m.Up && m.Skew.Abs() > warnSkew {
-			cite("docs/runbook.md#a-clock-is-wrong",
-				"the clock of %s differs by %v from this node's: check its time synchronisation.", name, m.Skew.Round(time.Second/10))
-		}
-		if !m.Expiry.IsZero() && time.Until(m.Expiry) < warnExpiry {
-			cite("docs/runbook.md#a-certificate-has-expired",
-				"the certificate of %s expires on %s and has not been renewed: see the log there.", name, m.Expiry.UTC().Format(time.DateOnly))
-		}
-		switch {
-		case m.Votes():
-		case m.Replaces != "":
-			say("%s has joined. It replaces %s in about ten seconds.", name, m.Replaces)
-		case !m.NoVote:
-			joining++
-		}
-		if m.Commands < command.Version {
-			say("%s runs an earlier release (command version %d): 'gatehouse cluster finalise' is possible once it runs the new one (version %d).",
-				name, m.Commands, command.Version)
-		}
-	}
-	for _, w := range o.rotationBlockers() {
-		say("the rotation of the cluster's authority waits for %s, which does not answer: start that node, or replace it.", w)
-	}
-	switch {
-	case joining > 0 && voters%2 == 1 && joining%2 == 1:
-		say("a node has joined and keeps a copy of everything, but has no vote until another node joins: run 'gatehouse cluster invite'.")
-	case joining == 1:
-		say("a node is catching up and will get a vote once it has been steady for %v.", stablePolls*pollInterval)
-	case joining > 0:
-		say("%d nodes are catching up and will get a vote once they have been steady for %v.", joining, stablePolls*pollInterval)
-	case voters == 2:
-		say("only two nodes vote: if one is away, nothing can be written. Add a third one: run 'gatehouse cluster invite'.")
-	}
-	if uint64(o.Newest) > o.Active {
-		say("all members support version %d, but %d is active: once you are sure you will not go back to the earlier release, run 'gatehouse "+
-			"cluster finalise'.", o.Newest, o.Active)
-	}
 }
 
 // transferPath is the leader's endpoint for a leadership transfer.

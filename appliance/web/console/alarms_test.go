@@ -2,12 +2,14 @@ package console_test
 
 import (
 	"io/fs"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/appliancetest"
@@ -55,4 +57,20 @@ func TestAnomalyAlarm(t *testing.T) {
 		}
 	}
 	n.Anonymous().Do(t, "GET", "/readyz", nil).Want(t, 200)
+}
+
+func TestAcknowledgeAlarm(t *testing.T) {
+	t.Parallel()
+	const health, action = "/console/cluster", "/console/cluster/acknowledge"
+	n := appliancetest.Start(t)
+	olga, mona := newUser(t, n, n.Home, "Olga", access.PlatformAdmin), newUser(t, n, n.Home, "Mona", access.Monitor)
+	first, second := n.Home.NewKey(t, access.Compliance), n.Home.NewKey(t, access.Compliance)
+	periods := appliancetest.JSON(`{"pictures":60,"templates":60,"results":60}`)
+	first.Do(t, "PUT", "/v1/retention", periods).Want(t, 200)
+	second.Do(t, "POST", "/v1/retention/approve", periods).Want(t, 200)
+
+	testwait.For(t, "the alarm", func() bool { return strings.Contains(mona.get(t, health).page, "approvers_related") })
+	assert.NotContains(t, mona.get(t, health).page, action, "a monitor's page")
+	olga.post(t, action, url.Values{"alarm": {formValue(t, olga.get(t, health).page, action, "alarm")}}).want(t, 303)
+	assert.NotContains(t, mona.get(t, health).page, "approvers_related", "the page afterwards")
 }

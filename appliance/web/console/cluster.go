@@ -5,13 +5,16 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/tenantkey"
+	"gatehouse/cluster/watch"
 	"gatehouse/engine/onnx"
 	"gatehouse/store/keys"
 	"gatehouse/ui"
@@ -20,93 +23,83 @@ import (
 // showCluster shows the cluster's status. As in the API, a tenant other than the platform tenant sees only
 // which nodes are up.
 func (v *requestContext) showCluster() error {
-	o, err := v.Members.Overview()
+	d, err := v.Health.Diagnose(v.ctx(), v.who)
 	if err != nil {
 		return err
 	}
-	whole, err := v.isPlatformTenant()
-	if err != nil {
-		return err
+	p := &ui.Cluster{Whole: d.Platform, At: v.Now(), Problems: problemViews(d.Problems, health.MayAcknowledge(v.who, d.Platform))}
+	p.Verdict, p.Why = clusterVerdict(d)
+	if len(d.Members) == 1 && d.Platform {
+		p.Why += " With two more nodes, one may fail: run 'gatehouse cluster invite'."
 	}
-	p := &ui.Cluster{Whole: whole, At: v.Now()}
-	for _, a := range o.Advice {
-		text, ref := manual.CutCitation(a)
-		p.Advice = append(p.Advice, ui.Advice{Text: text, Runbook: manual.URL(ref)})
-	}
-	if p.Alarms, err = v.alarmViews(); err != nil {
-		return err
-	}
-	p.Verdict, p.Why = clusterVerdict(o)
-	if !slices.ContainsFunc(o.Members, func(m membership.MemberStatus) bool { return !m.NoVote && m.Node != o.Leader }) {
-		p.Advice = append(p.Advice, ui.Advice{Text: "with two more nodes, one may fail: run 'gatehouse cluster invite'."})
-	}
-	for i := range o.Members {
-		m := &o.Members[i]
+	for i := range d.Members {
+		m := &d.Members[i]
 		if m.Node == v.Members.Node {
-			p.From = cmp.Or(m.Name, m.Node)
+			p.From = m.Label()
 		}
-		p.Nodes = append(p.Nodes, nodeView(m, whole))
+		p.Nodes = append(p.Nodes, nodeView(d, m))
 	}
-	if whole {
+	if d.Platform {
 		p.Cards = gpuViews(v.Engine.Devices())
-	} else if len(p.Advice) > 0 {
-		p.Advice = []ui.Advice{{Text: "the cluster needs attention from its administrators."}}
 	}
-	if o.Quorum {
+	if d.CanWrite() {
 		p.TenantKeys = v.tenantKeyViews()
 	}
 	return v.render("System health", p)
 }
 
-// clusterVerdict summarises whether the cluster works, and whether it would survive one more node failure.
-func clusterVerdict(o *membership.Overview) (ui.Verdict, string) {
-	voters, up := 0, 0
-	ill := ""
-	for i := range o.Members {
-		m := &o.Members[i]
-		if m.NoVote { // the cluster does not depend on it; the table and the advice show its problems
-			continue
-		}
-		if m.Votes() {
-			voters++
-			if m.Up {
-				up++
-			}
-		}
-		if state, well := memberHealth(m); !well && ill == "" {
-			ill = fmt.Sprintf("%s: %s", cmp.Or(m.Name, m.Node), state)
-		}
+func problemViews(problems []membership.Problem, mayAcknowledge bool) (all []ui.HealthProblem) {
+	for _, p := range problems {
+		all = append(all, ui.HealthProblem{HealthProblem: p, URL: manual.URL(p.Runbook), MayAcknowledge: p.Past && mayAcknowledge})
 	}
+	return all
+}
+
+func (v *requestContext) acknowledgeAlarm() error {
+	if _, err := v.Health.Acknowledge(v.ctx(), v.who, watch.Kind(v.r.PostForm.Get("alarm"))); err != nil {
+		return err
+	}
+	page := "openCluster"
+	if !v.mayOpen(page) { // A tenant's administrator has the list only beside the go-live check.
+		page = "openGoLive"
+	}
+	return v.redirect(v.pages[page].Path, "done", "acknowledged")
+}
+
+// clusterVerdict summarises whether the cluster works, and whether it would survive one more node failure.
+func clusterVerdict(d *health.Diagnosis) (ui.Verdict, string) {
+	voters, up := d.CountVoters()
 	spare := up - (voters/2 + 1)
+	isIll := func(m membership.MemberStatus) bool { // the cluster does not depend on an inference node
+		r := &m.Report
+		return !m.NoVote && (!m.Up || r.Sealed || r.Starting || slices.ContainsFunc(r.Alarms, func(k watch.Kind) bool { return !k.IsPast() }))
+	}
 	switch {
-	case !o.Quorum:
+	case !d.CanWrite():
 		return ui.Down, fmt.Sprintf("%d of %d voting nodes answer. Nothing can be written, and what you see may be old.", up, voters)
 	case voters == 1:
 		return ui.AtRisk, "this is the only voting node. If it fails, the service stops."
 	case spare < 1:
 		return ui.AtRisk, "if one more node fails, nothing can be written."
-	case ill != "":
-		return ui.AtRisk, ill + "."
+	case slices.ContainsFunc(d.Members, isIll):
+		return ui.AtRisk, "a voting node is not ready, or reports a problem."
 	case spare == 1:
 		return ui.Safe, "one node may fail."
 	}
 	return ui.Safe, fmt.Sprintf("%d nodes may fail.", spare)
 }
 
-// memberHealth describes a member's most serious problem, and reports whether it is healthy.
-func memberHealth(m *membership.MemberStatus) (state string, well bool) {
-	switch r := &m.Report; {
+// memberHealth names a member's most urgent problem, and reports whether it is healthy.
+func memberHealth(d *health.Diagnosis, m *membership.MemberStatus) (state string, well bool) {
+	i := slices.IndexFunc(d.Problems, func(p membership.Problem) bool { return slices.Contains(p.Nodes, m.Label()) })
+	switch {
+	case m.Rejected:
+		return "certificate rejected", false
 	case !m.Up:
 		return "does not answer", false
-	case r.Sealed:
-		return "sealed", false
-	case r.Full:
-		return "disk full", false
-	case r.Stalled:
-		return "disk stalled", false
-	case len(r.Alarms) > 0:
-		return "alarm: " + string(r.Alarms[0]), false
-	case r.Starting:
+	case i >= 0:
+		return strings.ReplaceAll(strings.TrimPrefix(d.Problems[i].Kind, "node_"), "_", " "), false
+	case m.Report.Starting:
 		return "starting", false
 	case m.Draining:
 		return "takes no verifications", true
@@ -114,15 +107,15 @@ func memberHealth(m *membership.MemberStatus) (state string, well bool) {
 	return "healthy", true
 }
 
-func nodeView(m *membership.MemberStatus, whole bool) ui.Node {
+func nodeView(d *health.Diagnosis, m *membership.MemberStatus) ui.Node {
 	out := ui.Node{Name: cmp.Or(m.Name, m.Node), ID: m.Node, Role: m.Role}
-	if !whole {
+	if !d.Platform {
 		if out.State, out.Well = "up", m.Up; !m.Up {
 			out.State = "does not answer"
 		}
 		return out
 	}
-	out.State, out.Well = memberHealth(m)
+	out.State, out.Well = memberHealth(d, m)
 	out.Address, out.Location = m.Address, m.Location.String()
 	if m.RoundTrip > 0 {
 		out.RoundTrip = fmt.Sprintf("%.1f ms", m.RoundTrip.Seconds()*1000)
@@ -232,6 +225,10 @@ func (v *requestContext) sealedPage() *ui.SealedPage {
 }
 
 func (v *requestContext) goLivePage() (*ui.GoLive, error) {
-	list, err := v.GoLive.Check(v.who)
-	return &ui.GoLive{GoLive: list}, err
+	list, err := v.GoLive.Check(v.ctx(), v.who)
+	if err != nil {
+		return nil, err
+	}
+	platform, err := v.isPlatformTenant()
+	return &ui.GoLive{GoLive: list, Others: problemViews(health.OtherProblems(list), health.MayAcknowledge(v.who, platform))}, err
 }

@@ -51,6 +51,7 @@ type Config struct {
 	Backup   *archiver.Archiver
 	Tier     *tier.Service
 	GoLive   *health.GoLive
+	Health   health.Sources
 	Members  *membership.Service
 	Staff    *staff.Service
 	Webhooks *webhook.Notifier

@@ -93,11 +93,11 @@ func (v *requestContext) clusterGlance() ([]ui.Glance, error) {
 	if !v.mayOpen("openCluster") {
 		return nil, nil
 	}
-	o, err := v.Members.Overview()
+	d, err := v.Health.Diagnose(v.ctx(), v.who)
 	if err != nil {
 		return nil, err
 	}
-	verdict, why := clusterVerdict(o)
+	verdict, why := clusterVerdict(d)
 	badge := map[ui.Verdict]*ui.Badge{ui.Safe: {Text: "Safe", Tone: "good", Icon: "check"}, ui.AtRisk: {Text: "At risk", Tone: "warn", Icon: "warning"},
 		ui.Down: {Text: "Down", Tone: "bad", Icon: "warning"}}[verdict]
 	return []ui.Glance{{Name: "Cluster", Icon: "cluster", Detail: toSentence(why), Address: v.pages["openCluster"].Path, Badge: badge}}, nil

@@ -163,6 +163,7 @@ func flashMessage(what string) string {
 		"tenant-suspended": "The tenant is suspended.", "tenant-resumed": "The tenant can work again.", "tenant-approved": "The request is approved.",
 		"tenant-deleted": "The tenant is deleted. Its certificate shows when its keys are destroyed.",
 		"rebuild":        "The gallery is being rebuilt.", "unsealed": "The secret was accepted.",
+		"acknowledged":   "The alarm was acknowledged.",
 		"trust-proposed": "The change awaits approval by a second person.", "trust-approved": "The trust store was changed.",
 		"reversal": "You have proposed to reverse the true match. A second person must take the case and judge it a false positive, too.",
 	}[what]

@@ -238,8 +238,9 @@ func routeTable() []route {
 		post("rollBackModels", modelsPath+"/rollback", like("rollBackModels"), audit.ModelRollback, 0, takeModelStep(state.StepRollback)),
 		post("retireModels", modelsPath+"/retire", like("retireModels"), audit.ModelRetire, 0, takeModelStep(state.StepRetire)),
 
-		get("openGoLive", "/console/go-live", like("checkGoLive"), "", 0, show("Go-live check", rc.goLivePage)),
+		get("openGoLive", "/console/go-live", like("checkGoLive"), "", access.Local, show("Go-live check", rc.goLivePage)),
 		get("openCluster", "/console/cluster", like("getCluster"), "", access.Local, rc.showCluster),
+		post("acknowledgeAlarm", "/console/cluster/acknowledge", like("acknowledgeAlarm"), audit.AlarmAcknowledge, 0, withForm(rc.acknowledgeAlarm)),
 		post("unseal", "/console/unseal", like("unsealNode"), audit.SealUnseal, access.Sealed|access.Local, withForm(rc.unseal)),
 
 		get("openAudit", "/console/audit", like("listAuditEvents"), audit.AccessAudit, 0, rc.showAudit),

@@ -34,7 +34,7 @@ func New(c Config) (*Handlers, error) {
 	pages, err := console.New(console.Config{
 		Services: c.Services, Engine: c.Engine, Admin: c.Admin, HSM: c.HSM, AuditLog: c.AuditLog, Members: c.Members, Staff: c.Staff,
 		State: c.Sources.State, Anomalies: c.Sources.Anomalies, Log: c.Log, Now: c.Now, Webhooks: c.Webhooks, Endpoint: c.Endpoint,
-		Tier: c.Tier, TenantKeys: c.TenantKeys, GoLive: c.GoLive,
+		Tier: c.Tier, TenantKeys: c.TenantKeys, GoLive: c.GoLive, Health: c.Sources,
 		Export: server.SendBundle, Alone: server.RunLimited, Receive: server.ReceiveList, ReceivePack: server.ReceivePack, Stopping: c.Stopping,
 		ExportSubject: server.SendSubjectExport, Reporting: c.Reporting, SendReport: rest.SendReport,
 		ReceiveForm: server.ReceiveForm, ParseSession: rest.ParseSessionRequest, ExportSessions: server.SendSessionExport, Backup: c.Backup,

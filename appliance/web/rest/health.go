@@ -35,14 +35,8 @@ func (s *Server) readyz(r *request) (*api.Readiness, error) {
 }
 
 // isPlatformTenant reports whether the caller belongs to the tenant that operates the cluster.
-func (s *Server) isPlatformTenant(c access.Caller) (runs bool, err error) {
-	if c.Client == "" {
-		return false, nil
-	}
-	if c.HasRole(access.PlatformAdmin) {
-		return true, nil
-	}
-	return runs, s.Sources.State.View(func(v *state.View) (err error) { runs, err = v.IsPlatformTenant(c.Tenant); return err })
+func (s *Server) isPlatformTenant(c access.Caller) (bool, error) {
+	return s.Sources.IsPlatformTenant(c)
 }
 
 func (s *Server) getMetrics(r *request) error {
@@ -60,7 +54,11 @@ func (s *Server) getMetrics(r *request) error {
 	return nil
 }
 
-func (s *Server) checkGoLive(r *request) (*api.GoLive, error) { return s.GoLive.Check(r.who) }
+func (s *Server) checkGoLive(r *request) (*api.GoLive, error) { return s.GoLive.Check(r.ctx, r.who) }
+
+func (s *Server) acknowledgeAlarm(r *request, in api.AcknowledgeRequest) (*api.HealthProblem, error) {
+	return s.Sources.Acknowledge(r.ctx, r.who, watch.Kind(in.Alarm))
+}
 
 func (s *Server) getDescription(r *request) error {
 	return r.sendText("application/yaml", []byte(api.Description))
@@ -78,12 +76,16 @@ func (s *Server) logHead(log string) (out api.LogHead, err error) {
 }
 
 func (s *Server) getStatus(r *request) (*api.Status, error) {
+	d, err := s.Sources.Diagnose(r.ctx, r.who)
+	if err != nil {
+		return nil, err
+	}
 	node, pool := s.Sources.Node.Status(), s.Sources.Jobs.Stats()
 	index, hash := s.Sources.State.Applied()
 	out := api.Status{Version: s.Version, Role: node.Role, Node: s.Proposer.Node, Sealed: s.Sources.Keys.Sealed(),
 		AppliedIndex: int64(index), StateHash: hex.EncodeToString(hash[:]), Audit: []api.LogHead{}, Test: opt.Of(api.TenantTest(r.who.Test)),
-		AcceptSpecimens: opt.Of(s.AcceptSpecimens), Warnings: s.productionWarnings()}
-	err := s.Sources.State.View(func(v *state.View) error {
+		AcceptSpecimens: opt.Of(s.AcceptSpecimens), Warnings: s.productionWarnings(), Problems: &d.Problems}
+	err = s.Sources.State.View(func(v *state.View) error {
 		f, err := v.BootstrapRecord()
 		if err != nil {
 			return err
@@ -119,9 +121,7 @@ func (s *Server) getStatus(r *request) (*api.Status, error) {
 	if out.Webhooks, err = s.webhookBacklog(r.who); err != nil {
 		return nil, err
 	}
-	if platform, err := s.isPlatformTenant(r.who); err != nil {
-		return nil, err
-	} else if !platform {
+	if !d.Platform {
 		return s.tenantStatus(r, &out)
 	}
 	out.Jobs.Waiting, out.Jobs.Running, out.Jobs.Workers = pool.Waiting+pool.Batch, pool.Running, pool.Workers
@@ -179,14 +179,9 @@ func (s *Server) productionWarnings() *[]string {
 
 // alarmsResponse returns the caller's anomaly alarms, after this node's own for the platform tenant, or nil if there are none.
 func (s *Server) alarmsResponse(c access.Caller, platform bool) *[]api.StatusAlarm {
-	var active []watch.Alarm
+	active, _ := s.Sources.TenantAlarms(c, platform) // the state reports its own errors
 	if platform {
-		active = s.Sources.Alarms()
-	} else if issued, _ := state.Read(s.Sources.State, func(v *state.View) (string, error) { return v.DescribeEmergencies(c.Tenant) }); issued != "" {
-		active = []watch.Alarm{{Kind: watch.EmergencyAccess, Detail: issued}}
-	}
-	for _, a := range s.Sources.Anomalies.Active(c, platform) {
-		active = append(active, a.Alarm)
+		active = append(s.Sources.Alarms(), active...)
 	}
 	var all []api.StatusAlarm
 	for _, a := range active {

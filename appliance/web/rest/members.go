@@ -12,27 +12,27 @@ import (
 )
 
 func (s *Server) getCluster(r *request) (*api.Cluster, error) {
-	platform, err := s.isPlatformTenant(r.who)
-	if err != nil {
-		return nil, err
-	}
-	if !platform {
-		return s.clusterHealth()
-	}
-	return s.clusterAfter(nil)
+	return s.clusterAfter(r, nil)
 }
 
-// clusterAfter returns the full status of the cluster after a change of it, or passes on its error.
-func (s *Server) clusterAfter(err error) (*api.Cluster, error) {
+// clusterAfter returns the status of the cluster after a change of it, or passes on its error. A tenant other than
+// the platform tenant sees which nodes are up, but not their addresses or load.
+func (s *Server) clusterAfter(r *request, err error) (*api.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.Members.Overview()
+	o, err := s.Sources.Diagnose(r.ctx, r.who)
 	if err != nil {
 		return nil, err
 	}
 	out := api.Cluster{Cluster: o.Cluster, Leader: o.Leader, Quorum: o.Quorum, ActiveVersion: int64(o.Active), NewestVersion: int64(o.Newest),
-		Members: []api.Member{}, Advice: append([]string{}, o.Advice...)}
+		Members: []api.Member{}, Advice: o.Advice, Problems: &o.Problems}
+	if !o.Platform {
+		for _, m := range o.Members {
+			out.Members = append(out.Members, api.Member{Node: m.Node, Name: m.Name, Role: api.MemberRole(m.Role), Up: m.Up, Draining: m.Draining})
+		}
+		return &out, nil
+	}
 	if r := o.Rotation; r != nil {
 		out.Authority = &api.Authority{Sha256: r.Authority, Phase: api.AuthorityPhase(r.Phase), Waits: []api.AuthorityWait{}}
 		for _, wait := range r.Waits {
@@ -41,24 +41,6 @@ func (s *Server) clusterAfter(err error) (*api.Cluster, error) {
 	}
 	for _, m := range o.Members {
 		out.Members = append(out.Members, memberResponse(&m))
-	}
-	return &out, nil
-}
-
-// clusterHealth returns the status for a tenant other than the platform tenant: which nodes are up, but
-// not their addresses or load.
-func (s *Server) clusterHealth() (*api.Cluster, error) {
-	o, err := s.Members.Overview()
-	if err != nil {
-		return nil, err
-	}
-	out := api.Cluster{Cluster: o.Cluster, Leader: o.Leader, Quorum: o.Quorum, ActiveVersion: int64(o.Active), NewestVersion: int64(o.Newest),
-		Members: []api.Member{}, Advice: []string{}}
-	for _, m := range o.Members {
-		out.Members = append(out.Members, api.Member{Node: m.Node, Name: m.Name, Role: api.MemberRole(m.Role), Up: m.Up, Draining: m.Draining})
-	}
-	if len(o.Advice) > 0 {
-		out.Advice = append(out.Advice, "the cluster needs attention from its administrators")
 	}
 	return &out, nil
 }
@@ -93,11 +75,11 @@ func (s *Server) inviteNode(r *request, in api.InvitationRequest) (*api.Invitati
 }
 
 func (s *Server) transferLeadership(r *request, in api.TransferRequest) (*api.Cluster, error) {
-	return s.clusterAfter(s.Members.Transfer(r.ctx, r.who, opt.Value(in.Node)))
+	return s.clusterAfter(r, s.Members.Transfer(r.ctx, r.who, opt.Value(in.Node)))
 }
 
 func (s *Server) rotateAuthority(r *request) (*api.Cluster, error) {
-	return s.clusterAfter(s.Members.RotateCA(r.ctx, r.who))
+	return s.clusterAfter(r, s.Members.RotateCA(r.ctx, r.who))
 }
 
 func (s *Server) getClusterCA(r *request) (*api.ClusterCA, error) {
@@ -132,7 +114,7 @@ func (s *Server) changeClusterCA(r *request, in api.ClusterCAChange) (*api.Clust
 
 func (s *Server) finaliseVersion(r *request) (*api.Cluster, error) {
 	_, err := s.Members.Finalise(r.ctx, r.who)
-	return s.clusterAfter(err)
+	return s.clusterAfter(r, err)
 }
 
 func (s *Server) changeMember(r *request, node string, in api.MemberChange) (*api.Cluster, error) {
@@ -152,7 +134,7 @@ func (s *Server) changeMember(r *request, node string, in api.MemberChange) (*ap
 			return nil, err
 		}
 	}
-	return s.clusterAfter(nil)
+	return s.clusterAfter(r, nil)
 }
 
 func (s *Server) resizeMember(r *request, node string, in api.CapacityChange) (*api.Sizing, error) {
@@ -183,5 +165,5 @@ func sizingResponse(s *membership.Sizing) *api.Sizing {
 }
 
 func (s *Server) removeMember(r *request, node string) (*api.Cluster, error) {
-	return s.clusterAfter(s.Members.Remove(r.ctx, r.who, node))
+	return s.clusterAfter(r, s.Members.Remove(r.ctx, r.who, node))
 }

@@ -167,6 +167,17 @@ func (o operations) InviteNode(w http.ResponseWriter, req *http.Request) {
 	})
 }
 
+func (o operations) AcknowledgeAlarm(w http.ResponseWriter, req *http.Request) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		var in api.AcknowledgeRequest
+		if err := r.readJSON(&in, maxJSON); err != nil {
+			return err
+		}
+		out, err := o.s.acknowledgeAlarm(r, in)
+		return respond[api.HealthProblem](r, out, err)
+	})
+}
+
 func (o operations) TransferLeadership(w http.ResponseWriter, req *http.Request) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		var in api.TransferRequest

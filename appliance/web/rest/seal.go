@@ -19,7 +19,11 @@ func (s *Server) sealAfter(err error) (*api.Seal, error) {
 	st := s.Admin.SealStatus()
 	out := api.Seal{Sealed: st.Sealed, Slots: []api.SealSlot{}}
 	for _, slot := range st.Slots {
-		out.Slots = append(out.Slots, sealSlotResponse(slot))
+		one := sealSlotResponse(slot)
+		if err := s.Sources.Keys.KeyFileError(slot.ID); err != nil {
+			one.Problem = new(err.Error())
+		}
+		out.Slots = append(out.Slots, one)
 		if slot.Given > 0 {
 			out.SharesGiven, out.SharesNeeded = opt.Of(slot.Given), opt.Of(slot.Threshold)
 		}

@@ -167,6 +167,9 @@ type ServerInterface interface {
 	// GetCluster Status of the nodes, and what needs to be done
 	// (GET /v1/cluster)
 	GetCluster(w http.ResponseWriter, r *http.Request)
+	// AcknowledgeAlarm End an alarm about a past event
+	// (POST /v1/cluster/acknowledge)
+	AcknowledgeAlarm(w http.ResponseWriter, r *http.Request)
 	// RotateAuthority Replace the authority that certifies the nodes
 	// (POST /v1/cluster/authority/rotate)
 	RotateAuthority(w http.ResponseWriter, r *http.Request)
@@ -2580,6 +2583,20 @@ func (siw *ServerInterfaceWrapper) GetCluster(w http.ResponseWriter, r *http.Req
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.GetCluster(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// AcknowledgeAlarm operation middleware
+func (siw *ServerInterfaceWrapper) AcknowledgeAlarm(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.AcknowledgeAlarm(w, r)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -9096,6 +9113,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/clients/{client}/keys", wrapper.RotateClientKey)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/clients/{client}/limits", wrapper.SetClientLimits)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/cluster", wrapper.GetCluster)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/acknowledge", wrapper.AcknowledgeAlarm)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/authority/rotate", wrapper.RotateAuthority)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/cluster/ca", wrapper.GetClusterCA)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/ca", wrapper.ChangeClusterCA)

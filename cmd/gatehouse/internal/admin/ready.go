@@ -2,9 +2,12 @@ package admin
 
 import (
 	"context"
+	"slices"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
+	"gatehouse/appliance/ops/health"
+	"gatehouse/appliance/ops/membership"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
@@ -14,22 +17,31 @@ func ReadyCommand() cli.Command {
 		Name: "ready", Online: true, Summary: "check what is left to do before real customers",
 		Manual: `
 Checks the go-live list for the profile's tenant and, if that runs the cluster, for all
-nodes. Each open item names the command that fixes it. The console has the same page.
+nodes. Each open item names the command that fixes it; take them from the top. The
+cluster's other problems follow. The console has the same page.
 
-Exit codes: 0 every item passes; 1 an item is open.
+Exit codes: 0 every item passes; 1 an item is open; 5 nothing can be written.
 
 Example:
   gatehouse ready`,
-		Run: cli.Online(runReady, describeGoLive),
+		Run: runReady,
 	}
 }
 
-func runReady(ctx context.Context, c *cli.Call, n *client.Client, _ []string) (*api.GoLive, error) {
-	list, err := n.GoLive(ctx)
-	if err == nil && !list.Ready {
+func runReady(ctx context.Context, c *cli.Call, _ []string) error {
+	nodes, err := c.Node.StatusClient()
+	if err != nil {
+		return err
+	}
+	list, _, err := cli.Ask(ctx, nodes, (*client.Client).GoLive)
+	switch {
+	case err != nil:
+	case slices.ContainsFunc(cli.ValueOr(list.Problems, nil), membership.IsOutage):
+		c.Exit = cli.ExitUnavailable
+	case !list.Ready:
 		c.Exit = cli.ExitFailure
 	}
-	return list, err
+	return cli.Finish(c, list, err, describeGoLive)
 }
 
 func describeGoLive(list *api.GoLive) string {
@@ -44,9 +56,12 @@ func describeGoLive(list *api.GoLive) string {
 		w.Printf("OPEN  %s\n        %s\n        fix: %s\n",
 			cli.OneLine(item.Title), cli.OneLine(cli.ValueOr(item.Problem, "")), cli.OneLine(cli.ValueOr(item.Fix, "")))
 	}
+	for _, p := range health.OtherProblems(list) {
+		w.Printf("\n  * %s\n", cli.FormatProblem(p))
+	}
 	if open > 0 {
 		w.Printf("\nNot ready for real customers: %s open.\n", cli.Plural(open, "item"))
-	} else {
+	} else if list.Ready {
 		w.WriteString("\nEvery item passes. 'gatehouse manual docs/operations/go-live.md' lists what only people can check.\n")
 	}
 	return w.String()

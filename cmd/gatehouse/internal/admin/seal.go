@@ -272,6 +272,9 @@ func describeSlot(s api.SealSlot) string {
 	if s.Path != nil {
 		text += ", " + *s.Path
 	}
+	if s.Problem != nil {
+		text += ", FAILING: " + *s.Problem
+	}
 	if s.HsmKey != nil {
 		text += fmt.Sprintf(", key %q in token %q", *s.HsmKey, cli.ValueOr(s.HsmToken, ""))
 	}

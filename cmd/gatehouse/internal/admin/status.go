@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"fmt"
 	"strconv"
 
@@ -16,8 +17,9 @@ func StatusCommand() cli.Command {
 		Name: "status", Online: true, Summary: "show the state of a node",
 		Manual: `
 Prints the node's version, role, applied index and state hash, its audit logs, its
-queued work, its disk space, and its alarms. It warns if the node accepts specimens, or
-uses the starter model pack. A note recommends a better model pack if there is one.
+queued work, its disk space, and the cluster's problems. It warns if the node accepts
+specimens or uses the starter model pack, and if another node has answered in its place.
+A note recommends a better model pack if there is one.
 It also says if the customers of your tenant are not screened.
 
 A node runs one job more at a time than it has workers; in JSON, that limit is
@@ -28,8 +30,20 @@ also works on a sealed node.
 
 Example:
   gatehouse status --json`,
-		Run: cli.Method((*client.Client).Status, describeStatus),
+		Run: runStatus,
 	}
+}
+
+func runStatus(ctx context.Context, c *cli.Call, _ []string) error {
+	nodes, err := c.Node.StatusClient()
+	if err != nil {
+		return err
+	}
+	s, warning, err := cli.Ask(ctx, nodes, (*client.Client).Status)
+	if warning != "" {
+		s.Warnings = new(append([]string{warning}, cli.ValueOr(s.Warnings, nil)...))
+	}
+	return cli.Finish(c, s, err, describeStatus)
 }
 
 func describeStatus(s *api.Status) string {
@@ -76,9 +90,6 @@ func describeStatus(s *api.Status) string {
 		if f.Error != nil {
 			text += ": " + *f.Error
 		}
-		if f.Alarm {
-			text = manual.Cite(text, "docs/runbook.md#audit-events-are-not-forwarded")
-		}
 		w.Field("forwarding", text)
 	}
 	if h := s.Webhooks; h != nil && h.Webhooks > 0 {
@@ -90,7 +101,7 @@ func describeStatus(s *api.Status) string {
 			text += fmt.Sprintf(", %d undelivered, %d dropped", h.Undelivered, h.Dropped)
 		}
 		if h.Alarm {
-			text = manual.Cite(text+", ALARM", "docs/runbook.md#webhooks")
+			text += ", ALARM"
 		}
 		w.Field("webhooks", text)
 	}
@@ -98,8 +109,13 @@ func describeStatus(s *api.Status) string {
 	for _, warning := range cli.ValueOr(s.Warnings, nil) {
 		w.Field("WARNING", manual.Cite(warning, "docs/runbook.md#status-shows-a-warning"))
 	}
-	for _, a := range cli.ValueOr(s.Alarms, nil) {
-		w.Fieldf("ALARM", "%s: %s. %s", a.Alarm, a.Detail, a.Next)
+	for _, p := range cli.ValueOr(s.Problems, nil) {
+		w.Field("ALARM", cli.FormatProblem(p))
+	}
+	if s.Problems == nil { // a node of an earlier release
+		for _, a := range cli.ValueOr(s.Alarms, nil) {
+			w.Fieldf("ALARM", "%s: %s. %s", a.Alarm, a.Detail, a.Next)
+		}
 	}
 	if s.Placements != nil {
 		w.WriteString("\n")

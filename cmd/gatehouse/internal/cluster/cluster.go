@@ -18,7 +18,7 @@ import (
 
 func ClusterCommands() []cli.Command {
 	var o clusterOptions
-	return append([]cli.Command{clusterStatusCommand(), {
+	return append([]cli.Command{clusterStatusCommand(), clusterAcknowledgeCommand(), {
 		Name: "cluster invite", Online: true, Summary: "create a join token for a new node",
 		Manual: `
 Prints a token that lets one new node join the cluster. The token works once and expires

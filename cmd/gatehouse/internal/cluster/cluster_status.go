@@ -5,11 +5,14 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/client"
+	"gatehouse/appliance/ops/membership"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
@@ -20,8 +23,8 @@ func clusterStatusCommand() cli.Command {
 		Manual: `
 Prints a table of the cluster's nodes. For each node, it shows the role (leader, voter,
 joining or inference), whether the node is reachable, how many log entries it is behind,
-its release, its workload, and any problems. Below the table it lists what you should do,
-most urgent first. If nothing is listed, there is nothing to do.
+its release, its workload, and any problems. Below the table it lists each problem with its
+cause and its fix, most urgent first. If nothing is listed, a write can commit.
 
 If the nodes have a zone, site or country, a second table shows them. The command warns
 if a majority of the voters shares a zone, or a round trip takes more than 10 ms.
@@ -33,7 +36,8 @@ so that commands fail over to another node if the profile's own node is down.
 every node is reachable, voting and up to date, and no CA rotation is in progress.
 
 Exit codes: 0 a majority of the voters is reachable and no action is needed; 1 action is
-needed; 5 no majority answers, or the node that you asked is unreachable.
+needed; 5 no majority answers, or the node that you asked is unreachable. Anomalies, and
+late webhooks or audit events, are listed but do not change the exit code.
 
 Example:
   gatehouse cluster status --watch 2s`,
@@ -55,11 +59,18 @@ func (o *clusterStatusOptions) run(ctx context.Context, c *cli.Call, _ []string)
 	if o.watch < 0 || o.untilSteady && o.watch == 0 {
 		return cli.Usagef("--until-steady needs --watch TIME")
 	}
-	node, err := c.Node.Client()
+	nodes, err := c.Node.StatusClient()
 	if err != nil {
 		return err
 	}
-	_, err = cli.Wait(ctx, node.Cluster, node.Cluster, func(s *api.Cluster) (time.Duration, bool) {
+	fetch := func(ctx context.Context) (*api.Cluster, error) {
+		s, warning, err := cli.Ask(ctx, nodes, (*client.Client).Cluster)
+		if warning != "" && !c.JSON {
+			fmt.Fprintf(c.Err, "gatehouse: %s\n", warning)
+		}
+		return s, err
+	}
+	_, err = cli.Wait(ctx, fetch, fetch, func(s *api.Cluster) (time.Duration, bool) {
 		cli.Show(c, s, describeCluster)
 		c.Exit = clusterExitCode(s)
 		c.SaveNodes(s)
@@ -81,7 +92,7 @@ func clusterExitCode(s *api.Cluster) int {
 	return cli.ExitDone
 }
 
-// isSteady reports whether the cluster has a quorum, every node is up and caught up, and no CA rotation is in
+// isSteady reports whether a write can commit, every node is up and caught up, and no CA rotation is in
 // progress.
 func isSteady(s *api.Cluster) bool {
 	for _, m := range s.Members {
@@ -89,14 +100,20 @@ func isSteady(s *api.Cluster) bool {
 			return false
 		}
 	}
-	return s.Quorum && isCASettled(s)
+	return canWrite(s) && isCASettled(s)
+}
+
+func canWrite(s *api.Cluster) bool {
+	return s.Quorum && !slices.ContainsFunc(cli.ValueOr(s.Problems, nil), membership.IsOutage)
 }
 
 func describeCluster(s *api.Cluster) string {
 	var w cli.Text
 	quorum := "a majority answers"
 	switch {
+	case canWrite(s):
 	case s.Quorum:
+		quorum += ", but NOTHING CAN BE WRITTEN"
 	case isMajorityUp(s):
 		quorum = "there is no leader at the moment"
 	default:
@@ -124,8 +141,13 @@ func describeCluster(s *api.Cluster) string {
 		w.Printf("  %s\n", describeRotation(s))
 	}
 	writeLocations(&w, s.Members)
-	for _, a := range s.Advice {
-		w.Printf("\n  * %s\n", cli.OneLine(a))
+	for _, p := range cli.ValueOr(s.Problems, nil) {
+		w.Printf("\n  * %s\n", cli.FormatProblem(p))
+	}
+	if s.Problems == nil { // a node of an earlier release
+		for _, a := range s.Advice {
+			w.Printf("\n  * %s\n", cli.OneLine(a))
+		}
 	}
 	return w.String()
 }

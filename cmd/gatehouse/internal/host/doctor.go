@@ -12,12 +12,15 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"text/tabwriter"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/datadir"
+	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/membership"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/installer"
 	"gatehouse/store/keys/hsm"
@@ -77,19 +80,21 @@ func (o *doctorOptions) run(ctx context.Context, c *cli.Call, _ []string) error 
 	if err != nil {
 		return err
 	}
+	var running []installer.Check
+	var asking sync.WaitGroup // A node that hangs takes all the time that the command has.
+	switch {
+	case c.Node.Server == "" && s.IsRunning() && datadir.IsStandby(r.config.Data):
+		running = append(running, r.checkRunningStandby(ctx))
+	case c.Node.Server != "" || s.IsRunning():
+		asking.Go(func() { running = r.checkNode(ctx, c) })
+	}
 	all := append(s.Check(ctx), checkModels(r.call))
 	all = append(all, r.checkRuntime()...)
 	if o.device == "" && len(s.GPUs) > 0 && r.call.CUDA.Pack == "" { // --device alone asks only about the GPU
 		all = append(all, installer.Check{Name: "CUDA pack", Verdict: installer.Fail, Found: "device names a GPU, but runtime is not set",
 			Remedy: "run 'gatehouse install --runtime FILE' with the CUDA pack of this release, or set runtime to its path"})
 	}
-	var running []installer.Check
-	switch {
-	case c.Node.Server == "" && s.IsRunning() && datadir.IsStandby(r.config.Data):
-		running = append(running, r.checkRunningStandby(ctx))
-	case c.Node.Server != "" || s.IsRunning():
-		running = r.checkNode(ctx, c)
-	}
+	asking.Wait()
 	all = slices.Concat(all, r.checkHSM(ctx), running) // checkHSM gives up root, so it runs last
 	showChecks(c, all)
 	if installer.AnyFailed(all) {
@@ -177,7 +182,10 @@ func (r *runFlags) checkNode(ctx context.Context, c *cli.Call) []installer.Check
 		return []installer.Check{{Name: "node", Verdict: installer.Warn, Found: "the node is running but cannot be queried: " + err.Error(),
 			Remedy: "name its administrator's profile with --profile"}}
 	}
-	ready, err := node.Ready(ctx)
+	cluster := make(chan []installer.Check, 1)
+	go func() { cluster <- checkCluster(ctx, node) }()
+	ready, warning, err := cli.Ask(ctx, node, (*client.Client).Ready)
+	problems := <-cluster
 	if err != nil {
 		return []installer.Check{{Name: "node", Verdict: installer.Fail, Found: err.Error(), Remedy: "see its log: journalctl -u gatehouse"}}
 	}
@@ -185,21 +193,29 @@ func (r *runFlags) checkNode(ctx context.Context, c *cli.Call) []installer.Check
 	for _, k := range ready.Checks {
 		one := installer.Check{Name: "node: " + k.Name, Verdict: installer.Pass, Found: cli.ValueOr(k.Detail, "in order")}
 		if !k.Ok {
-			one.Verdict, one.Remedy = installer.Fail, "see 'gatehouse cluster status' and 'gatehouse manual docs/runbook.md'"
+			one.Verdict, one.Remedy = installer.Fail, "see the rows 'cluster' below, and 'gatehouse manual docs/runbook.md'"
 		}
 		all = append(all, one)
 	}
 	if len(all) == 0 {
 		all = append(all, readinessCheck(ready.Ready))
 	}
-	s, err := node.Cluster(ctx)
+	if warning != "" {
+		all = slices.Insert(all, 0, installer.Check{Name: "node", Verdict: installer.Warn, Found: warning, Remedy: "see its log: journalctl -u gatehouse"})
+	}
+	return append(all, problems...)
+}
+
+// checkCluster returns a row for each of the cluster's problems.
+func checkCluster(ctx context.Context, node *cli.StatusClient) []installer.Check {
+	s, _, err := cli.Ask(ctx, node, (*client.Client).Cluster)
 	if p := (*client.Problem)(nil); errors.As(err, &p) && cli.ExitCodeForStatus(p.Status) == cli.ExitDenied {
-		return all // only readiness is public
+		return nil // only readiness is public
 	}
 	if err != nil {
-		return append(all, installer.Check{Name: "cluster", Verdict: installer.Fail, Found: err.Error(), Remedy: "see 'gatehouse manual docs/runbook.md'"})
+		return []installer.Check{{Name: "cluster", Verdict: installer.Fail, Found: err.Error(), Remedy: "see 'gatehouse manual docs/runbook.md'"}}
 	}
-	return append(all, clusterChecks(s)...)
+	return clusterChecks(s)
 }
 
 func readinessCheck(ready bool) installer.Check {
@@ -211,23 +227,31 @@ func readinessCheck(ready bool) installer.Check {
 }
 
 func clusterChecks(s *api.Cluster) (all []installer.Check) {
-	if len(s.Advice) == 0 {
+	add := func(failed bool, found, remedy string) {
+		verdict := installer.Warn
+		if failed {
+			verdict = installer.Fail
+		}
+		all = append(all, installer.Check{Name: "cluster", Verdict: verdict, Found: found, Remedy: remedy})
+	}
+	for _, p := range cli.ValueOr(s.Problems, nil) {
+		add(membership.IsOutage(p), p.Kind+": "+p.Cause, manual.Cite(p.Fix, p.Runbook))
+	}
+	if s.Problems == nil { // a node of an earlier release
+		for _, a := range s.Advice {
+			add(!s.Quorum, "something needs to be done", a)
+		}
+	}
+	if all == nil {
 		return []installer.Check{{Name: "cluster", Verdict: installer.Pass, Found: fmt.Sprintf("%s, nothing to do", cli.Plural(len(s.Members), "node"))}}
-	}
-	verdict := installer.Warn
-	if !s.Quorum {
-		verdict = installer.Fail
-	}
-	for _, a := range s.Advice {
-		all = append(all, installer.Check{Name: "cluster", Verdict: verdict, Found: "something needs to be done", Remedy: a})
 	}
 	return all
 }
 
 // nodeClient returns a client for the node that the profile or flags select. Without either, it returns an
 // unauthenticated client for the local node, whose readiness is public.
-func (r *runFlags) nodeClient(c *cli.Call) (*client.Client, error) {
-	node, err := c.Node.Client()
+func (r *runFlags) nodeClient(c *cli.Call) (*cli.StatusClient, error) {
+	node, err := c.Node.StatusClient()
 	if err == nil || c.Node.IsSet() || !errors.Is(err, cli.ErrSignedOut) {
 		return node, err
 	}
@@ -246,7 +270,7 @@ func (r *runFlags) nodeClient(c *cli.Call) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return client.New(client.Config{Server: "https://" + net.JoinHostPort(host, port), CA: ca})
+	return c.Node.NewStatusClient(client.Config{Server: "https://" + net.JoinHostPort(host, port), CA: ca})
 }
 
 // checkRunningStandby checks the standby that runs on this server. A standby is never ready, so the checks of a

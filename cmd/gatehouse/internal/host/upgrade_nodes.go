@@ -9,12 +9,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/installer/upgrade"
+	"gatehouse/store/state"
 )
 
 // upgradeCluster gives package upgrade access to the cluster through the API.
@@ -103,11 +105,7 @@ func (n *upgradeCluster) convertStatus(c *api.Cluster, err error) (*upgrade.Clus
 			Votes: m.Role == api.MemberRoleLeader || m.Role == api.MemberRoleVoter, Inference: m.Role == api.MemberRoleInference,
 			Up: m.Up, Draining: m.Draining, Sealed: cli.ValueOr(m.Sealed, false), Starting: cli.ValueOr(m.Starting, false),
 			Behind: int(cli.ValueOr(m.Lag, 0)), Missing: cli.ValueOr(m.Missing, 0), Jobs: cli.ValueOr(m.JobsRunning, 0) + cli.ValueOr(m.JobsWaiting, 0)}
-		for _, a := range c.Advice {
-			if mentionsNode(a, of.Name) {
-				of.Trouble = append(of.Trouble, a)
-			}
-		}
+		of.Trouble = troubleOf(c, of.Name)
 		if m.Node == n.self {
 			s.Self = of
 		} else {
@@ -118,6 +116,19 @@ func (n *upgradeCluster) convertStatus(c *api.Cluster, err error) (*upgrade.Clus
 		return nil, fmt.Errorf("this server's node, %s, does not belong to the cluster that the profile names", n.self)
 	}
 	return s, nil
+}
+
+// troubleOf returns a node's problems in a form that can be compared across its upgrade: their kinds, once all nodes report those.
+func troubleOf(c *api.Cluster, name string) (all []string) {
+	if c.Problems == nil || c.ActiveVersion < state.SinceAcknowledgements {
+		return slices.DeleteFunc(slices.Clone(c.Advice), func(a string) bool { return !mentionsNode(a, name) })
+	}
+	for _, p := range *c.Problems {
+		if !p.Past && slices.Contains(p.Nodes, name) {
+			all = append(all, "'gatehouse cluster status' reports "+p.Kind)
+		}
+	}
+	return all
 }
 
 // mentionsNode reports whether advice contains name as a whole word.

@@ -1,0 +1,58 @@
+package state
+
+import (
+	"slices"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+const (
+	// SinceAcknowledgements is the version from which an alarm can be acknowledged.
+	SinceAcknowledgements = 7
+	// maxAcknowledgements is far more than the events of a week. If one is pushed out early, its alarm returns.
+	maxAcknowledgements = 1024
+)
+
+var metaAcknowledged = []byte("acknowledged")
+
+// acknowledgeAlarm records that an administrator knows of some past events.
+func (a *applier) acknowledgeAlarm(p *command.AcknowledgeAlarm) error {
+	if len(p.Occurrences) == 0 {
+		return refuse(Malformed)
+	}
+	if err := a.refuseEmergencyActor(p.Home); err != nil {
+		return err
+	}
+	row, err := loadOptional[command.Acknowledgements](a, meta, metaAcknowledged)
+	if err != nil {
+		return err
+	}
+	if err := a.logTenantEvent(p.Home, audit.AlarmAcknowledge); err != nil {
+		return err
+	}
+	all := slices.Concat(row.GetOccurrences(), p.Occurrences)
+	a.answer.Id = string(metaAcknowledged)
+	return a.store(meta, metaAcknowledged, &command.Acknowledgements{Occurrences: all[max(0, len(all)-maxAcknowledgements):]})
+}
+
+// refuseEmergencyActor keeps the holder of an emergency credential from hiding its use. The credentials that it has created
+// or reset count as the same person for as long as its alarm lasts, but no longer: after a real loss, there are no others.
+func (a *applier) refuseEmergencyActor(home string) error {
+	a.Tenant = home
+	defer func() { a.Tenant = "" }()
+	if _, err := a.loadTenant(); err != nil {
+		return err
+	}
+	persons, _, err := a.personsBehind(a.Actor.GetId(), a.monotonicTime()-int64(emergencyAlarmPeriod))
+	if slices.Contains(persons, emergencyPerson) {
+		return refuse(EmergencyActor)
+	}
+	return err
+}
+
+// Acknowledged returns the fingerprints of the events whose alarms were acknowledged.
+func (v *View) Acknowledged() ([]string, error) {
+	row, err := loadOptional[command.Acknowledgements](v, meta, metaAcknowledged)
+	return row.GetOccurrences(), err
+}
