@@ -36,15 +36,18 @@ func (d *Diagnosis) CanWrite() bool { return !slices.ContainsFunc(d.Problems, me
 // Diagnose lists the problems. It needs no majority, and waits for other nodes no longer than commitTimeout.
 func (s Sources) Diagnose(ctx context.Context, c access.Caller) (*Diagnosis, error) {
 	o, err := s.Members.Overview()
+	if err != nil {
+		return nil, err
+	}
 	var commitErr error
-	if err == nil && o.Quorum {
+	if o.Quorum {
 		ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 		defer cancel()
 		commitErr = s.Node.CheckCommit(ctx)
-		o, err = s.Members.Overview() // The node has caught up, or has learnt why it cannot.
-	}
-	if err != nil {
-		return nil, err
+		// The node has caught up, or has learnt why it cannot. If it has just removed itself, Raft may have stopped.
+		if later, err := s.Members.Overview(); err == nil {
+			o = later
+		}
 	}
 	d := &Diagnosis{Overview: o, Problems: []membership.Problem{}, Advice: []string{}, unredacted: o.Problems(commitErr)}
 	if d.Platform, err = s.IsPlatformTenant(c); err != nil {
