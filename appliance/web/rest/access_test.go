@@ -248,6 +248,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			continue
 		case "approveBackupChange", "rejectBackupChange": // they need a proposal: TestBackupNeedsFourEyes
 			continue
+		case "acknowledgeAlarm": // it needs an alarm: TestAcknowledgeEmergencyAccess
+			continue
 		case "resendAudit": // it needs a syslog sink
 			continue
 		case "removeStandby": // it needs a standby: TestStandbyErases

@@ -144,6 +144,7 @@ func TestExamples(t *testing.T) {
 	send(admin, "approveSettings", nil).Refused(t, "not-found") // nothing is pending
 	send(admin, "approveRules", nil).Refused(t, "not-found")
 	send(admin, "approveTrust", nil).Refused(t, "not-found")
+	send(admin, "acknowledgeAlarm", nil).Refused(t, "cluster-state") // no alarm is raised
 	for _, id := range []string{"shadowModels", "canaryModels", "promoteModels", "withdrawModels", "rollBackModels", "retireModels"} {
 		send(admin, id, nil).Refused(t, "cluster-state") // no pack was imported
 	}
