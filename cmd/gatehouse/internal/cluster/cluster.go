@@ -18,7 +18,7 @@ import (
 
 func ClusterCommands() []cli.Command {
 	var o clusterOptions
-	return append([]cli.Command{clusterStatusCommand(), clusterAcknowledgeCommand(), {
+	return append([]cli.Command{clusterStatusCommand(), {
 		Name: "cluster invite", Online: true, Summary: "create a join token for a new node",
 		Manual: `
 Prints a token that lets one new node join the cluster. The token works once and expires
@@ -65,7 +65,7 @@ Example:
   gatehouse cluster drain server-2`,
 		Flags: func(fs *flag.FlagSet) { fs.BoolVar(&o.undo, "undo", false, "let the node accept work again") },
 		Run:   cli.Online(o.runDrain, describeCluster),
-	}, clusterResizeCommand(), {
+	}, clusterAcknowledgeCommand(), clusterResizeCommand(), {
 		Name: "cluster set-address", Args: "NODE HOST:PORT", Online: true, Summary: "change a node's address",
 		Manual: `
 Sets the HOST:PORT at which the other nodes connect to NODE (an id or a name). Nodes are
