@@ -267,6 +267,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.followUp(payload.(*command.FollowUp))
 	case command.Type_RESET_TIME:
 		return a.resetTime(payload.(*command.ResetTime))
+	case command.Type_ACKNOWLEDGE_ALARM:
+		return a.acknowledgeAlarm(payload.(*command.AcknowledgeAlarm))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -68,6 +68,8 @@ type Sources struct {
 	HasCurrentRing func() bool
 	// Alarms returns this node's active alarms.
 	Alarms func() []watch.Alarm
+	// CheckServing returns why the cluster refuses to serve customers, or nil. It is optional.
+	CheckServing func() error
 	// CPUs returns the number of CPUs that verifications can use.
 	CPUs func() int
 	// Support provides this node's troubleshooting data.
@@ -218,7 +220,7 @@ func (m *Metrics) registerCluster(s Sources) {
 				return 0
 			}},
 		{"gatehouse_cluster_advice", "Number of problems that need attention; 'gatehouse cluster status' lists them.",
-			func(o *membership.Overview) float64 { return float64(len(o.Advice)) }},
+			func(o *membership.Overview) float64 { return float64(len(o.Problems(nil))) }},
 	} {
 		m.registerGauge(g.name, g.help, nil, func() float64 {
 			o, err := s.Members.Overview()

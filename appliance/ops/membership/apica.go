@@ -40,6 +40,9 @@ func (s *Service) CreateAPIAuthority(ctx context.Context, c access.Caller) error
 	if err != nil || row.GetNextKey() != nil {
 		return err
 	}
+	if !s.Clock.Agrees() {
+		return problem.New(problem.ClusterState, "this node's clock is wrong, and would date the CA").WithAdvice("correct it, or use another node")
+	}
 	next, err := NewAPIAuthority(s.Keys, s.Cluster)
 	if err != nil {
 		return err

@@ -65,7 +65,7 @@ Example:
   gatehouse cluster drain server-2`,
 		Flags: func(fs *flag.FlagSet) { fs.BoolVar(&o.undo, "undo", false, "let the node accept work again") },
 		Run:   cli.Online(o.runDrain, describeCluster),
-	}, clusterResizeCommand(), {
+	}, clusterAcknowledgeCommand(), clusterResizeCommand(), {
 		Name: "cluster set-address", Args: "NODE HOST:PORT", Online: true, Summary: "change a node's address",
 		Manual: `
 Sets the HOST:PORT at which the other nodes connect to NODE (an id or a name). Nodes are
