@@ -68,6 +68,7 @@ func (n *Node) openPeers() (err error) {
 func (n *Node) servePeers() {
 	mux, join := http.NewServeMux(), http.NewServeMux()
 	n.raft.RegisterHandlers(mux)
+	n.raft.RegisterProbes(mux)
 	n.distributor.Handle(mux)
 	n.members.Handle(mux)
 	n.members.HandleJoin(join)

@@ -125,6 +125,9 @@ type Node struct {
 	confirms     coalescer // batches leadership checks on the leader, for all nodes' reads
 	termRequests peerLocks
 	settled      atomic.Uint64 // the term in which all entries of earlier terms are applied here
+
+	probes coalescer // batches calls to probeLog
+	probed time.Time // when probeLog last saw a commit; guarded by probes
 }
 
 // Open starts the node. If it is the only voter, Open waits until all committed entries are applied;

@@ -141,6 +141,7 @@ func (c *threeNodes) open(t testing.TB, s *seat, how cluster.StartMode) {
 	must(t, err)
 	mux := http.NewServeMux()
 	s.node.RegisterHandlers(mux)
+	s.node.RegisterProbes(mux)
 	s.port.Serve(peer.RPC, mux)
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop, s.ran = stop, make(chan error, 1)
