@@ -206,7 +206,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 	n.watchdog = watch.New(watch.Config{
 		Stall: n.Stall, Stalled: n.stallDuration, Latency: n.probe.Latency, Leading: n.raft.IsLeader, Voters: func() int { return len(n.voters()) },
 		Peers: n.countPeers, FastPeers: func() int { return n.members.CountFastDisks(n.reachableVoters()) },
-		Successor: n.pickSuccessor, Transfer: n.transferLeadership,
+		Successor: n.pickSuccessor, Transfer: n.transferLeadership, Probe: n.raft.ProbeLeadership, Resign: n.resign,
 		Full: n.disk.Full, Behind: n.clockLag, Snapshots: n.raft.CheckSnapshots, Due: n.raft.SnapshotBacklog, Fatal: n.fail, OnAlarm: n.alarms.Add,
 	})
 

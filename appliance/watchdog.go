@@ -55,15 +55,13 @@ func (n *Node) reachableVoters() []string {
 	return slices.DeleteFunc(n.voters(), func(id string) bool { return id == n.proposer.Node || !n.members.IsUp(id) })
 }
 
-// countPeers returns the number of other voters that respond. The polls wait for a stalled disk, so they may not have seen
-// a node come back.
-func (n *Node) countPeers() (count int) {
-	for _, id := range n.voters() {
-		if id != n.proposer.Node && (n.members.IsUp(id) || n.raft.HasReturned(id)) {
-			count++
-		}
-	}
-	return count
+// countPeers returns the number of other voters that respond.
+func (n *Node) countPeers() int { return len(n.reachableVoters()) }
+
+// resign gives up leadership, and logs why.
+func (n *Node) resign(cause string) {
+	n.raft.Resign()
+	go n.Log.Warn("resigning as the leader, because this node cannot commit", "cause", cause) // the log may be on the disk that hangs
 }
 
 // pickSuccessor returns a healthy voter that could take over as leader, or "".

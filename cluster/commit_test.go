@@ -4,12 +4,15 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
 
 	"gatehouse/cluster/peer"
+	"gatehouse/store/testwait"
 )
 
 // raftChannel lets a test speak Raft's protocol through a member's port.
@@ -42,14 +45,7 @@ func TestFormerLeaderAppliesNothingUncommitted(t *testing.T) {
 	}
 
 	next := others[0]
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	port := peer.New(peer.Config{Listener: listener, Cluster: "clu_a", Node: next.id, Directory: directory{c, next.id},
-		Log: slog.New(slog.DiscardHandler), Now: time.Now,
-		Identity: func() (*peer.Identity, error) { return next.identity, nil }})
-	defer port.Close()
-	transport := raft.NewNetworkTransport(raftChannel{port.Listener(peer.Raft), port}, 1, time.Minute, t.Output())
-	defer transport.Close()
+	transport := c.speakAs(t, next)
 	request := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(next.id), Addr: []byte(next.id)},
 		Term: term + 1, PrevLogEntry: committed, PrevLogTerm: term, LeaderCommitIndex: committed + 5}
 	var response raft.AppendEntriesResponse
@@ -57,4 +53,46 @@ func TestFormerLeaderAppliesNothingUncommitted(t *testing.T) {
 	if applied := old.node.Status().Applied; !response.Success || applied != committed {
 		t.Errorf("%+v; it has applied entry %d, and %d is committed", response, applied, committed)
 	}
+}
+
+// speakAs returns a transport with the identity of a node that has crashed.
+func (c *threeNodes) speakAs(t *testing.T, s *seat) *raft.NetworkTransport {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	port := peer.New(peer.Config{Listener: listener, Cluster: "clu_a", Node: s.id, Directory: directory{c, s.id},
+		Log: slog.New(slog.DiscardHandler), Now: time.Now,
+		Identity: func() (*peer.Identity, error) { return s.identity, nil }})
+	t.Cleanup(func() { port.Close() })
+	transport := raft.NewNetworkTransport(raftChannel{port.Listener(peer.Raft), port}, 1, time.Minute, t.Output())
+	t.Cleanup(func() { transport.Close() })
+	return transport
+}
+
+// If a heartbeat deposed a leader behind the back of Raft's main loop, the loop could log a command in the new term.
+func TestOnlyTheMainLoopDeposesALeader(t *testing.T) {
+	t.Parallel()
+	c := assemble(t, &threeNodes{hangable: true, hurried: hurried{patience: time.Minute}})
+	old := c.leader(t)
+	c.same(t)
+	next, term := c.others(old)[0], old.node.Status().Term
+	next.crash(t)
+	next.port = nil
+	transport := c.speakAs(t, next)
+	resume := old.hang()
+	defer resume()
+	var calls sync.WaitGroup
+	calls.Go(func() { _, _ = old.node.Propose(t.Context(), kilobyte()) })
+	testwait.For(t, "the main loop to hang", func() bool { return old.node.StallDuration() > time.Second })
+
+	var response raft.AppendEntriesResponse
+	calls.Go(func() {
+		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(next.id), Addr: []byte(next.id)}
+		heartbeat := &raft.AppendEntriesRequest{RPCHeader: header, Term: term + 1}
+		assert.NoError(t, transport.AppendEntries(raft.ServerID(old.id), raft.ServerAddress(old.id), heartbeat, &response))
+	})
+	testwait.For(t, "the heartbeat to arrive", func() bool { return old.node.PromisedTerm(next.id) > term })
+	assert.Equal(t, "leader", old.node.Status().Role, "the role while the main loop hangs")
+	resume()
+	calls.Wait()
+	assert.Equal(t, term+1, response.Term, "the term afterwards")
 }

@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/hashicorp/raft"
-
 	"gatehouse/cluster/peer"
 )
 
@@ -52,7 +50,7 @@ func (n *Node) confirmLeadership(ctx context.Context, term uint64) error {
 		return errStopped
 	default:
 	}
-	if n.raft.State() != raft.Leader {
+	if !n.IsLeader() {
 		return ErrNotLeader
 	}
 	servers, err := n.Servers()

@@ -11,6 +11,8 @@ var (
 	// ErrNotLeader reports that this node is not, or is no longer, the leader; the caller must ask the
 	// leader. The request may still take effect if this node was leader when it started.
 	ErrNotLeader = errors.New("this node is not the leader")
+	// ErrNoSuccessor reports that a transfer of leadership was refused, and that nothing has changed.
+	ErrNoSuccessor = errors.New("there is no successor")
 	// ErrVersion reports that a command is newer than the active version, so some member may not support it.
 	ErrVersion = errors.New("the active version does not allow this")
 	// ErrHistory reports that the log and the state are inconsistent.

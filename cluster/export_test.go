@@ -41,3 +41,11 @@ func (n *Node) Forget(leave uint64) error {
 	}
 	return n.raft.Snapshot().Error()
 }
+
+// PromisedTerm returns the latest term in a member's messages.
+func (n *Node) PromisedTerm(id string) uint64 { return n.promises.get(id).Term }
+
+// TransferUnchecked begins a transfer even to a node whose answers are lost, so that two nodes lead at once.
+func (n *Node) TransferUnchecked(id string) {
+	n.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(id))
+}

@@ -3,12 +3,13 @@ package cluster
 import (
 	"io"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
 
 // guardedTransport wraps Raft's transport. It records the promises of other nodes, and makes a node whose
-// data was rolled back honour the promises it has lost.
+// data was rolled back honour the promises it has lost. It also silences a leader that has resigned.
 type guardedTransport struct {
 	*raft.NetworkTransport
 	node *Node
@@ -40,14 +41,18 @@ func (t *guardedTransport) forwardRPCs() {
 				continue
 			}
 			limitCommit(r)
-			select {
-			case t.in <- r:
-			case <-t.done:
-				return
-			}
+			t.enqueue(r)
 		case <-t.done:
 			return
 		}
+	}
+}
+
+// enqueue passes an RPC to Raft's main loop.
+func (t *guardedTransport) enqueue(r raft.RPC) {
+	select {
+	case t.in <- r:
+	case <-t.done:
 	}
 }
 
@@ -61,17 +66,34 @@ func limitCommit(rpc raft.RPC) {
 	}
 }
 
-// SetHeartbeatHandler applies the same check to heartbeats, which bypass Consumer.
+// SetHeartbeatHandler applies the same check to heartbeats, which bypass Consumer so that they do not wait for the disk.
+//
+// One that would change the term or the role goes through the main loop nevertheless. Otherwise a deposed leader could
+// log a command in its successor's term, and apply it in place of the successor's entry (hashicorp/raft issue 695).
 func (t *guardedTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	if handle == nil {
 		t.NetworkTransport.SetHeartbeatHandler(nil)
 		return
 	}
 	t.NetworkTransport.SetHeartbeatHandler(func(r raft.RPC) {
-		if !t.rejectIfUnsafe(r) {
+		switch {
+		case t.rejectIfUnsafe(r):
+		case t.isFollowerInTermOf(r):
 			handle(r)
+		default:
+			t.enqueue(r)
 		}
 	})
+}
+
+func (t *guardedTransport) isFollowerInTermOf(heartbeat raft.RPC) bool {
+	select {
+	case <-t.node.started:
+	default:
+		return false
+	}
+	r, ok := heartbeat.Command.(*raft.AppendEntriesRequest)
+	return ok && t.node.raft.CurrentTerm() == r.Term && t.node.raft.State() == raft.Follower
 }
 
 // rejectIfUnsafe rejects an RPC that would break a promise this node has lost, and reports whether it did. It
@@ -132,6 +154,10 @@ func lastPosition(r *raft.AppendEntriesRequest) logPosition {
 }
 
 func (t *guardedTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, r *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
+	if t.node.hasResigned(r.Term) {
+		return errResigned
+	}
+	sent := time.Now()
 	err := t.NetworkTransport.AppendEntries(id, to, r, a)
 	if err == nil {
 		p := promise{Term: a.Term}
@@ -139,6 +165,9 @@ func (t *guardedTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress
 			p.Log = lastPosition(r)
 		}
 		t.node.promises.record(string(id), p)
+		if p.Log.Index > 0 {
+			t.node.replicated.Store(string(id), replication{sent, p.Log.Index})
+		}
 	}
 	return err
 }

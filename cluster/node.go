@@ -119,7 +119,10 @@ type Node struct {
 	outgoingGreetings peerLocks
 	incomingGreetings peerLocks
 	copied            atomic.Pointer[DuplicateNode]
-	returned          sync.Map // the IDs for which HasReturned is true
+
+	resigned    atomic.Uint64 // the last term in which this node resigned
+	transferred atomic.Uint64 // the last term in which it began a transfer
+	replicated  sync.Map      // each follower's latest replication, by ID
 
 	reads        coalescer // batches local calls to Read
 	confirms     coalescer // batches leadership checks on the leader, for all nodes' reads
@@ -231,7 +234,6 @@ func (n *Node) start(ctx context.Context, how StartMode) error {
 	if n.raft, err = raft.NewRaft(c, n.fsm, cache, failStop, snapshots, n.transport); err != nil {
 		return err
 	}
-	n.raft.RegisterObserver(raft.NewObserver(nil, false, n.noteHeartbeat))
 	close(n.started)
 	if !has && how == Bootstrap {
 		err := n.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: c.LocalID, Address: raft.ServerAddress(c.LocalID)}}}).Error()
@@ -406,6 +408,9 @@ func (n *Node) Status() Status {
 	s := Status{Leader: string(leader), Role: map[raft.RaftState]string{raft.Leader: "leader", raft.Follower: "follower",
 		raft.Candidate: "candidate"}[n.raft.State()],
 		Term: n.raft.CurrentTerm(), Index: n.raft.LastIndex(), Applied: max(applied, n.raft.AppliedIndex())}
+	if s.Leader == n.config.ID && n.hasResigned(s.Term) { // Raft does not notice while its main loop hangs
+		s.Role, s.Leader = "follower", ""
+	}
 	s.Waiting = s.Index - min(s.Index, s.Applied)
 	s.SnapshotIndex, _ = strconv.ParseUint(n.raft.Stats()["last_snapshot_index"], 10, 64) // Raft formats it as a decimal number
 	return s

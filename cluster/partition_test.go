@@ -306,7 +306,7 @@ func TestNoStaleRead(t *testing.T) {
 		var latest atomic.Uint64
 		var all sync.WaitGroup
 		ctx, stop := context.WithTimeout(t.Context(), patience)
-		all.Go(func() { _ = old.node.TransferLeadership(ctx, rest[0].id) })
+		all.Go(func() { old.node.TransferUnchecked(rest[0].id) })
 		all.Go(func() {
 			defer stop()
 			for ctx.Err() == nil {

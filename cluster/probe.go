@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	commitPath = "/raft/commit"
+	commitPath   = "/raft/commit"
+	callbackPath = "/raft/callback"
 	// barrierInterval is how long a commit counts as proof that the next one will succeed. It limits what probes add
 	// to the log, however many callers ask.
 	barrierInterval = 2 * time.Second
@@ -45,6 +46,33 @@ func (n *Node) CheckCommit(ctx context.Context) error {
 type retryable struct{ error }
 
 func (retryable) Is(target error) bool { return target == ErrNotLeader }
+
+// ProbeLeadership returns nil if this leader does its work: it commits entries, and a majority of the voters can send it
+// requests. Heartbeats prove neither, because they need no disk and use connections that are already open.
+func (n *Node) ProbeLeadership(ctx context.Context) error {
+	if err := n.probeLog(ctx); err != nil {
+		return fmt.Errorf("committing an entry: %w", err)
+	}
+	others := n.otherVoters()
+	results := make(chan error, len(others))
+	for _, id := range others {
+		go func() { // outlives the call, because cancelling a request closes its connection
+			ctx, cancel := context.WithTimeout(ctx, n.config.leaderTimeout)
+			defer cancel()
+			results <- n.callProbe(ctx, id, callbackPath)
+		}()
+	}
+	var failure error
+	for needed, pending := (len(others)+1)/2, len(others); needed > 0; pending-- {
+		if pending < needed {
+			return fmt.Errorf("%w: no majority exchanges requests with this node: %w", ErrUnavailable, failure)
+		}
+		if failure = <-results; failure == nil {
+			needed--
+		}
+	}
+	return nil
+}
 
 // probeLog returns nil once this leader has committed and applied an entry. It appends a barrier, which changes no
 // state. Any command will do as well, so a long queue is no failure as long as it moves.
@@ -86,4 +114,7 @@ func (n *Node) callProbe(ctx context.Context, id, path string) error {
 // RegisterProbes registers the handlers for other members' probes.
 func (n *Node) RegisterProbes(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+commitPath, func(w http.ResponseWriter, r *http.Request) { respond(w, nil, n.probeLog(r.Context())) })
+	mux.HandleFunc("GET "+callbackPath, func(w http.ResponseWriter, r *http.Request) {
+		respond(w, nil, n.callProbe(r.Context(), peer.SenderID(r), termPath))
+	})
 }

@@ -25,7 +25,7 @@ func TestAnAnswerThatIsLate(t *testing.T) {
 		time.Sleep(120 * time.Millisecond) // a heartbeat is answered, and the answer held back
 		c.lose(rest[0], old)
 		ctx, stop := context.WithTimeout(t.Context(), patience)
-		go func() { _ = old.node.TransferLeadership(ctx, rest[0].id) }()
+		old.node.TransferUnchecked(rest[0].id)
 		for !rest[0].node.IsLeader() && ctx.Err() == nil {
 			time.Sleep(time.Millisecond)
 		}

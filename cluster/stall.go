@@ -69,24 +69,6 @@ func (t *writeTracker) longestPending() (d time.Duration) {
 // none. A state commit waits for entries being applied, so an entry that hangs is detected too. It takes no lock.
 func (n *Node) StallDuration() time.Duration { return n.writes.longestPending() }
 
-// HasReturned reports whether a node answers this leader's heartbeats again after it missed some. Heartbeats need no
-// disk, so a stalled leader can tell that a follower is back.
-func (n *Node) HasReturned(id string) bool {
-	_, ok := n.returned.Load(id)
-	return ok
-}
-
-// noteHeartbeat is the filter of a Raft observer without a channel, so it passes nothing on.
-func (n *Node) noteHeartbeat(o *raft.Observation) bool {
-	switch h := o.Data.(type) {
-	case raft.ResumedHeartbeatObservation:
-		n.returned.Store(string(h.PeerID), true)
-	case raft.FailedHeartbeatObservation:
-		n.returned.Delete(string(h.PeerID))
-	}
-	return false
-}
-
 // CheckSnapshots returns an error if the snapshots on disk are unreadable. A leader in that state has nothing
 // to send to a lagging node (hashicorp/raft issue 522).
 func (n *Node) CheckSnapshots() error { return n.snapshots.check() }

@@ -137,6 +137,9 @@ func (r *Replica) pull(ctx context.Context, f *flight, name string, from []strin
 		asked = errors.Is(err, blob.ErrNotFound)
 		errs = append(errs, fmt.Errorf("fetching from the backup: %w", err))
 	}
+	if len(errs) == 0 {
+		errs = append(errs, errors.New("there is no other node or backup to ask"))
+	}
 	if asked {
 		return fmt.Errorf("%w: %s: %w", ErrNoCopy, name, errors.Join(errs...))
 	}

@@ -1,5 +1,5 @@
 // Package watch detects conditions that impair a node without causing an error: a hung, slow or full disk, a
-// slow clock, or a diverged state. On the leader it transfers leadership or exits the process, so that the other
+// slow clock, or a diverged state. On the leader it transfers leadership or resigns, so that the other
 // nodes can continue.
 //
 // It must never stop a node that no other could replace, remove a node from the cluster, or block on what it
@@ -9,6 +9,7 @@ package watch
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"gatehouse/cluster"
@@ -62,6 +63,10 @@ type Config struct {
 	Successor func() string
 	// Transfer transfers leadership to a node, or to any node if to is "".
 	Transfer func(ctx context.Context, to string) error
+	// Probe returns nil if this leader can commit the cluster's writes.
+	Probe func(context.Context) error
+	// Resign gives up leadership without a successor. It must not block.
+	Resign func(cause string)
 	// Full reports whether the free disk space is below the reserve.
 	Full func() bool
 	// Behind returns how far this node's clock lags the state's time.
@@ -81,6 +86,7 @@ type Config struct {
 // Watchdog watches one node. It is safe for concurrent use.
 type Watchdog struct {
 	config Config
+	probe  atomic.Pointer[pendingProbe] // nil after a success
 	alarms alarmSet
 }
 
@@ -96,6 +102,7 @@ func New(c Config) *Watchdog {
 func (w *Watchdog) Run(ctx context.Context) {
 	go w.alarms.deliver(ctx, w.config.OnAlarm)
 	go w.runHealthChecks(ctx)
+	go w.probeLeadership(ctx)
 	w.watchStalls(ctx)
 }
 

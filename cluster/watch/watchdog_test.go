@@ -13,7 +13,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"gatehouse/cluster"
 	"gatehouse/cluster/watch"
 )
 
@@ -34,6 +33,8 @@ type node struct {
 	pause     time.Duration
 	hangs     func() // runs on each read of the state
 
+	probe    func(context.Context) error
+	causes   []string // of resignations
 	transfer func(ctx context.Context, to string) error
 	handed   []time.Duration // times of leadership transfers, since the start
 	to       []string
@@ -73,6 +74,17 @@ func (n *node) config() watch.Config {
 			}
 			n.set(func() { n.leads = false })
 			return nil
+		},
+		Probe: func(ctx context.Context) error {
+			if probe := get(n, &n.probe); probe != nil {
+				return probe(ctx)
+			}
+			return nil
+		},
+		Resign: func(cause string) {
+			n.set(func() {
+				n.leads, n.handed, n.causes = false, append(n.handed, time.Since(n.start)), append(n.causes, cause)
+			})
 		},
 		Full: func() bool { return get(n, &n.full) },
 		Behind: func() time.Duration {
@@ -151,8 +163,8 @@ func TestALeaderWhoseDiskStallsHandsOver(t *testing.T) {
 	watched(t, n, func(d *watch.Watchdog) {
 		n.stalls()
 		sleep(10 * time.Second)
-		if len(n.handed) != 1 || n.to[0] != "nod_b" || len(n.fatal) != 0 {
-			t.Fatalf("handed over at %v to %v, fatal %v", n.handed, n.to, n.fatal)
+		if len(n.causes) != 1 || len(n.fatal) != 0 {
+			t.Fatalf("resigned at %v because %v, fatal %v", n.handed, n.causes, n.fatal)
 		}
 		between(t, "handed over", n.handed[0], 4*time.Second, 4250*time.Millisecond)
 		if got := d.Alarms(); len(got) != 1 || got[0].Kind != watch.Stalled || !strings.HasPrefix(got[0].Detail, "a write takes 10") { // the latest measurement
@@ -166,52 +178,43 @@ func TestALeaderWhoseDiskStallsHandsOver(t *testing.T) {
 	})
 }
 
-func TestALeaderThatCannotHandOverEnds(t *testing.T) {
-	for name, transfer := range map[string]func(ctx context.Context, to string) error{
-		"refused":            func(context.Context, string) error { return errors.New("refused") },
-		"hangs":              func(ctx context.Context, _ string) error { <-ctx.Done(); return ctx.Err() },
-		"hangs for good":     func(context.Context, string) error { time.Sleep(time.Hour); return nil },
-		"nothing came of it": func(context.Context, string) error { return nil },
+func TestALeaderThatCannotCommitResigns(t *testing.T) {
+	fails := func(context.Context) error { return errors.New("refused") }
+	hangs := func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
+	isSlow := func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+		defer cancel()
+		<-ctx.Done()
+		return nil
+	}
+	for name, c := range map[string]struct {
+		probe        func(context.Context) error
+		others, slow int
+		want         []time.Duration
+	}{
+		"the probe fails":            {fails, 2, 0, []time.Duration{5 * time.Second}},
+		"the probe hangs":            {hangs, 2, 0, []time.Duration{5 * time.Second}},
+		"all peers reject it":        {fails, 0, 0, []time.Duration{5 * time.Second}},
+		"all disks are slow":         {hangs, 2, 2, []time.Duration{41 * time.Second}},
+		"the others are no majority": {hangs, 1, 0, []time.Duration{41 * time.Second}},
+		"it is only overloaded":      {isSlow, 2, 0, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := oneOfThree(true)
-			n.transfer = transfer
+			n.probe, n.others, n.slow = c.probe, c.others, c.slow
 			watched(t, n, func(*watch.Watchdog) {
-				n.stalls()
-				sleep(2 * time.Hour)
-				if len(n.fatal) != 1 || !errors.Is(n.fatal[0], watch.ErrStalled) || !errors.Is(n.fatal[0], cluster.ErrDisk) || len(n.handed) != 1 {
-					t.Fatalf("fatal %v, handed over at %v", n.fatal, n.handed)
-				}
-				between(t, "ended", n.died, 4*time.Second, 5250*time.Millisecond)
+				sleep(5 * time.Minute)
+				assert.Equal(t, c.want, n.handed, "when it resigned")
+				assert.Empty(t, n.fatal, "exits")
 			})
 		})
 	}
 }
 
-func TestADiskThatComesBackDuringTheHandOver(t *testing.T) {
-	n := oneOfThree(true)
-	n.transfer = func(context.Context, string) error {
-		n.set(func() { n.began = time.Time{} })
-		return errors.New("refused")
-	}
-	watched(t, n, func(*watch.Watchdog) {
-		n.stalls()
-		sleep(time.Minute)
-		if len(n.fatal) != 0 || len(n.handed) != 1 {
-			t.Errorf("fatal %v, handed over at %v", n.fatal, n.handed)
-		}
-	})
-}
-
 func TestWhoHoldsUpNoWriteEndsLate(t *testing.T) {
-	leader := func(others, slow int) *node {
-		n := oneOfThree(true)
-		n.others, n.slow = others, slow
-		n.transfer = func(context.Context, string) error { return errors.New("nobody") }
-		return n
-	}
-	for name, n := range map[string]*node{"follower": oneOfThree(false), "leader whom nobody answers": leader(0, 0),
-		"leader whose followers are no majority": leader(1, 0), "leader whose followers are slow": leader(2, 2)} {
+	leader := oneOfThree(true)
+	leader.slow = 2
+	for name, n := range map[string]*node{"follower": oneOfThree(false), "leader whose followers are slow": leader} {
 		t.Run(name, func(t *testing.T) {
 			watched(t, n, func(d *watch.Watchdog) {
 				n.stalls()
@@ -229,10 +232,10 @@ func TestWhoHoldsUpNoWriteEndsLate(t *testing.T) {
 	}
 }
 
-// A stalled leader steps down as soon as its followers return.
+// A stalled leader steps down as soon as a follower's disk is fast again.
 func TestOthersComeBackToALeaderThatHangs(t *testing.T) {
 	n := oneOfThree(true)
-	n.others = 0
+	n.slow = 2
 	watched(t, n, func(*watch.Watchdog) {
 		n.stalls()
 		sleep(10 * time.Second)
@@ -451,7 +454,6 @@ func TestAHandOverWhoseAnswerIsLost(t *testing.T) {
 // Stall detection works even if the stalled disk blocks all other checks and the audit log.
 func TestNothingHoldsUpTheWatchOfStalls(t *testing.T) {
 	n := oneOfThree(true)
-	n.transfer = func(context.Context, string) error { return errors.New("refused") }
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		hang := make(chan struct{})
@@ -462,9 +464,7 @@ func TestNothingHoldsUpTheWatchOfStalls(t *testing.T) {
 		go d.Run(ctx)
 		n.stalls()
 		sleep(6 * time.Second)
-		if len(n.fatal) != 1 {
-			t.Errorf("fatal %v", n.fatal)
-		}
+		assert.Len(t, n.causes, 1, "resignations")
 		if got := d.Alarms(); len(got) != 1 || got[0].Kind != watch.Stalled {
 			t.Errorf("alarms %v", got)
 		}

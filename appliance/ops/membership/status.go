@@ -372,6 +372,9 @@ func (s *Service) transferLeadership(ctx context.Context, node string) error {
 	switch err := s.Raft.TransferLeadership(ctx, node); {
 	case errors.Is(err, cluster.ErrNotLeader):
 		return problem.New(problem.Unavailable, "another node has become the leader in the meantime").WithCause(err)
+	case errors.Is(err, cluster.ErrNoSuccessor) && node != "":
+		return problem.New(problem.ClusterState, "%s is down, hung, behind or without a vote, so it cannot lead: see 'gatehouse cluster status'",
+			s.Directory.Name(node)).WithCause(err)
 	case err != nil:
 		return problem.New(problem.ClusterState, "leadership could not be transferred: %v", err)
 	}
