@@ -33,6 +33,7 @@ type settings struct {
 	kills, rounds, minutes        int
 	sessions, visits              int
 	nemesis, doc, releases        string
+	brief                         bool
 	seed                          uint64
 	document, selfie, specimen    []byte
 }
@@ -48,6 +49,7 @@ func run(ctx context.Context) error {
 	flag.IntVar(&s.rounds, "rounds", 0, "three: at most `N` rounds (default 0: as many as there is time for)")
 	flag.IntVar(&s.minutes, "minutes", 20, "three: repeat no fault after `N` minutes")
 	flag.StringVar(&s.nemesis, "nemesis", "", "three: only these `NAMES`, with commas")
+	flag.BoolVar(&s.brief, "brief", false, "three: shorter faults under less load, for many rounds or a busy machine")
 	flag.IntVar(&s.sessions, "sessions", 100_000, "standby: the cluster holds `N` sessions")
 	flag.IntVar(&s.visits, "visits", 1, "standby: each customer has `N` of the sessions, and only the first keeps pictures, which are slow to copy")
 	flag.StringVar(&s.doc, "doc", "", "three, standby: write what was found into this `FILE`")
@@ -65,7 +67,7 @@ func run(ctx context.Context) error {
 		"release": s.onServers((*trial).tryRelease)}[what]
 	if measure == nil || flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 || s.sessions < 1 || s.visits < 1 || s.sessions%s.visits != 0 {
 		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field|peers|release [--releases DIR]|upgrade|" +
-			"three [--rounds N] [--minutes N] [--nemesis NAMES] [--doc FILE]|standby [--sessions N] [--visits N] [--doc FILE]]")
+			"three [--rounds N] [--minutes N] [--nemesis NAMES] [--brief] [--doc FILE]|standby [--sessions N] [--visits N] [--doc FILE]]")
 	}
 	for _, path := range []*string{&s.binary, &s.dir} {
 		var err error

@@ -73,6 +73,9 @@ func threeSection(r *faulttest.Report) []byte {
 		"any moment.\n- `install`: a node was down for so long that it is sent the whole state. It is killed when the state has arrived or when " +
 		"its snapshot is durable. Or the node, or the leader that sends the state, is killed, paused or cut off half-way, over a slow link. If " +
 		"that is the leader, two of three nodes are down.\n")
+	if r.Brief {
+		say("This run used `--brief`: a session started only every 150 ms, and no fault was held for more than seven seconds.\n")
+	}
 	say("[The checker](#the-checker) lists what is checked after each round, and when a cluster is stopped.\n")
 	if sum.Violations > 0 {
 		say("### Found\n")

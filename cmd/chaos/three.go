@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -19,9 +20,14 @@ const recovery = 5 * time.Second
 // (cluster/watch).
 const frozenRecovery = 10 * time.Second
 
-// buildWithKillpoints builds the program with kill points enabled (package killpoint).
+// buildWithKillpoints builds the program with kill points enabled (package killpoint), and with a clock that the test bed can set.
 func buildWithKillpoints(ctx context.Context, to string) error {
-	if err := process.Run(ctx, nil, "go", "build", "-trimpath", "-ldflags=-s -w", "-tags", "embed,killpoints", "-o", to, "./cmd/gatehouse"); err != nil {
+	overlay, err := testbed.WriteClockOverlay(ctx, filepath.Dir(to))
+	if err != nil {
+		return err
+	}
+	err = process.Run(ctx, nil, "go", "build", "-trimpath", "-ldflags=-s -w", "-overlay", overlay, "-tags", "embed,killpoints", "-o", to, "./cmd/gatehouse")
+	if err != nil {
 		return fmt.Errorf("building gatehouse with the tag killpoints, in the root of the repository: %w", err)
 	}
 	return nil
@@ -30,7 +36,7 @@ func buildWithKillpoints(ctx context.Context, to string) error {
 // three runs the fault test on three nodes and reports the results.
 func (s *settings) three(ctx context.Context, f *figures) error {
 	r, err := faulttest.Run(ctx, faulttest.Config{Binary: s.binary, Dir: s.dir, Document: s.document, Selfie: s.selfie, Specimen: s.specimen, Seed: s.seed,
-		Nemesis: s.nemesis, Rounds: s.rounds, Time: time.Duration(s.minutes) * time.Minute, Tell: stopwatch(7)})
+		Nemesis: s.nemesis, Rounds: s.rounds, Brief: s.brief, Time: time.Duration(s.minutes) * time.Minute, Tell: stopwatch(7)})
 	if errors.Is(err, testbed.ErrRoot) || errors.Is(err, testbed.ErrAbsent) {
 		fmt.Println("three: SKIPPED:", err)
 		f.skip("chaos_three_rounds", "rounds", "no-lab")
@@ -69,13 +75,17 @@ func threeFigures(r *faulttest.Report, f *figures) {
 	none("plain_text", "files", faulttest.Plain)
 	none("check_findings", "findings", faulttest.Damage)
 	none("not_whole", "rounds", faulttest.NotRecovered, faulttest.Unfinished)
+	none("wrong_values", "answers", faulttest.WrongValue)
+	none("concealed", "faults", faulttest.Concealed)
+	f.goal("chaos_three_clean_status", float64(sum.Clean), "answers", ">=", 1) // a status that is never clean conceals nothing
 	none("violations", "violations")
 	var gaps, frozen []time.Duration
 	for _, one := range r.Rounds {
 		switch {
+		case one.Nemesis == "flipped-bit": // only the round's own limit applies
 		case one.Nemesis == "freeze-leader":
 			frozen = append(frozen, one.Gap)
-		case hitsOneNode(one.Round):
+		case one.HitsOneNode():
 			gaps = append(gaps, one.Gap)
 		}
 	}
@@ -86,11 +96,4 @@ func threeFigures(r *faulttest.Report, f *figures) {
 		f.info("chaos_three_unavailable_p50", seconds(quantile(gaps, 0.5)), "s")
 		f.goal("chaos_three_unavailable_max", seconds(slices.Max(gaps)), "s", "<=", recovery.Seconds())
 	}
-}
-
-// hitsOneNode reports whether a round affects only one node, so that the others must keep serving. If the
-// leader is hit while another node lags, no majority is left.
-func hitsOneNode(r faulttest.Round) bool {
-	return len(r.Faults) == 1 && r.Faults[0].On != faulttest.All && r.Faults[0].Kind != faulttest.Move &&
-		(r.Faults[0].During != faulttest.Install || r.Faults[0].On != faulttest.Leader)
 }

@@ -54,6 +54,10 @@ type checker struct {
 	tally    *Tally
 	accesses map[event]int // successful reads of personal data
 	refusals int
+
+	dates      map[string]*sessionDates // by key
+	lifetime   time.Duration            // of the first new session
+	wrongDates int
 }
 
 // target is one node with its clients, which have no failover.
@@ -69,7 +73,7 @@ func newChecker(c Config, tally *Tally, found func(ViolationKind, string, ...any
 		return nil, err
 	}
 	k := &checker{Config: c, canary: "CANARY" + cryptorand.Text(), found: found, explained: explained, signers: 1, ops: ops,
-		hashes: map[int64]string{}, tally: tally, accesses: map[event]int{}}
+		hashes: map[int64]string{}, tally: tally, accesses: map[event]int{}, dates: map[string]*sessionDates{}}
 	k.tenant, k.system = newLog(k, api.LogTenant), newLog(k, api.LogSystem)
 	return k, nil
 }

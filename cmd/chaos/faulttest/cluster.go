@@ -59,7 +59,7 @@ func newTestCluster(ctx context.Context, c Config, report *Report) (_ *testClust
 	if err := t.form(ctx); err != nil {
 		return nil, errors.Join(err, t.close())
 	}
-	t.workers = t.hire(2, 1) // a verification costs a second of a core (make bench)
+	t.workers = t.hire(c.pace().workers, 1)
 	ctx, t.keeping = context.WithCancel(context.WithoutCancel(ctx))
 	for _, n := range t.nodes {
 		t.supervisors.Go(func() { n.supervise(ctx) })

@@ -20,7 +20,8 @@ const stopTime = 30 * time.Second
 // injectedFault is a fault and the nodes that it hit.
 type injectedFault struct {
 	Fault
-	Nodes []string `json:"nodes"`
+	Nodes []string  `json:"nodes"`
+	Began time.Time `json:"began"`
 }
 
 // injectAll injects the faults of a round and waits until all have ended.
@@ -37,7 +38,7 @@ func (t *testCluster) injectAll(ctx context.Context, faults []Fault) ([]injected
 			mu.Lock()
 			nodes := t.victims(ctx, f)
 			mu.Unlock()
-			met[i].Fault = f
+			met[i].Fault, met[i].Began = f, time.Now()
 			for _, n := range nodes {
 				met[i].Nodes = append(met[i].Nodes, n.Name)
 			}
@@ -71,6 +72,19 @@ func (t *testCluster) inject(ctx context.Context, f Fault, nodes []*node) error 
 		return t.whileKeysChange(ctx, f, nodes[0])
 	case f.During == Install:
 		return t.whileInstalling(ctx, f, nodes[0])
+	case f.During == Transfer:
+		return t.transferTo(ctx, f, nodes[0])
+	case f.Kind == Flip:
+		return t.flipBit(ctx, f, nodes[0])
+	case f.Kind == LoseKey:
+		return t.loseKeyFile(ctx, f, nodes[0])
+	case f.Kind == Rollback && f.On == All: // done before the traffic began
+		return nil
+	case f.Kind == Rollback:
+		return t.rollBack(ctx, nodes, func() error {
+			process.Sleep(ctx, f.For)
+			return nil
+		})
 	case f.Kind == Move:
 		return t.moveNode(ctx, f, nodes[0])
 	case f.Kind == Copy:
@@ -115,8 +129,33 @@ func (t *testCluster) injectNow(ctx context.Context, f Fault, nodes []*node) err
 	if err == nil {
 		process.Sleep(ctx, f.For)
 	}
+	if err == nil && f.Kind == ClockStep && t.result.HitsOneNode() {
+		t.expectProblem(ctx, nodes[0], "clock_skewed")
+	}
 	for _, one := range faults {
 		err = errors.Join(err, one.End())
+	}
+	return err
+}
+
+// during calls do while a fault of the test bed lasts on the nodes.
+func (t *testCluster) during(ctx context.Context, kind Kind, nodes []*node, do func() error) error {
+	if len(nodes) == 0 {
+		return do()
+	}
+	if kind == Kill {
+		defer nodes[0].up()
+		if err := nodes[0].down(kill); err != nil {
+			return err
+		}
+		return t.during(ctx, kind, nodes[1:], do)
+	}
+	faults, err := t.begin(ctx, Fault{Kind: kind}, nodes[0])
+	if err == nil {
+		err = t.during(ctx, kind, nodes[1:], do)
+	}
+	for _, f := range faults {
+		err = errors.Join(err, f.End())
 	}
 	return err
 }

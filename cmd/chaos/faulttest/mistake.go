@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/cmd/internal/process"
 )
 
@@ -88,4 +90,21 @@ func (t *testCluster) cloneNode(ctx context.Context, f Fault, n *node) error {
 		return fmt.Errorf("a copy of %s that was started beside it ended with %v, not with exit code 12", n.Name, p.Err())
 	}
 	return nil
+}
+
+// transferTo asks for leadership to go to a node that is dead or hangs. It asks twice, because Raft can block on the second
+// attempt (hashicorp/raft issue 696).
+func (t *testCluster) transferTo(ctx context.Context, f Fault, n *node) error {
+	return t.during(ctx, f.Kind, []*node{n}, func() error {
+		process.Sleep(ctx, f.For)
+		for _, asked := range t.targets {
+			if asked.name == n.Name {
+				continue
+			}
+			if _, err := asked.admin.Transfer(ctx, api.TransferRequest{Node: &n.Name}); Status(err) != http.StatusConflict && !isBusy(Status(err)) {
+				return fmt.Errorf("%s did not refuse a transfer to %s: %v", asked.name, n.Name, err)
+			}
+		}
+		return nil
+	})
 }

@@ -32,6 +32,9 @@ const (
 	ClockStep Kind = "clock"
 	Move      Kind = "move" // to another address, while another node is off
 	Copy      Kind = "copy" // copy its disk, and start the copy too
+	Flip      Kind = "flip" // a bit in a row of the state
+	LoseKey   Kind = "lose key file"
+	Rollback  Kind = "roll back" // to a snapshot of the disk
 )
 
 // affectsDisk reports whether the fault may make a node exit and be restarted.
@@ -52,6 +55,7 @@ type Operation string
 const (
 	KeyChange Operation = "change of keys" // a new audit log key is added, or the older one is retired
 	Install   Operation = "install"        // a follower that was down is sent a snapshot
+	Transfer  Operation = "transfer"       // of leadership, to the node that has the fault
 )
 
 // Fault describes one fault of a round.
@@ -68,6 +72,7 @@ type Fault struct {
 	Rate    int64           `json:"rate,omitempty"`    // bytes per second for a link, operations per second for a disk
 	Leave   int64           `json:"leave,omitempty"`   // bytes left free on a full disk
 	Offset  time.Duration   `json:"offset,omitempty"`  // clock offset
+	Bit     int             `json:"bit,omitempty"`     // which bit is flipped
 }
 
 func (f Fault) String() string {
@@ -75,6 +80,8 @@ func (f Fault) String() string {
 	switch {
 	case f.Kind == ClockStep:
 		s += fmt.Sprintf(", %+v", f.Offset)
+	case f.Kind == Flip:
+		s += fmt.Sprintf(", bit %d", f.Bit)
 	case f.Kind == Fill:
 		s += fmt.Sprintf(", %d KiB left", f.Leave>>10)
 	case f.Rate > 0:
@@ -85,7 +92,7 @@ func (f Fault) String() string {
 		s += fmt.Sprintf(", %s", f.At)
 	}
 	switch {
-	case f.During != "" && f.At != "":
+	case f.During != "" && f.At != "", f.During == Transfer:
 		s += fmt.Sprintf(", in the %s", f.During)
 	case f.During != "":
 		s += fmt.Sprintf(", %.2f s into the %s", f.Into.Seconds(), f.During)
@@ -102,6 +109,16 @@ type Round struct {
 	Nemesis string  `json:"nemesis"`
 	Faults  []Fault `json:"faults"`
 }
+
+// HitsOneNode reports whether a round affects only one node, so that the others must keep serving. If the
+// leader is hit while another node lags, no majority is left.
+func (r Round) HitsOneNode() bool {
+	f := r.Faults[0]
+	return len(r.Faults) == 1 && f.On != All && f.Kind != Move && (f.During != Install || f.On != Leader)
+}
+
+// clusterRollback names the nemesis that needs a backup.
+const clusterRollback = "rollback-cluster"
 
 // nemesis makes the faults of a round.
 type nemesis struct {
@@ -129,6 +146,8 @@ func one(f Fault, from, to float64) func(*rand.Rand) []Fault {
 			f.Rate = 16<<10 + r.Int64N(112<<10)
 		case SlowDisk:
 			f.Rate = 10 + r.Int64N(90)
+		case Flip:
+			f.Bit = r.IntN(flipBits)
 		case Fill:
 			f.Leave = r.Int64N(1 << 20)
 		}
@@ -157,15 +176,22 @@ func nemeses() []nemesis {
 		{"slow-disk-leader", testbed.SlowDevice, one(Fault{Kind: SlowDisk, On: Leader}, 5, 15)},
 		{"full-leader", testbed.Machines, one(Fault{Kind: Fill, On: Leader}, 8, 15)},
 		{"full-follower", testbed.Machines, one(Fault{Kind: Fill, On: Follower}, 8, 15)},
-		{"clock-ahead", testbed.Machines, clockFaults(5 * time.Minute)},
-		{"clock-behind", testbed.Machines, clockFaults(-time.Hour)},
+		{"clock-ahead", testbed.Machines, clockFaults(1)},
+		{"clock-behind", testbed.Machines, clockFaults(-1)},
 		{"kill-blob", testbed.Machines, killPointFaults(killpoint.BlobKept, killpoint.BlobCopied)},
 		{"kill-agreed", testbed.Machines, killPointFaults(killpoint.Agreed)},
 		{"kill-applying", testbed.Machines, killPointFaults(killpoint.Applying)},
 	}
 	mistakes := []nemesis{
 		{"new-address", testbed.Machines, one(Fault{Kind: Move, On: Follower}, 3, 10)},
-		{"copied-disk", testbed.Machines, func(r *rand.Rand) []Fault { return one(Fault{Kind: Copy, On: either(r)}, 0, 5)(r) }},
+		{"copied-disk", testbed.Machines, onEither(Copy, 0, 5)},
+		{"flipped-bit", testbed.Machines, onEither(Flip, 0, 0)},
+		{"lost-key-file", testbed.Machines, onEither(LoseKey, 0, 2)},
+		{"transfer-dead", testbed.Machines, one(Fault{Kind: Kill, On: Follower, During: Transfer}, 0, 4)},
+		{"transfer-paused", testbed.Machines, one(Fault{Kind: Pause, On: Follower, During: Transfer}, 0, 4)},
+		{"transfer-frozen", testbed.Freeze, one(Fault{Kind: Freeze, On: Follower, During: Transfer}, 0, 4)},
+		{"rollback-node", testbed.Machines, onEither(Rollback, 2, 8)},
+		{clusterRollback, testbed.Machines, one(Fault{Kind: Rollback, On: All}, 0, 0)},
 	}
 	return slices.Concat(alone, mistakes, operationNemeses(), []nemesis{{"two", testbed.Freeze, func(r *rand.Rand) []Fault {
 		var faults []Fault
@@ -187,6 +213,11 @@ func killPointFaults(at ...killpoint.Point) func(*rand.Rand) []Fault {
 }
 
 func either(r *rand.Rand) Target { return []Target{Leader, Follower}[r.IntN(2)] }
+
+// onEither returns a generator of faults that hit the leader or a follower.
+func onEither(kind Kind, from, to float64) func(*rand.Rand) []Fault {
+	return func(r *rand.Rand) []Fault { return one(Fault{Kind: kind, On: either(r)}, from, to)(r) }
+}
 
 // operationNemeses returns the nemeses that interrupt a cluster operation. A key rotation takes tens of
 // milliseconds, and a snapshot install about sendTime.
@@ -215,9 +246,12 @@ func operationNemeses() []nemesis {
 	}
 }
 
-// clockFaults returns a generator of faults that step the leader's or a follower's clock.
-func clockFaults(by time.Duration) func(*rand.Rand) []Fault {
+// clockFaults returns a generator of faults that step the leader's or a follower's clock in a direction, and back.
+func clockFaults(sign time.Duration) func(*rand.Rand) []Fault {
+	const day = 24 * time.Hour
+	steps := []time.Duration{2 * time.Minute, time.Hour, 2 * day, 45 * day, 365 * day}
 	return func(r *rand.Rand) []Fault {
+		by := sign * steps[r.IntN(len(steps))]
 		return one(Fault{Kind: ClockStep, On: either(r), Offset: by}, 5, 12)(r)
 	}
 }
@@ -242,6 +276,11 @@ type Plan struct {
 // NewPlan returns the plan for a seed, with the nemeses in only, or all if only is empty. A nil able means
 // that everything is supported. Error: ErrNemesis.
 func NewPlan(seed uint64, only string, able testbed.Abilities) (*Plan, error) {
+	for name := range strings.SplitSeq(only, ",") {
+		if only != "" && !slices.Contains(Names(), name) {
+			return nil, fmt.Errorf("%w: %q; there are %s", ErrNemesis, name, strings.Join(Names(), ", "))
+		}
+	}
 	p := &Plan{seed: seed}
 	for _, n := range nemeses() {
 		if able[n.needs] == nil && (only == "" || slices.Contains(strings.Split(only, ","), n.name)) {
@@ -249,7 +288,7 @@ func NewPlan(seed uint64, only string, able testbed.Abilities) (*Plan, error) {
 		}
 	}
 	if len(p.all) == 0 {
-		return nil, fmt.Errorf("%w: %q; there are %s", ErrNemesis, only, strings.Join(Names(), ", "))
+		return nil, fmt.Errorf("%w on this machine: %q", ErrNemesis, only)
 	}
 	return p, nil
 }

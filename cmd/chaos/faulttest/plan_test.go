@@ -55,7 +55,7 @@ func TestEachNemesisComes(t *testing.T) {
 			same++
 		}
 	}
-	if same > 2 {
+	if same > 3 { // the rollback of the cluster has none
 		t.Errorf("%d came with the same parameters twice", same)
 	}
 }

@@ -25,6 +25,9 @@ const (
 	Damage       ViolationKind = "damage"          // 'data check' found damage, or a gallery differs
 	Plain        ViolationKind = "plain text"      // plain text on a disk
 	Missed       ViolationKind = "missed"          // an enrolled face that a later decision did not find
+	WrongValue   ViolationKind = "wrong value"     // a node served a false date, or damaged or outdated data
+	Concealed    ViolationKind = "concealed"       // the status did not show a fault
+	Outage       ViolationKind = "outage"          // one faulty node stopped writes for too long
 	Trouble      ViolationKind = "trouble"         // a fault, a stop or a check that went wrong
 )
 
@@ -69,6 +72,7 @@ type Result struct {
 	Writes     int             `json:"writes"`
 	Verified   int             `json:"verified"`
 	Failed     int             `json:"failed"` // verifications without a decision
+	Clean      int             `json:"clean"`  // samples of the status without a problem
 	Exits      []Exit          `json:"exits,omitempty"`
 	Violations Violations      `json:"violations,omitempty"`
 }
@@ -83,6 +87,7 @@ type Skip struct {
 type Report struct {
 	Tally
 	Seed    uint64
+	Brief   bool
 	Began   time.Time
 	Took    time.Duration
 	Rounds  []*Result
@@ -104,6 +109,7 @@ type Row struct {
 	Runs, Violations int
 	Writes, Verified int
 	Failed           int           // verifications without a decision
+	Clean            int           // samples of the status without a problem
 	Gap, Return      time.Duration // the longest
 	Exits            map[int]int   // number of unrequested exits, by exit code
 }
@@ -116,6 +122,7 @@ func (r *Report) Sum(nemesis string) Row {
 			continue
 		}
 		row.Runs++
+		row.Clean += one.Clean
 		row.Violations += len(one.Violations)
 		row.Writes, row.Verified, row.Failed = row.Writes+one.Writes, row.Verified+one.Verified, row.Failed+one.Failed
 		row.Gap, row.Return = max(row.Gap, one.Gap), max(row.Return, one.Return)

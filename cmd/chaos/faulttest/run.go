@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// calm is how long traffic runs before a fault and after it is healed.
-	calm = 3 * time.Second
+	// outageLimit is how long one faulty node may stop all writes.
+	outageLimit = 15 * time.Second
 	// recoveryTime is the time, chosen by us, within which a healed cluster must recover by itself. Picture
 	// replicas get healTime.
 	recoveryTime = 60 * time.Second
@@ -43,15 +43,31 @@ type Config struct {
 	Specimen []byte // JPEG that a test tenant approves
 	Nemesis  string // comma-separated names; empty for all
 	Rounds   int    // at most; 0: as many as there is time for
+	Brief    bool   // see pace
 	Time     time.Duration
 	Tell     func(format string, args ...any)
+}
+
+// pace is the length and the load of a round.
+type pace struct {
+	calm       time.Duration // how long traffic runs before a fault and after it is healed
+	longest    time.Duration // limits a fault's duration
+	writeEvery time.Duration // between new sessions, at each node in turn, which measure write outages
+	workers    int           // a verification costs a second of a core (make bench)
+}
+
+func (c Config) pace() pace {
+	if c.Brief { // the longest fault still outlasts the watchdog and noticeTime
+		return pace{calm: time.Second, longest: 7 * time.Second, writeEvery: 150 * time.Millisecond, workers: 1}
+	}
+	return pace{calm: 3 * time.Second, longest: time.Minute, writeEvery: 50 * time.Millisecond, workers: 2}
 }
 
 // Run runs rounds until there are enough, or until the time is up and every nemesis has had its round. A cluster
 // with a violation is preserved under Dir, and the next round gets a new one. Errors: ErrNemesis, those of the
 // test bed, or a cluster that cannot be formed.
 func Run(ctx context.Context, c Config) (*Report, error) {
-	report := &Report{Seed: c.Seed, Began: time.Now()}
+	report := &Report{Seed: c.Seed, Brief: c.Brief, Began: time.Now()}
 	able, err := testbed.Probe(ctx, filepath.Join(c.Dir, "probe"))
 	if err != nil {
 		return nil, err
@@ -90,6 +106,11 @@ func runCluster(ctx context.Context, c Config, report *Report, plan *Plan, more 
 	if err != nil {
 		return err
 	}
+	if slices.ContainsFunc(plan.all, func(n nemesis) bool { return n.name == clusterRollback }) {
+		if err := t.enableBackup(ctx); err != nil {
+			return errors.Join(err, t.close())
+		}
+	}
 	found := len(report.Violations())
 	defer func() {
 		err = errors.Join(err, t.close(), t.scanDisks())
@@ -104,7 +125,7 @@ func runCluster(ctx context.Context, c Config, report *Report, plan *Plan, more 
 			return err
 		}
 	}
-	if ctx.Err() == nil {
+	if ctx.Err() == nil && (!c.Brief || len(report.Violations()) == found) {
 		t.finalChecks(ctx)
 	}
 	return nil
@@ -112,26 +133,38 @@ func runCluster(ctx context.Context, c Config, report *Report, plan *Plan, more 
 
 // round runs one round: traffic, faults, healing and checks.
 func (t *testCluster) round(ctx context.Context, r Round) (err error) {
+	for i, f := range r.Faults {
+		r.Faults[i].For = min(f.For, t.pace().longest)
+	}
 	out := &Result{Round: r, Began: time.Now()}
 	t.result = out
 	t.Tell("round %d: %s: %v", r.Number, r.Nemesis, r.Faults)
+	if r.Nemesis == clusterRollback {
+		if err := t.rollBackCluster(ctx); err != nil && ctx.Err() == nil {
+			t.found(Trouble, "%v", err)
+			return t.saveResult() // the checker no longer knows what the nodes should have
+		}
+	}
 	load := &traffic{testCluster: t, prefix: fmt.Sprintf("r%d-", r.Number)}
 	if err := load.begin(ctx); err != nil {
 		return err
 	}
-	process.Sleep(ctx, calm)
+	process.Sleep(ctx, t.pace().calm)
 	if out.Struck, err = t.injectAll(ctx, r.Faults); err != nil && ctx.Err() == nil {
 		t.found(Trouble, "%v", err)
 	}
 	healed := time.Now()
 	unsteady := process.Await(ctx, "a whole cluster", recoveryTime, t.steady)
 	out.Return = time.Since(healed)
-	process.Sleep(ctx, calm)
+	process.Sleep(ctx, t.pace().calm)
 	load.finish()
 	if ctx.Err() != nil {
 		return nil
 	}
-	t.measure()
+	t.checkStatus(load.clean, t.measure())
+	if r.HitsOneNode() && out.Gap > outageLimit {
+		t.found(Outage, "no write succeeded for %v", out.Gap)
+	}
 	if unsteady != nil {
 		t.found(NotRecovered, "%v after everything was healed: %v", recoveryTime, unsteady)
 	} else {
@@ -141,10 +174,16 @@ func (t *testCluster) round(ctx context.Context, r Round) (err error) {
 		return nil // an unchecked round is not counted
 	}
 	t.checkExits(out.Struck)
-	t.report.Rounds = append(t.report.Rounds, out)
 	t.report.Cases += t.team.decided
-	t.Tell("round %d: no write for %.2f s at most, recovered after %.1f s, %d writes, %d verifications, %d violations",
-		r.Number, out.Gap.Seconds(), out.Return.Seconds(), out.Writes, out.Verified, len(out.Violations))
+	return t.saveResult()
+}
+
+// saveResult adds the present round to the report and to the cluster's directory.
+func (t *testCluster) saveResult() error {
+	out := t.result
+	t.report.Rounds = append(t.report.Rounds, out)
+	t.Tell("round %d: no write for %.2f s at most, recovered after %.1f s, %d writes, %d verifications, %d clean statuses, %d violations",
+		out.Number, out.Gap.Seconds(), out.Return.Seconds(), out.Writes, out.Verified, out.Clean, len(out.Violations))
 	f, err := os.OpenFile(filepath.Join(t.Dir, "rounds.jsonl"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
@@ -152,8 +191,8 @@ func (t *testCluster) round(ctx context.Context, r Round) (err error) {
 	return errors.Join(json.NewEncoder(f).Encode(out), f.Close())
 }
 
-// measure computes the figures that the clients observed in the present round.
-func (t *testCluster) measure() {
+// measure computes the figures that the clients observed in the present round, and returns the write outages.
+func (t *testCluster) measure() history.Gaps {
 	r := t.result
 	writes := slices.DeleteFunc(t.ops.Ops()[t.checked:], func(o history.Op) bool { return o.Client != writerClient })
 	for _, o := range writes {
@@ -161,10 +200,12 @@ func (t *testCluster) measure() {
 			r.Writes++
 		}
 	}
-	r.Gap = history.Unavailable(writes, 0).At(1)
+	outages := history.Unavailable(writes, 0)
+	r.Gap = outages.At(1)
 	for _, w := range t.workers {
 		r.Verified, r.Failed = r.Verified+w.verified, r.Failed+w.failed
 	}
+	return outages
 }
 
 // checkRound checks the healed cluster after its traffic has ended.

@@ -134,6 +134,11 @@ func withComment(jpeg []byte, text string) []byte {
 // record makes one request, and adds it to the history. An error means that it was refused or that its outcome
 // is unknown.
 func (c *checker) record(op history.Op, do func() (history.Answer, error)) (history.Answer, error) {
+	c.locked(func() {
+		if c.dates[op.Session] == nil {
+			c.dates[op.Session] = &sessionDates{requested: time.Now()}
+		}
+	})
 	call := c.ops.Begin(op)
 	a, err := do()
 	switch outcome(op.Kind, err) {
@@ -151,15 +156,23 @@ func (c *checker) record(op history.Op, do func() (history.Answer, error)) (hist
 // create creates the session with a key, or repeats its creation. The response shows it as it was created.
 func (c *checker) create(ctx context.Context, n *client.Client, caller int, key string) (history.Answer, error) {
 	return c.record(history.Op{Client: caller, Session: key, Kind: history.Create}, func() (history.Answer, error) {
-		a, err := answer(n.CreateSession(ctx, key, c.request(key)))
-		return history.Answer{ID: a.ID, Subject: a.Subject}, err
+		s, err := n.CreateSession(ctx, key, c.request(key))
+		if err != nil {
+			return history.Answer{}, err
+		}
+		c.checkDates(key, s)
+		return history.Answer{ID: s.Id, Subject: s.Subject}, nil
 	})
 }
 
 // read reads a session, and waits for its decision for at most wait.
 func (c *checker) read(ctx context.Context, n *client.Client, caller int, key, id string, wait time.Duration) (history.Answer, error) {
 	return c.record(history.Op{Client: caller, Session: key, Kind: history.Read}, func() (history.Answer, error) {
-		return answer(n.Session(ctx, id, wait))
+		s, err := n.Session(ctx, id, wait)
+		if err == nil {
+			c.checkDates(key, s)
+		}
+		return answer(s, err)
 	})
 }
 

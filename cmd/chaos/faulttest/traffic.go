@@ -12,9 +12,6 @@ import (
 )
 
 const (
-	// writeEvery is the interval at which sessions are created, at each node in turn, to measure write
-	// outages.
-	writeEvery = 50 * time.Millisecond
 	// maxInFlight limits the writers' concurrent calls to one node, so that a hanging node does not block
 	// calls to the others. It is high enough to keep starting calls for nearly writeTime, because writers
 	// that are all waiting to retry would not notice that an outage has ended.
@@ -35,6 +32,7 @@ type traffic struct {
 	all   sync.WaitGroup
 	made  atomic.Int64  // sessions that the writers have begun
 	drain chan struct{} // once closed, nothing new is started
+	clean []cleanStatus // guarded by the checker's lock
 }
 
 // begin starts the traffic.
@@ -47,6 +45,7 @@ func (t *traffic) begin(ctx context.Context) error {
 	}
 	for i, writer := range writers {
 		t.all.Go(func() { t.write(ctx, i, writer) })
+		t.all.Go(func() { t.sampleStatus(ctx, t.nodes[i]) })
 	}
 	for _, w := range t.workers {
 		if w.clients, err = t.cluster.Each(t.key); err != nil {
@@ -78,7 +77,7 @@ func (t *traffic) draining() bool {
 
 // write creates sessions, trying one node first, with as many concurrent calls as its latency requires.
 func (t *traffic) write(ctx context.Context, i int, c *client.Client) {
-	tick := time.NewTicker(writeEvery * time.Duration(len(t.nodes)))
+	tick := time.NewTicker(t.pace().writeEvery * time.Duration(len(t.nodes)))
 	defer tick.Stop()
 	free := make(chan struct{}, maxInFlight)
 	for {

@@ -20,9 +20,8 @@
 //	SlowDisk       a cgroup limit on the block device's operations per second
 //	               (v1 at the root, v2 if the io controller is enabled)
 //	FillDisk       a file that leaves a given number of bytes free
-//	ClockOffset    a file that the program reads, named by the environment
-//	               variable GATEHOUSE_CLOCK_OFFSET: nothing else shifts the
-//	               clock of a Go program
+//	ClockOffset    a file that the program's package time reads, if it was
+//	               built with WriteClockOverlay
 //	KillAt         also a file, for a program that was built with kill points
 //	               (package killpoint)
 //

@@ -13,10 +13,6 @@ import (
 	"gatehouse/store/disk/killpoint"
 )
 
-// clockVariable is the environment variable that names the file with a process's clock offset. It is the
-// product's test hook.
-const clockVariable = "GATEHOUSE_CLOCK_OFFSET"
-
 // placesMax limits the machines, and the clients, to what fits in one address byte.
 const placesMax = 250
 
@@ -106,7 +102,7 @@ func (l *Bed) mayAdd(n int) error {
 	return nil
 }
 
-// ClockOffset shifts the clock of the machine's program, which must support that (see clockVariable). It may
+// ClockOffset shifts the clock of the machine's program, which must be built with WriteClockOverlay. It may
 // be called again while the fault is active.
 func (m *Machine) ClockOffset(d time.Duration) (*Fault, error) {
 	return m.lab.begin("clock", m.Name, d.String(), Machines, "", func() (func() error, error) {

@@ -91,7 +91,7 @@ func serve(address, dir string) {
 			for lines := bufio.NewScanner(c); lines.Scan(); {
 				mu.Lock()
 				var n int
-				switch b, _ := os.ReadFile(os.Getenv("GATEHOUSE_CLOCK_OFFSET")); {
+				switch b, _ := os.ReadFile(os.Getenv("TESTBED_CLOCK_OFFSET")); {
 				case lines.Text() == "ping":
 					s.Pings++
 					fmt.Fprintln(c, "pong")
