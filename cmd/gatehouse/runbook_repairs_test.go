@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance/api"
+	"gatehouse/cmd/chaos/faulttest"
 	"gatehouse/cmd/internal/process"
 	"gatehouse/engine/chip/testissuer"
 	"gatehouse/store/testport"
@@ -42,6 +43,9 @@ func repairs() map[string][]repair {
 		"An administrator's credential is lost": {{"shares", quick, 1, regainAccess}},
 		"A join fails":                          {{"incomplete", slow, 3, repeatJoin}},
 		"A node has a new address":              {{"one, then all", slow, 3, changeAddresses}},
+		"A clock is wrong":                      {{"reset", quick, 1, resetTime}},
+		"The cluster was rolled back":           {{"continue", quick, 1, continueAfterRollback}, {"restore", slow, 1, restoreAfterRollback}},
+		"The state is damaged":                  {{"restore", slow, 1, restoreDamagedState}},
 		"Pictures are missing":                  {{"damaged picture", slow, 3, refetchPicture}},
 		"Two disks are lost":                    {{"recover", slow, 3, recoverFromOneDisk}},
 		"A standby is late":                     {{"gone", slow, 1, replaceStandby}},
@@ -54,6 +58,7 @@ func repairs() map[string][]repair {
 const (
 	tokenPattern = `ghj1\.\S+`
 	addShares    = "seal add shamir --cluster --threshold 2 --shares 3"
+	fromBackup   = "--from $PWD/backup --keys-from $PWD/keys --secret-file secret"
 	untilSteady  = "cluster status --watch 2s --until-steady"
 )
 
@@ -266,7 +271,7 @@ func recoverFromOneDisk(in *incident) {
 }
 
 func replaceStandby(in *incident) {
-	const source = "--from $PWD/backup --keys-from $PWD/keys --secret-file secret --data $PWD/standby"
+	const source = fromBackup + " --data $PWD/standby"
 	in.enableBackup()
 	in.run("gatehouse standby init " + source)
 	standby := in.shell(in.t.Context(), "exec gatehouse standby --data standby --listen 127.0.0.1:9443")
@@ -277,7 +282,7 @@ func replaceStandby(in *incident) {
 	in.run("sleep 61") // as the runbook says
 	in.do("standby remove ID")
 	in.do("backup now")
-	in.do("backup verify", "--from $PWD/backup --keys-from $PWD/keys --secret-file secret")
+	in.do("backup verify", fromBackup)
 	in.do("standby init", source)
 }
 
@@ -305,4 +310,57 @@ func refillTrustStore(in *incident) {
 	approve(in.run(fill))
 	approve(in.do("trust remove all", "--profile first.json 2>&1"))
 	approve(in.run(fill))
+}
+
+func resetTime(in *incident) {
+	in.restartWithClock(in.Members[0], 20*time.Hour)
+	in.restartWithClock(in.Members[0], 0)
+	in.awaitOutput("gatehouse cluster status --json", "clock_behind")
+	for _, who := range []string{"first", "second"} {
+		in.run("gatehouse client create --role platform_admin --name " + who + " --out " + who)
+		in.do("cluster reset-time", "--profile", who)
+	}
+	s, err := in.clientOf(in.Members[0], in.key).CreateSession(in.t.Context(), "", faulttest.Request("after the reset"))
+	require.NoError(in.t, err)
+	require.WithinDuration(in.t, time.Now(), s.CreatedAt, time.Hour, "the date of a new session")
+}
+
+// rollBack takes the only node back to before a change that its backup has.
+func (in *incident) rollBack() *process.Member {
+	m := in.Members[0]
+	in.enableBackup()
+	in.stopNodes(m)
+	in.run("cp -a " + m.Data + " snapshot")
+	in.startNodes(m)
+	in.run("gatehouse client create --name latecomer --role operator; gatehouse backup now")
+	in.stopNodes(m)
+	in.run("rm -r " + m.Data + "; mv snapshot " + m.Data)
+	in.startNodes(m)
+	in.awaitOutput("gatehouse cluster status --json", "rolled_back")
+	return m
+}
+
+func continueAfterRollback(in *incident) {
+	in.rollBack()
+	in.do("backup continue")
+}
+
+func restoreAfterRollback(in *incident) {
+	m := in.rollBack()
+	in.stopNodes(m)
+	m.Data += "-restored"
+	in.do("restore", fromBackup, "--data", m.Data)
+	in.startNodes(m)
+	require.Contains(in.t, in.run("gatehouse client list --ca "+m.Node().CA), "latecomer")
+}
+
+func restoreDamagedState(in *incident) {
+	m := in.Members[0]
+	in.enableBackup()
+	in.stopNodes(m)
+	in.run("LC_ALL=C sed -i s/branch/brancx/g " + m.Data + "/state.db")
+	require.ErrorContains(in.t, m.Start(in.t.Context()), "exit status 12")
+	m.Data += "-restored"
+	in.run("gatehouse restore " + fromBackup + " --data " + m.Data)
+	in.startNodes(m)
 }

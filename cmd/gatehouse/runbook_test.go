@@ -27,9 +27,9 @@ import (
 
 var (
 	runbookCommand = regexp.MustCompile("`gatehouse\\s([^`]+)`|(?m)^gatehouse ([^#\n]+)")
-	// needsNoRun matches the commands that only read, and the everyday ones that rewrite no keys, members or stored data.
+	// needsNoRun matches the commands that only read, and those of normal operation, which have their own tests.
 	needsNoRun = regexp.MustCompile(`^((\w+ )?(status|list|test|search)|doctor|ready|capacity|support-bundle|tenant keys|data check|` +
-		`backup (verify|drill)|case next|screen|rescreening start|webhook (change|resend)|cluster acknowledge)( |$)`)
+		`backup (verify|drill)|case next|screen|rescreening start|webhook (change|resend)|cluster (acknowledge|finalise))( |$)`)
 )
 
 // commandsBySection returns the commands of a page of the manual, without the program's name.
