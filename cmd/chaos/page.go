@@ -74,7 +74,7 @@ func threeSection(r *faulttest.Report) []byte {
 		"its snapshot is durable. Or the node, or the leader that sends the state, is killed, paused or cut off half-way, over a slow link. If " +
 		"that is the leader, two of three nodes are down.\n")
 	if r.Brief {
-		say("This run used `--brief`: a session started only every 150 ms, and no fault was held for more than seven seconds.\n")
+		say("This run used `--brief`: most rounds had a third of the sessions and no compliance work, and no fault was held for more than seven seconds.\n")
 	}
 	say("[The checker](#the-checker) lists what is checked after each round, and when a cluster is stopped.\n")
 	if sum.Violations > 0 {

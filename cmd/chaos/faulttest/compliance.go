@@ -67,7 +67,6 @@ type officer struct {
 }
 
 func (o officer) run(ctx context.Context) {
-	o.done, o.decided = nil, 0
 	for n := 0; ctx.Err() == nil && !o.traffic.draining(); n++ {
 		if err := o.cycle(ctx, fmt.Sprintf("%sc%d", o.traffic.prefix, n)); err != nil {
 			o.traffic.found(Refused, "compliance: %v", err)

@@ -87,7 +87,7 @@ func TestNodesDieAtEveryPoint(t *testing.T) {
 	at, amid := map[killpoint.Point]bool{}, map[faulttest.Operation]map[faulttest.Kind]bool{faulttest.KeyChange: {}, faulttest.Install: {}}
 	for _, r := range rounds(t, 5, "", nil, 800) {
 		for _, f := range r.Faults {
-			if f.During != "" {
+			if amid[f.During] != nil {
 				amid[f.During][f.Kind] = true
 			}
 			if f.At == "" {

@@ -50,17 +50,18 @@ type Config struct {
 
 // pace is the length and the load of a round.
 type pace struct {
-	calm       time.Duration // how long traffic runs before a fault and after it is healed
-	longest    time.Duration // limits a fault's duration
-	writeEvery time.Duration // between new sessions, at each node in turn, which measure write outages
-	workers    int           // a verification costs a second of a core (make bench)
+	calm            time.Duration // how long traffic runs before a fault and after it is healed
+	longest         time.Duration // limits a fault's duration
+	writeEvery      time.Duration // between new sessions, at each node in turn, which measure write outages
+	workers         int           // a verification costs a second of a core (make bench)
+	complianceEvery int           // the team works in one of so many rounds, which then waits for its last cycle
 }
 
 func (c Config) pace() pace {
 	if c.Brief { // the longest fault still outlasts the watchdog and noticeTime
-		return pace{calm: time.Second, longest: 7 * time.Second, writeEvery: 150 * time.Millisecond, workers: 1}
+		return pace{calm: time.Second, longest: 7 * time.Second, writeEvery: 150 * time.Millisecond, workers: 1, complianceEvery: 4}
 	}
-	return pace{calm: 3 * time.Second, longest: time.Minute, writeEvery: 50 * time.Millisecond, workers: 2}
+	return pace{calm: 3 * time.Second, longest: time.Minute, writeEvery: 50 * time.Millisecond, workers: 2, complianceEvery: 1}
 }
 
 // Run runs rounds until there are enough, or until the time is up and every nemesis has had its round. A cluster

@@ -3,6 +3,7 @@ package faulttest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -54,8 +55,19 @@ func (t *traffic) begin(ctx context.Context) error {
 		w.verified, w.failed = 0, 0
 		t.all.Go(func() { w.run(ctx, t.draining) })
 	}
-	t.all.Go(func() { officer{t.team, t}.run(ctx) })
+	t.team.done, t.team.decided = nil, 0
+	if t.result.Number%t.load().complianceEvery == 0 {
+		t.all.Go(func() { officer{t.team, t}.run(ctx) })
+	}
 	return nil
+}
+
+// load returns the pace of this round's requests. A fault that waits for a kill point or a compacted log gets the full load.
+func (t *traffic) load() pace {
+	if slices.ContainsFunc(t.result.Faults, func(f Fault) bool { return f.At != "" || f.During == Install }) {
+		return Config{}.pace()
+	}
+	return t.pace()
 }
 
 // finish ends the traffic. It waits up to finishTime for running verifications.
@@ -77,7 +89,7 @@ func (t *traffic) draining() bool {
 
 // write creates sessions, trying one node first, with as many concurrent calls as its latency requires.
 func (t *traffic) write(ctx context.Context, i int, c *client.Client) {
-	tick := time.NewTicker(t.pace().writeEvery * time.Duration(len(t.nodes)))
+	tick := time.NewTicker(t.load().writeEvery * time.Duration(len(t.nodes)))
 	defer tick.Stop()
 	free := make(chan struct{}, maxInFlight)
 	for {
