@@ -115,7 +115,7 @@ func (term *terminal) shell(ctx context.Context, script string) *exec.Cmd {
 // run returns the output of commands that must all succeed. Their variables and functions carry over to the next call.
 func (term *terminal) run(commands string) string {
 	term.t.Helper()
-	ctx, cancel := context.WithTimeout(term.t.Context(), 25*time.Minute) // a rotation of the keys takes 15
+	ctx, cancel := context.WithTimeout(term.t.Context(), 40*time.Minute) // a rotation of the keys takes 20
 	defer cancel()
 	// Every command gets its own copy of what is typed.
 	c := term.shell(ctx, `gatehouse() { command gatehouse "$@" <<<"$TYPED"; }

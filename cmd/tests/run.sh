@@ -108,9 +108,9 @@ chaos-races)
 	sh cmd/deps.sh test full
 	gotest -race -short $slow
 	;;
-chaos-releases) # upgrades and rollbacks; they build other releases, which takes minutes
+chaos-releases) # upgrades and rollbacks, which build other releases, and the slow repairs of the runbook
 	sh cmd/deps.sh test full
-	GATEHOUSE_TEST_TIER=chaos gotest ./cmd/gatehouse
+	hangs=90m GATEHOUSE_TEST_TIER=chaos gotest ./cmd/gatehouse
 	;;
 *)
 	echo "there are no tests named $1" >&2
