@@ -55,7 +55,7 @@ func TestEachNemesisComes(t *testing.T) {
 			same++
 		}
 	}
-	if same > 2 {
+	if same > 3 { // the rollback of the cluster has none
 		t.Errorf("%d came with the same parameters twice", same)
 	}
 }
@@ -87,7 +87,7 @@ func TestNodesDieAtEveryPoint(t *testing.T) {
 	at, amid := map[killpoint.Point]bool{}, map[faulttest.Operation]map[faulttest.Kind]bool{faulttest.KeyChange: {}, faulttest.Install: {}}
 	for _, r := range rounds(t, 5, "", nil, 800) {
 		for _, f := range r.Faults {
-			if f.During != "" {
+			if amid[f.During] != nil {
 				amid[f.During][f.Kind] = true
 			}
 			if f.At == "" {

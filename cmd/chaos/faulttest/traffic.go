@@ -3,6 +3,7 @@ package faulttest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,9 +13,6 @@ import (
 )
 
 const (
-	// writeEvery is the interval at which sessions are created, at each node in turn, to measure write
-	// outages.
-	writeEvery = 50 * time.Millisecond
 	// maxInFlight limits the writers' concurrent calls to one node, so that a hanging node does not block
 	// calls to the others. It is high enough to keep starting calls for nearly writeTime, because writers
 	// that are all waiting to retry would not notice that an outage has ended.
@@ -35,6 +33,7 @@ type traffic struct {
 	all   sync.WaitGroup
 	made  atomic.Int64  // sessions that the writers have begun
 	drain chan struct{} // once closed, nothing new is started
+	clean []cleanStatus // guarded by the checker's lock
 }
 
 // begin starts the traffic.
@@ -47,6 +46,7 @@ func (t *traffic) begin(ctx context.Context) error {
 	}
 	for i, writer := range writers {
 		t.all.Go(func() { t.write(ctx, i, writer) })
+		t.all.Go(func() { t.sampleStatus(ctx, t.nodes[i]) })
 	}
 	for _, w := range t.workers {
 		if w.clients, err = t.cluster.Each(t.key); err != nil {
@@ -55,8 +55,19 @@ func (t *traffic) begin(ctx context.Context) error {
 		w.verified, w.failed = 0, 0
 		t.all.Go(func() { w.run(ctx, t.draining) })
 	}
-	t.all.Go(func() { officer{t.team, t}.run(ctx) })
+	t.team.done, t.team.decided = nil, 0
+	if t.result.Number%t.load().complianceEvery == 0 {
+		t.all.Go(func() { officer{t.team, t}.run(ctx) })
+	}
 	return nil
+}
+
+// load returns the pace of this round's requests. A fault that waits for a kill point or a compacted log gets the full load.
+func (t *traffic) load() pace {
+	if slices.ContainsFunc(t.result.Faults, func(f Fault) bool { return f.At != "" || f.During == Install }) {
+		return Config{}.pace()
+	}
+	return t.pace()
 }
 
 // finish ends the traffic. It waits up to finishTime for running verifications.
@@ -78,7 +89,7 @@ func (t *traffic) draining() bool {
 
 // write creates sessions, trying one node first, with as many concurrent calls as its latency requires.
 func (t *traffic) write(ctx context.Context, i int, c *client.Client) {
-	tick := time.NewTicker(writeEvery * time.Duration(len(t.nodes)))
+	tick := time.NewTicker(t.load().writeEvery * time.Duration(len(t.nodes)))
 	defer tick.Stop()
 	free := make(chan struct{}, maxInFlight)
 	for {
