@@ -68,6 +68,8 @@ type Sources struct {
 	HasCurrentRing func() bool
 	// Alarms returns this node's active alarms.
 	Alarms func() []watch.Alarm
+	// CheckServing returns why the cluster refuses to serve customers, or nil. It is optional.
+	CheckServing func() error
 	// CPUs returns the number of CPUs that verifications can use.
 	CPUs func() int
 	// Support provides this node's troubleshooting data.

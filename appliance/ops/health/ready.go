@@ -30,6 +30,9 @@ func Ready(ctx context.Context, s Sources) (bool, []ReadinessCheck) {
 		if err == nil {
 			err = s.State.View(func(v *state.View) error { _, err := v.BootstrapRecord(); return err })
 		}
+		if err == nil && s.CheckServing != nil {
+			err = s.CheckServing()
+		}
 		read <- err
 	}()
 	var err error
