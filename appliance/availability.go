@@ -11,7 +11,7 @@ import (
 
 // canVerify reports whether the cluster can take verifications: it has a leader, and a node that can process them.
 func (n *Node) canVerify() bool {
-	if !n.open.Load() || n.raft.Status().Leader == "" {
+	if !n.open.Load() || n.raft.Status().Leader == "" || !n.isServing() {
 		return false
 	}
 	if r := n.localReport(); r.CanVerify() && n.stopping.Err() == nil {

@@ -58,7 +58,7 @@ func TestVerifiedBackupRestores(t *testing.T) {
 			steps := slices.Repeat([]backupStep{
 				{"write", w.addPeople}, {"erase", w.erase}, {"rotate the keys", w.rotateKeys}, {"renew the erasure keys", w.renewErasureKeys},
 				{"prune", w.prune}, {"move", w.moveBackup}, {"second target", w.toggleSecondBackup}, {"change the secret", w.changeSecret},
-				{"roll back, then enable", func() { w.rollBack(w.enableInNewFolders) }}, {"roll back, then restore", func() { w.rollBack(w.restore) }},
+				{"roll back, then continue", func() { w.rollBack(w.continueRolledBack) }}, {"roll back, then restore", func() { w.rollBack(w.restore) }},
 				{"kill", w.kill}, {"full target", w.fillTarget}, {"target refuses pictures", w.refusePictures}, {"target vanishes", w.hideTarget},
 				{"damage", w.damage},
 				{"erase a tiered picture", w.eraseTiered}, {"move the tier", w.moveTier}, {"the tier loses its pictures", w.loseTiered},
@@ -309,9 +309,18 @@ func (w *backupScenario) enable(slot int) {
 	w.backups = slices.Replace(w.backups, slot, min(slot+1, len(w.backups)), b)
 }
 
-func (w *backupScenario) enableInNewFolders() {
-	for slot := range w.backups {
-		w.enable(slot)
+// continueRolledBack gives up the history that the backups have, except for its erasures.
+func (w *backupScenario) continueRolledBack() {
+	_, span := w.callWithSpan(w.node.Home.Admin, "POST", "/v1/backup/continue", nil, 200)
+	for _, lost := range w.backups[0].history.people {
+		for i, p := range w.history.people {
+			if p.subject == lost.subject && p.erased == (logSpan{}) && lost.erased != (logSpan{}) {
+				w.history.people[i].erased = span
+			}
+		}
+	}
+	for _, b := range w.backups {
+		b.history = w.history
 	}
 }
 
@@ -403,6 +412,9 @@ func (w *backupScenario) rollBack(wayOut func()) {
 		w.removeNode()
 		rename(w.t, snapshot, w.node.Data)
 		rename(w.t, snapshot+".seal", w.node.Data+".seal")
+		for _, b := range w.backups { // or else the node would stop at once
+			rename(w.t, b.Target, b.Target+".away")
+		}
 	})
 	w.history = earlier
 	w.tracef("  rolled back from entry %d", end)
@@ -410,12 +422,12 @@ func (w *backupScenario) rollBack(wayOut func()) {
 	for w.applied() <= end {
 		w.addEntry()
 	}
-	w.call(w.node.Home.Admin, "POST", "/v1/backup/run", nil).Want(w.t, 200)
+	for _, b := range w.backups {
+		rename(w.t, b.Target+".away", b.Target)
+	}
+	w.waitFor("the status names the rollback", func() bool { return w.status(0).RolledBack != nil })
 	if !w.checkInvariants() {
 		w.t.Fatal("the node has spoiled the backup")
-	}
-	for slot := range w.backups {
-		w.waitFor("the status names the rollback", func() bool { s := w.status(slot); return s.Error != nil && strings.Contains(*s.Error, "rollback") })
 	}
 	wayOut()
 	w.addPeople()

@@ -106,44 +106,6 @@ func inventory(t *testing.T, s offline.Source) map[string]string {
 	return all
 }
 
-func TestRolledBackNodeLeavesTheBackupAlone(t *testing.T) {
-	testtier.Full(t)
-	testtier.Sequential(t)
-	t.Parallel()
-	n := startWithBackup(t)
-	op := n.Home.Key(t, access.Operator)
-	snapshot := filepath.Join(t.TempDir(), "snapshot")
-	n.Restart(t, func() { copyPath(t, n.Data, snapshot) })
-	op.Filled(t)
-	n.backUpNow(t)
-	var before *offline.VerifyResult
-	n.Restart(t, func() {
-		var err error
-		before, err = verifyBackup(t, n.source)
-		require.NoError(t, err)
-		rename(t, n.Data, n.Data+".lost")
-		rename(t, snapshot, n.Data)
-	})
-	for n.internals.Applied() <= before.Index {
-		op.Create(t)
-	}
-	n.waitForBackupProblem(t, "differ")
-	b := n.backUpNow(t)
-	require.NotNil(t, b.Error, "the status hides it: Error")
-	assert.NotZero(t, *b.LagSeconds, "the status hides it: LagSeconds")
-	if reason := n.waitForEvent(t, "backup.fail"); reason != "history_differs" {
-		t.Errorf("the failure's reason is %q", reason)
-	}
-	requestBackup(t, n.Home.Admin, n.source, false).Refused(t, "bad-value")
-	after, err := verifyBackup(t, n.source)
-	require.NoError(t, err, "the backup went from %+v to %+v", before, after)
-	assert.Equal(t, before.Index, after.Index, "the backup went from %+v to %+v: after.Index", before, after)
-	moved := newSource(t)
-	requestBackup(t, n.Home.Admin, moved, false).Want(t, 200)
-	n.backUpNow(t)
-	mustVerify(t, moved, 0)
-}
-
 func TestTrialRestore(t *testing.T) {
 	testtier.Sequential(t)
 	t.Parallel()

@@ -132,6 +132,8 @@ func auditedRoutes() (all []access.Route) {
 			continue
 		case "approveBackupChange", "rejectBackupChange", "resendAudit", "setClientLimits", "setUserBranch": // need a proposal, a sink or an operator
 			continue
+		case "continueAfterRollback": // it needs a rollback: TestRolledBackNodeStopsUntilItContinues
+			continue
 		case "removeStandby": // needs a standby: TestStandbyErases
 			continue
 		case "suspendTenant", "resumeTenant", "requestTenantAction", "approveTenantAction": // need another tenant: TestTenantRoutesNeedTheirLeaf

@@ -167,6 +167,7 @@ func (n *Node) hsmLoginFile() string { return filepath.Join(n.Data, datadir.HSML
 
 // onUnsealed loads what needs keys.
 func (n *Node) onUnsealed() {
+	n.blockWorkers() // a sealed node could not read the backup
 	n.faces.Load()
 	n.screening.Open()
 }

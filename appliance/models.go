@@ -57,7 +57,7 @@ func (n *Node) countFaces() (faces int) {
 // lacks the active pack gives its jobs to the others.
 func (n *Node) onPacksChanged(ctx context.Context, loaded []*packs.Pack) {
 	ready, _ := n.models.Ready()
-	n.jobs.SetBlocked(!ready)
+	n.blockWorkers()
 	n.faces.Wake()
 	ctx, cancel := context.WithTimeout(ctx, eventTimeout)
 	defer cancel()

@@ -185,7 +185,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	n.proposer.Cluster = n.raft
+	n.proposer.Cluster = rollbackGuard{n.raft, n}
 	n.backend = proposal.Backend{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, Log: n.Log}
 
 	n.distributor = keyrotation.New(keyrotation.Config{Proposer: n.proposer, Keys: n.seal, State: n.state, Raft: raftLeader{n.raft},
@@ -293,7 +293,8 @@ func (n *Node) openKYC() error {
 		return err
 	}
 	n.webhooks = webhook.New(webhook.Config{Backend: n.backend,
-		IsLeader: n.isEventSender, LeaderAttempts: n.fetchLeaderAttempts, Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Dialer: n.EgressDialer})
+		IsLeader:       func() bool { return n.isEventSender() && n.isServing() },
+		LeaderAttempts: n.fetchLeaderAttempts, Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Dialer: n.EgressDialer})
 	if n.policies, err = policy.New(policy.Config{Backend: n.backend, Models: n.models, Webhooks: n.webhooks}); err != nil {
 		return err
 	}
@@ -382,12 +383,11 @@ func (n *Node) openOperations() (err error) {
 func (n *Node) openAPI() error {
 	sources := health.Sources{Node: n.raft, State: n.state, Keys: n.seal, Jobs: n.jobs, Disk: n.disk, Faces: n.faces, Lists: n.screening, Forward: n.forwarder,
 		Webhooks: n.webhooks, Connectors: n.connectors, Members: n.members, Copies: n.replica, Backup: n.archive, Devices: n.engine.Devices,
-		Models: n.models, HasCurrentRing: n.distributor.HasCurrentRing, Expiry: n.cert.Expiry, Tier: n.tier,
+		Models: n.models, HasCurrentRing: n.distributor.HasCurrentRing, Expiry: n.cert.Expiry, Tier: n.tier, CheckServing: n.archive.CheckServing,
 		Alarms: n.watchdog.Alarms, Anomalies: n.anomalies, CPUs: func() int { return min(n.engine.Workers(), runtime.NumCPU()) },
 		Support: &health.SupportInfo{Started: n.started, Settings: n.supportSettings(), Log: n.Tail}}
 	n.metrics.RegisterSources(sources)
-	hasPack, _ := n.models.Ready()
-	n.jobs.SetBlocked(!hasPack)
+	n.blockWorkers()
 	n.jobs.Pause() // until the galleries are loaded
 	if !n.seal.Sealed() {
 		n.faces.Load()

@@ -76,9 +76,10 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("audit segments", n.auditLog.Run),
 		task.Loop("staff", n.staff.Run),
 		task.Loop("backup", n.archive.Run),
-		task.Loop("storage tier", func(ctx context.Context) { n.tier.Run(ctx, n.raft.IsLeader) }), // acts on the leader
-		task.Loop("key rotation", n.keyRotator.Run),                                               // acts on the leader
-		task.Critical("audit forwarding", n.forwarder.Run),                                        // acts on the leader
+		task.Periodic("blocked workers", task.Schedule{On: task.EveryNode, Every: time.Second}, func(context.Context) { n.blockWorkers() }),
+		task.Loop("storage tier", func(ctx context.Context) { n.tier.Run(ctx, n.isServingLeader) }), // acts on the leader
+		task.Loop("key rotation", n.keyRotator.Run),                                                 // acts on the leader
+		task.Critical("audit forwarding", n.forwarder.Run),                                          // acts on the leader
 		task.Loop("applied entries", n.runFollowUps),
 		task.Periodic("member marker", task.Schedule{On: task.EveryNode, First: time.Nanosecond, Every: time.Second}, n.markMember),
 	}

@@ -127,6 +127,7 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			standby, fence := n.archive.StandbyProblem(), n.fences.Problem()
 			n.setAlarm(watch.StandbyLate, standby)
 			n.setAlarm(watch.FenceInvalid, fence)
+			n.setAlarm(watch.RolledBack, n.archive.RollbackProblem())
 			if t, err := n.tier.Status(); err == nil { // the state reports its own errors
 				n.setAlarm(watch.TierFailing, t.Problem)
 			}

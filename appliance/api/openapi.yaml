@@ -85,6 +85,7 @@ tags:
 #             years, in which a tenant must still find, disclose, retain and erase its records, be audited, and control
 #             who does that; it takes on no new work. A locked tenant can do only the part of that which decrypts nothing.
 #             The platform administrators' tenant is never suspended, and its lock does not stop their work
+#             With rolled_back, it also works after a rollback has stopped the cluster, as sealed and local operations do
 #   x-audit   the audit action that a successful call records, if any
 #   x-traits  special treatment by the server: sealed, local, bulk, probe (see access.Trait)
 #   x-four-eyes  when a second person must approve, for the manual's page of roles
@@ -611,7 +612,7 @@ paths:
     post:
       operationId: finaliseVersion
       x-roles: [platform_admin]
-      x-while: {suspended: false, locked: true}
+      x-while: {suspended: false, locked: true, rolled_back: true}
       x-audit: cluster.finalise
       x-client: Finalise
       x-handler: [own-body]
@@ -1015,6 +1016,31 @@ paths:
       description: If that takes more than some seconds, the response has `running`. Poll `GET /v1/backup` at the same node until that is gone.
       responses:
         "200": {description: The backup, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/backup/continue:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: continueAfterRollback
+      x-roles: [platform_admin]
+      x-while: {suspended: false, locked: true, rolled_back: true}
+      x-audit: backup.continue
+      x-handler: [own-body]
+      x-client: {name: ContinueAfterRollback, args: [accept_loss], long: true}
+      tags: [administration]
+      summary: Serve again after a rollback, without a restore
+      description: |
+        Repeats the erasures, revocations and legal holds that only the backup has, and starts a new epoch of the audit
+        logs. All other lost changes stay lost. The credential must also be valid in the backup. An interrupted request
+        can be repeated.
+      parameters:
+        - {name: accept_loss, in: query, description: "Skip what cannot be read of the backup, which needs a new emergency credential", schema: {type: boolean}}
+      responses:
+        "200": {description: The cluster serves again, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -6345,6 +6371,7 @@ components:
         running: {type: boolean, description: A backup that was requested at this node is still being written}
         warning: {type: string, description: "A problem that does not stop the backup, such as old key copies that cannot be deleted"}
         copy: {type: boolean, description: "The cluster was restored with `--copy`: it sends no webhooks and forwards no audit events"}
+        rolled_back: {type: boolean, description: "The backup proves that the cluster was rolled back, and the cluster has stopped serving"}
         unchecked_nodes: {type: array, items: {type: string}, description: "Only when enabling: nodes that are down, sealed or too old to prove that they can write"}
         second: {$ref: "#/components/schemas/Backup"}
         proposal: {$ref: "#/components/schemas/BackupProposal"}

@@ -177,6 +177,11 @@ func (c *Client) RunBackup(ctx context.Context) (*api.Backup, error) {
 	return doJSON[api.Backup](ctx, c, request{method: http.MethodPost, path: []string{"v1", "backup", "run"}})
 }
 
+// ContinueAfterRollback calls POST /v1/backup/continue: Serve again after a rollback, without a restore.
+func (c *Client) ContinueAfterRollback(ctx context.Context, acceptLoss bool) (*api.Backup, error) {
+	return doJSON[api.Backup](ctx, c, request{method: http.MethodPost, path: []string{"v1", "backup", "continue"}, long: true}.withQuery("accept_loss", queryValue(acceptLoss)))
+}
+
 // RemoveStandby calls DELETE /v1/backup/standbys/{standby}: Stop waiting for a standby that was given up.
 func (c *Client) RemoveStandby(ctx context.Context, standby string) (*api.Backup, error) {
 	return doJSON[api.Backup](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "backup", "standbys", standby}})

@@ -46,6 +46,7 @@ const (
 	BackupKeepsKeys    Kind = "backup_keeps_keys"
 	StandbyLate        Kind = "standby_late"
 	FenceInvalid       Kind = "fence_invalid"
+	RolledBack         Kind = "rolled_back"
 	TierFailing        Kind = "tier_failing"
 	HSMFailing         Kind = "hsm_failing"
 	KeyFileFailing     Kind = "key_file_failing"
@@ -78,7 +79,7 @@ func Kinds() []Kind {
 	return []Kind{Stalled, SlowDisk, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
 		ZoneMajority, SlowLink, HSMFailing, KeyFileFailing,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
-		StandbyLate, FenceInvalid,
+		StandbyLate, FenceInvalid, RolledBack,
 		TierFailing, QueueLong,
 		TenantLocked, TenantKeyUnchecked, EmergencyAccess,
 		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
@@ -189,6 +190,8 @@ func (k Kind) Description() string {
 		return "A standby is more than a minute behind, has a problem, or could not be promoted. If this site were lost now, more data or time would be lost."
 	case FenceInvalid:
 		return "The backup holds a fence that this cluster's keys have not signed. The node ignores it."
+	case RolledBack:
+		return "The cluster was rolled back, as to a VM snapshot, and has stopped serving."
 	case RescreeningStalled:
 		return "The rescreening of existing customers against a changed list makes no progress, or had to skip customers. A newly listed customer " +
 			"may not have been found."
@@ -307,6 +310,8 @@ func (k Kind) Advice() string {
 		return "Run 'gatehouse standby status' on the standby. If it is gone for good, run 'gatehouse standby remove'."
 	case FenceInvalid:
 		return "Find out whether a standby was promoted. If so, stop this cluster. If not, find out who wrote the file, and delete it."
+	case RolledBack:
+		return "To get the lost changes back, stop all nodes and run 'gatehouse restore'. To go on without them, run 'gatehouse backup continue'."
 	case RescreeningStalled:
 		return "'gatehouse lists status' names the list, and the leader's log has the cause. Check that the leader is unsealed. If the cause is a " +
 			"list entry, correct it and import the list again."

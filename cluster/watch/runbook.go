@@ -22,6 +22,8 @@ func (k Kind) Runbook() string {
 		return "docs/runbook.md#a-key-file-a-passphrase-or-shares-are-lost"
 	case BackupLate:
 		return "docs/runbook.md#the-backup-is-missing-or-fails"
+	case RolledBack:
+		return "docs/runbook.md#the-cluster-was-rolled-back"
 	case StandbyLate:
 		return "docs/runbook.md#a-standby-is-late"
 	case TierFailing:

@@ -35,16 +35,18 @@ const (
 
 	AuthzDeny Action = "authz.deny"
 
-	BackupCreate  Action = "backup.create"
-	BackupDisable Action = "backup.disable"
-	BackupDrill   Action = "backup.drill"
-	BackupFail    Action = "backup.fail"
-	BackupFence   Action = "backup.fence"
-	BackupPromote Action = "backup.promote"
-	BackupPrune   Action = "backup.prune"
-	BackupRestore Action = "backup.restore"
-	BackupStandby Action = "backup.standby"
-	BackupVerify  Action = "backup.verify"
+	BackupContinue Action = "backup.continue"
+	BackupCreate   Action = "backup.create"
+	BackupDisable  Action = "backup.disable"
+	BackupDrill    Action = "backup.drill"
+	BackupFail     Action = "backup.fail"
+	BackupFence    Action = "backup.fence"
+	BackupPromote  Action = "backup.promote"
+	BackupPrune    Action = "backup.prune"
+	BackupRestore  Action = "backup.restore"
+	BackupRollback Action = "backup.rollback"
+	BackupStandby  Action = "backup.standby"
+	BackupVerify   Action = "backup.verify"
 
 	BlocklistAdd    Action = "blocklist.add"
 	BlocklistRemove Action = "blocklist.remove"
@@ -299,6 +301,7 @@ var actionDescriptions = []actionDescription{
 	{action: AuthSignin, text: "an actor signed in"},
 	{action: AuthSignout, text: "an actor signed out"},
 	{action: AuthzDeny, text: "an actor requested something that its roles do not allow"},
+	{action: BackupContinue, text: "an administrator chose to continue after a rollback", since: 7, category: CategorySettings},
 	{action: BackupCreate, text: "a backup was created"},
 	{action: BackupDisable, text: "a backup was disabled", since: 5},
 	{action: BackupDrill, text: "a backup was restored in a drill and compared"},
@@ -307,6 +310,7 @@ var actionDescriptions = []actionDescription{
 	{action: BackupPromote, text: "two people promoted a standby", since: 5, category: CategorySettings},
 	{action: BackupPrune, text: "old backups were removed"},
 	{action: BackupRestore, text: "the state was restored from a backup", category: CategorySettings},
+	{action: BackupRollback, text: "the cluster found that it was rolled back, and stopped serving", since: 7, category: CategorySettings},
 	{action: BackupStandby, text: "a standby began to follow the backup, wiped erased data, or was removed", since: 5},
 	{action: BackupVerify, text: "a backup was read and verified"},
 	{action: BlocklistAdd, text: "a face was put on the blocklist"},

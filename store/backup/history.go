@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -96,6 +97,30 @@ func (a *Archive) ReadTip(ctx context.Context, e Extent) (t Tip, err error) {
 		return err
 	})
 	return t, err
+}
+
+// NewestTip returns the newest entry of a branch that is in an authentic piece, so that a planted or damaged file
+// neither invents nor hides history. Error: ErrEmpty.
+func (a *Archive) NewestTip(ctx context.Context, branch uint64) (Tip, error) {
+	e, err := a.Extent(ctx, branch)
+	if err != nil || e.End == 0 {
+		return Tip{}, cmp.Or(err, ErrEmpty)
+	}
+	if t, err := a.ReadTip(ctx, e); !IsDataLoss(err) {
+		return t, err
+	}
+	pieces, err1 := a.listPartsAfter(ctx, branch, 0)
+	copies, _, err2 := a.ListStateCopies(ctx, branch)
+	for _, index := range copies {
+		pieces = append(pieces, partFile{name: tipName(branch, index), last: index})
+	}
+	slices.SortFunc(pieces, func(p, q partFile) int { return cmp.Compare(q.last, p.last) })
+	for _, p := range pieces {
+		if t, err := a.ReadTip(ctx, Extent{End: p.last, tip: p.name}); !IsDataLoss(err) {
+			return t, err
+		}
+	}
+	return Tip{}, cmp.Or(err1, err2, ErrEmpty)
 }
 
 // PutEndMarker records the archive's newest entry in the key target. Otherwise the removal of the archive's

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strings"
 
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/state"
@@ -13,13 +14,17 @@ import (
 // segmentNames returns the names of an audit log's segment, the preferred one first. A restore that
 // loses entries can close a log in the middle of a segment which the archive already has in full,
 // so the last segment of a closed log is also stored under a name with the log's size.
-func segmentNames(h state.LogHead, n int64) []string {
+// So is every segment of a log that may have forked in a rollback.
+func segmentNames(h state.LogHead, n int64, forked bool) []string {
 	name := path.Join(auditFolder, h.Origin, formatNumber(uint64(n)))
-	if h.Size < (n+1)*segment.Leaves {
+	if forked || h.Size < (n+1)*segment.Leaves {
 		return []string{name + "-" + formatNumber(uint64(h.Size)), name}
 	}
 	return []string{name}
 }
+
+// isClosedLog reports whether a name from allLogs belongs to an earlier epoch.
+func isClosedLog(name string) bool { return strings.Contains(name, "/") }
 
 func allLogs(s *state.State) (logs []string, err error) {
 	return state.Read(s, (*state.View).AllLogs)
@@ -28,16 +33,20 @@ func allLogs(s *state.State) (logs []string, err error) {
 // PutSegments stores the sealed segments of the audit logs that the archive lacks. A copy of the
 // state does not contain their events.
 func (a *Archive) PutSegments(ctx context.Context, s *state.State) error {
+	forked, err := s.HasForked()
+	if err != nil {
+		return err
+	}
 	logs, err := allLogs(s)
 	for _, name := range logs {
-		if err := a.putLogSegments(ctx, s.Log(name)); err != nil {
+		if err := a.putLogSegments(ctx, s.Log(name), forked && isClosedLog(name)); err != nil {
 			return err
 		}
 	}
 	return err
 }
 
-func (a *Archive) putLogSegments(ctx context.Context, log *state.Log) error {
+func (a *Archive) putLogSegments(ctx context.Context, log *state.Log, forked bool) error {
 	h, err := log.Head()
 	if err != nil || h.SegmentCount() == 0 {
 		return err
@@ -52,7 +61,7 @@ func (a *Archive) putLogSegments(ctx context.Context, log *state.Log) error {
 		has[path.Join(folder, e.Name)] = true
 	}
 	for n := range h.SegmentCount() {
-		for _, name := range segmentNames(h, n) {
+		for _, name := range segmentNames(h, n, forked) {
 			if has[name] {
 				continue
 			}
@@ -80,7 +89,7 @@ func (a *Archive) fetchSegments(ctx context.Context, s *state.State) error {
 	}
 	for i, name := range logs {
 		a.reportProgress("audit logs", i, len(logs))
-		if err := a.fetchLogSegments(ctx, s.Log(name)); err != nil {
+		if err := a.fetchLogSegments(ctx, s.Log(name), isClosedLog(name)); err != nil {
 			return fmt.Errorf("audit log %s: %w", name, err)
 		}
 	}
@@ -88,7 +97,7 @@ func (a *Archive) fetchSegments(ctx context.Context, s *state.State) error {
 	return nil
 }
 
-func (a *Archive) fetchLogSegments(ctx context.Context, log *state.Log) error {
+func (a *Archive) fetchLogSegments(ctx context.Context, log *state.Log, mayHaveForked bool) error {
 	missing, err := log.MissingSegments()
 	if err != nil {
 		return err
@@ -98,7 +107,7 @@ func (a *Archive) fetchLogSegments(ctx context.Context, log *state.Log) error {
 		return err
 	}
 	for _, n := range missing {
-		for _, name := range segmentNames(h, n) {
+		for _, name := range segmentNames(h, n, mayHaveForked) {
 			if err = a.getFile(ctx, name, func(f File) error { return log.ImportSegment(n, f) }); !IsDataLoss(err) {
 				break
 			}

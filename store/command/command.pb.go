@@ -139,6 +139,9 @@ const (
 	Type_NOTE_STANDBY            Type = 206 // a standby follows the backup, or has wiped erased data
 	Type_REMOVE_STANDBY          Type = 207 // it was given up, or promoted
 	Type_FENCE                   Type = 208 // a standby has replaced this cluster, whose nodes must stop
+	Type_NOTE_ROLLBACK           Type = 290 // the backup proves that the cluster was rolled back
+	Type_REAPPLY                 Type = 291 // an erasure, revocation or hold that the rollback has undone
+	Type_END_ROLLBACK            Type = 292 // the cluster continues in a new epoch
 	Type_RENEW_SHARDS            Type = 61  // their people get other keys, so that earlier ones can end
 	Type_REWRAP_SUBJECTS         Type = 62  // some of them have
 	Type_END_RENEWAL             Type = 63  // the earlier keys are destroyed
@@ -271,6 +274,9 @@ var (
 		206: "NOTE_STANDBY",
 		207: "REMOVE_STANDBY",
 		208: "FENCE",
+		290: "NOTE_ROLLBACK",
+		291: "REAPPLY",
+		292: "END_ROLLBACK",
 		61:  "RENEW_SHARDS",
 		62:  "REWRAP_SUBJECTS",
 		63:  "END_RENEWAL",
@@ -400,6 +406,9 @@ var (
 		"NOTE_STANDBY":            206,
 		"REMOVE_STANDBY":          207,
 		"FENCE":                   208,
+		"NOTE_ROLLBACK":           290,
+		"REAPPLY":                 291,
+		"END_ROLLBACK":            292,
 		"RENEW_SHARDS":            61,
 		"REWRAP_SUBJECTS":         62,
 		"END_RENEWAL":             63,
@@ -16063,6 +16072,232 @@ func (x *Fence) GetNote() []byte {
 	return nil
 }
 
+// Rollback names an entry in a backup that the cluster's log lacks or contradicts.
+type Rollback struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Target        string                 `protobuf:"bytes,1,opt,name=target,proto3" json:"target,omitempty"`
+	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Index         uint64                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
+	FoundNs       int64                  `protobuf:"varint,4,opt,name=found_ns,json=foundNs,proto3" json:"found_ns,omitempty"` // set by the state
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Rollback) Reset() {
+	*x = Rollback{}
+	mi := &file_command_proto_msgTypes[206]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Rollback) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Rollback) ProtoMessage() {}
+
+func (x *Rollback) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[206]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
+func (*Rollback) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{206}
+}
+
+func (x *Rollback) GetTarget() string {
+	if x != nil {
+		return x.Target
+	}
+	return ""
+}
+
+func (x *Rollback) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *Rollback) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Rollback) GetFoundNs() int64 {
+	if x != nil {
+		return x.FoundNs
+	}
+	return 0
+}
+
+// Reapply holds one change of the history that a rollback has undone.
+type Reapply struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	RotateKeys      bool                   `protobuf:"varint,1,opt,name=rotate_keys,json=rotateKeys,proto3" json:"rotate_keys,omitempty"`
+	RecoverySecret  *Backup                `protobuf:"bytes,2,opt,name=recovery_secret,json=recoverySecret,proto3" json:"recovery_secret,omitempty"`
+	Tenant          *Tenant                `protobuf:"bytes,3,opt,name=tenant,proto3" json:"tenant,omitempty"` // its deletion, or its suspension and token issuer
+	Client          *Client                `protobuf:"bytes,4,opt,name=client,proto3" json:"client,omitempty"` // replaces the row
+	User            *User                  `protobuf:"bytes,5,opt,name=user,proto3" json:"user,omitempty"`     // replaces the row
+	Provider        *SetProvider           `protobuf:"bytes,6,opt,name=provider,proto3" json:"provider,omitempty"`
+	RemoveWebhook   string                 `protobuf:"bytes,7,opt,name=remove_webhook,json=removeWebhook,proto3" json:"remove_webhook,omitempty"`
+	Periods         *Periods               `protobuf:"bytes,8,opt,name=periods,proto3" json:"periods,omitempty"` // the longer ones apply, and a proposal is dropped
+	Unlink          string                 `protobuf:"bytes,9,opt,name=unlink,proto3" json:"unlink,omitempty"`
+	Unblock         string                 `protobuf:"bytes,10,opt,name=unblock,proto3" json:"unblock,omitempty"`
+	Erase           string                 `protobuf:"bytes,11,opt,name=erase,proto3" json:"erase,omitempty"`
+	Outlived        bool                   `protobuf:"varint,12,opt,name=outlived,proto3" json:"outlived,omitempty"` // with erase: retention has deleted the person
+	Hold            *Hold                  `protobuf:"bytes,13,opt,name=hold,proto3" json:"hold,omitempty"`
+	Relationship    *SetRelationship       `protobuf:"bytes,14,opt,name=relationship,proto3" json:"relationship,omitempty"`
+	WithdrawConsent string                 `protobuf:"bytes,15,opt,name=withdraw_consent,json=withdrawConsent,proto3" json:"withdraw_consent,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *Reapply) Reset() {
+	*x = Reapply{}
+	mi := &file_command_proto_msgTypes[207]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Reapply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Reapply) ProtoMessage() {}
+
+func (x *Reapply) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[207]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
+func (*Reapply) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{207}
+}
+
+func (x *Reapply) GetRotateKeys() bool {
+	if x != nil {
+		return x.RotateKeys
+	}
+	return false
+}
+
+func (x *Reapply) GetRecoverySecret() *Backup {
+	if x != nil {
+		return x.RecoverySecret
+	}
+	return nil
+}
+
+func (x *Reapply) GetTenant() *Tenant {
+	if x != nil {
+		return x.Tenant
+	}
+	return nil
+}
+
+func (x *Reapply) GetClient() *Client {
+	if x != nil {
+		return x.Client
+	}
+	return nil
+}
+
+func (x *Reapply) GetUser() *User {
+	if x != nil {
+		return x.User
+	}
+	return nil
+}
+
+func (x *Reapply) GetProvider() *SetProvider {
+	if x != nil {
+		return x.Provider
+	}
+	return nil
+}
+
+func (x *Reapply) GetRemoveWebhook() string {
+	if x != nil {
+		return x.RemoveWebhook
+	}
+	return ""
+}
+
+func (x *Reapply) GetPeriods() *Periods {
+	if x != nil {
+		return x.Periods
+	}
+	return nil
+}
+
+func (x *Reapply) GetUnlink() string {
+	if x != nil {
+		return x.Unlink
+	}
+	return ""
+}
+
+func (x *Reapply) GetUnblock() string {
+	if x != nil {
+		return x.Unblock
+	}
+	return ""
+}
+
+func (x *Reapply) GetErase() string {
+	if x != nil {
+		return x.Erase
+	}
+	return ""
+}
+
+func (x *Reapply) GetOutlived() bool {
+	if x != nil {
+		return x.Outlived
+	}
+	return false
+}
+
+func (x *Reapply) GetHold() *Hold {
+	if x != nil {
+		return x.Hold
+	}
+	return nil
+}
+
+func (x *Reapply) GetRelationship() *SetRelationship {
+	if x != nil {
+		return x.Relationship
+	}
+	return nil
+}
+
+func (x *Reapply) GetWithdrawConsent() string {
+	if x != nil {
+		return x.WithdrawConsent
+	}
+	return ""
+}
+
 // SetBackup replaces or disables one of the cluster's two backups.
 type SetBackup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -16076,7 +16311,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16088,7 +16323,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16101,7 +16336,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -16144,7 +16379,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16156,7 +16391,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16169,7 +16404,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -16210,7 +16445,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16222,7 +16457,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16235,7 +16470,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -16311,7 +16546,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16323,7 +16558,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16336,7 +16571,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Backup) GetTarget() string {
@@ -16407,7 +16642,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16419,7 +16654,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16432,7 +16667,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -16458,7 +16693,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16470,7 +16705,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16483,7 +16718,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -16505,7 +16740,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16517,7 +16752,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16530,7 +16765,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -16567,7 +16802,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16579,7 +16814,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16592,7 +16827,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -16626,7 +16861,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16638,7 +16873,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16651,7 +16886,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -16679,7 +16914,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16691,7 +16926,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16704,7 +16939,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -16786,7 +17021,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16798,7 +17033,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16811,7 +17046,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -16872,7 +17107,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16884,7 +17119,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16897,7 +17132,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -16916,7 +17151,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16928,7 +17163,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16941,7 +17176,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -16967,7 +17202,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16979,7 +17214,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16992,7 +17227,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Hold) GetTenant() string {
@@ -17055,7 +17290,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17067,7 +17302,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17080,7 +17315,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -17130,7 +17365,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17142,7 +17377,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17155,7 +17390,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Policy) GetTenant() string {
@@ -17283,7 +17518,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17295,7 +17530,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17308,7 +17543,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Connector) GetName() string {
@@ -17350,7 +17585,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17362,7 +17597,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17375,7 +17610,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -17404,7 +17639,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17416,7 +17651,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17429,7 +17664,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -17472,7 +17707,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17484,7 +17719,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17497,7 +17732,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -17582,7 +17817,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17594,7 +17829,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17607,7 +17842,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -17647,7 +17882,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17659,7 +17894,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17672,7 +17907,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -17738,7 +17973,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17750,7 +17985,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17763,7 +17998,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -17815,7 +18050,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17827,7 +18062,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17840,7 +18075,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Quota) GetTenant() string {
@@ -17891,7 +18126,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17903,7 +18138,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17916,7 +18151,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -17967,7 +18202,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17979,7 +18214,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17992,7 +18227,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *List) GetTenant() string {
@@ -18083,7 +18318,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18095,7 +18330,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18108,7 +18343,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -18136,7 +18371,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18148,7 +18383,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18161,7 +18396,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -18195,7 +18430,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18207,7 +18442,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18220,7 +18455,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -18298,7 +18533,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18310,7 +18545,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18323,7 +18558,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Raised) GetSession() string {
@@ -18406,7 +18641,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18418,7 +18653,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18431,7 +18666,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -18473,7 +18708,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18485,7 +18720,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18498,7 +18733,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *ListVersion) GetId() string {
@@ -18674,7 +18909,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18686,7 +18921,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18699,7 +18934,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ListFile) GetName() string {
@@ -18750,7 +18985,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18762,7 +18997,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18775,7 +19010,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -18864,7 +19099,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18876,7 +19111,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18889,7 +19124,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -18955,7 +19190,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18967,7 +19202,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18980,7 +19215,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *Past) GetApproved() bool {
@@ -19035,7 +19270,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19047,7 +19282,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19060,7 +19295,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *Finding) GetSession() string {
@@ -19131,7 +19366,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19143,7 +19378,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19156,7 +19391,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -19196,7 +19431,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19208,7 +19443,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19221,7 +19456,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *Filing) GetSession() string {
@@ -19285,7 +19520,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19297,7 +19532,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19310,7 +19545,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -19350,7 +19585,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19362,7 +19597,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19375,7 +19610,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -20862,7 +21097,30 @@ const file_command_proto_rawDesc = "" +
 	"\x0elast_report_ns\x18\x03 \x01(\x03R\flastReportNs\"1\n" +
 	"\x05Fence\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x12\n" +
-	"\x04note\x18\x02 \x01(\fR\x04note\"\x89\x01\n" +
+	"\x04note\x18\x02 \x01(\fR\x04note\"i\n" +
+	"\bRollback\x12\x16\n" +
+	"\x06target\x18\x01 \x01(\tR\x06target\x12\x14\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x14\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x19\n" +
+	"\bfound_ns\x18\x04 \x01(\x03R\afoundNs\"\x9e\x05\n" +
+	"\aReapply\x12\x1f\n" +
+	"\vrotate_keys\x18\x01 \x01(\bR\n" +
+	"rotateKeys\x12B\n" +
+	"\x0frecovery_secret\x18\x02 \x01(\v2\x19.gatehouse.command.BackupR\x0erecoverySecret\x121\n" +
+	"\x06tenant\x18\x03 \x01(\v2\x19.gatehouse.command.TenantR\x06tenant\x121\n" +
+	"\x06client\x18\x04 \x01(\v2\x19.gatehouse.command.ClientR\x06client\x12+\n" +
+	"\x04user\x18\x05 \x01(\v2\x17.gatehouse.command.UserR\x04user\x12:\n" +
+	"\bprovider\x18\x06 \x01(\v2\x1e.gatehouse.command.SetProviderR\bprovider\x12%\n" +
+	"\x0eremove_webhook\x18\a \x01(\tR\rremoveWebhook\x124\n" +
+	"\aperiods\x18\b \x01(\v2\x1a.gatehouse.command.PeriodsR\aperiods\x12\x16\n" +
+	"\x06unlink\x18\t \x01(\tR\x06unlink\x12\x18\n" +
+	"\aunblock\x18\n" +
+	" \x01(\tR\aunblock\x12\x14\n" +
+	"\x05erase\x18\v \x01(\tR\x05erase\x12\x1a\n" +
+	"\boutlived\x18\f \x01(\bR\boutlived\x12+\n" +
+	"\x04hold\x18\r \x01(\v2\x17.gatehouse.command.HoldR\x04hold\x12F\n" +
+	"\frelationship\x18\x0e \x01(\v2\".gatehouse.command.SetRelationshipR\frelationship\x12)\n" +
+	"\x10withdraw_consent\x18\x0f \x01(\tR\x0fwithdrawConsent\"\x89\x01\n" +
 	"\tSetBackup\x121\n" +
 	"\x06backup\x18\x01 \x01(\v2\x19.gatehouse.command.BackupR\x06backup\x12\x16\n" +
 	"\x06second\x18\x02 \x01(\bR\x06second\x12\x18\n" +
@@ -21167,7 +21425,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\xb57\n" +
+	"\bREPEATED\x10\x03*\xd38\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -21246,7 +21504,11 @@ const file_command_proto_rawDesc = "" +
 	"\fNOTE_STANDBY\x10\xce\x01\x1a&\x88\xb5\x18\x05\x92\xb5\x18\vNoteStandby\x98\xb5\x18\x01\xa2\xb5\x18\vnoteStandby\x12?\n" +
 	"\x0eREMOVE_STANDBY\x10\xcf\x01\x1a*\x88\xb5\x18\x05\x92\xb5\x18\rRemoveStandby\x98\xb5\x18\x01\xa2\xb5\x18\rremoveStandby\x12+\n" +
 	"\x05FENCE\x10\xd0\x01\x1a\x1f\x88\xb5\x18\x05\x92\xb5\x18\x05Fence\x98\xb5\x18\x01\xa2\xb5\x18\n" +
-	"storeFence\x12?\n" +
+	"storeFence\x128\n" +
+	"\rNOTE_ROLLBACK\x10\xa2\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\bRollback\x98\xb5\x18\x01\xa2\xb5\x18\fnoteRollback\x12(\n" +
+	"\aREAPPLY\x10\xa3\x02\x1a\x1a\x88\xb5\x18\a\x92\xb5\x18\aReapply\xa2\xb5\x18\areapply\x128\n" +
+	"\fEND_ROLLBACK\x10\xa4\x02\x1a%\x88\xb5\x18\a\x92\xb5\x18\n" +
+	"StartEpoch\x98\xb5\x18\x01\xa2\xb5\x18\vendRollback\x12?\n" +
 	"\fRENEW_SHARDS\x10=\x1a-\x88\xb5\x18\x04\x92\xb5\x18\vRenewShards\x98\xb5\x18\x01\xa2\xb5\x18\x12startShardRotation\x12A\n" +
 	"\x0fREWRAP_SUBJECTS\x10>\x1a,\x88\xb5\x18\x04\x92\xb5\x18\x0eRewrapSubjects\x98\xb5\x18\x01\xa2\xb5\x18\x0erewrapSubjects\x12;\n" +
 	"\vEND_RENEWAL\x10?\x1a*\x88\xb5\x18\x04\x92\xb5\x18\n" +
@@ -21364,7 +21626,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 252)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 254)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -21574,62 +21836,64 @@ var file_command_proto_goTypes = []any{
 	(*NoteStandby)(nil),                   // 205: gatehouse.command.NoteStandby
 	(*RemoveStandby)(nil),                 // 206: gatehouse.command.RemoveStandby
 	(*Fence)(nil),                         // 207: gatehouse.command.Fence
-	(*SetBackup)(nil),                     // 208: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 209: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 210: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 211: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 212: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 213: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 214: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 215: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 216: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 217: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 218: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 219: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 220: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 221: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 222: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 223: gatehouse.command.Policy
-	(*Connector)(nil),                     // 224: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 225: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 226: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 227: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 228: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 229: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 230: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 231: gatehouse.command.Quota
-	(*Usage)(nil),                         // 232: gatehouse.command.Usage
-	(*List)(nil),                          // 233: gatehouse.command.List
-	(*ListContent)(nil),                   // 234: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 235: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 236: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 237: gatehouse.command.Raised
-	(*Identity)(nil),                      // 238: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 239: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 240: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 241: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 242: gatehouse.command.Marks
-	(*Past)(nil),                          // 243: gatehouse.command.Past
-	(*Finding)(nil),                       // 244: gatehouse.command.Finding
-	(*Basis)(nil),                         // 245: gatehouse.command.Basis
-	(*Filing)(nil),                        // 246: gatehouse.command.Filing
-	(*FileSessions)(nil),                  // 247: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 248: gatehouse.command.FollowUp
-	nil,                                   // 249: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 250: gatehouse.command.Event.FactsEntry
-	nil,                                   // 251: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 252: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 253: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 254: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 255: google.protobuf.FieldOptions
+	(*Rollback)(nil),                      // 208: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 209: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 210: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 211: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 212: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 213: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 214: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 215: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 216: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 217: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 218: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 219: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 220: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 221: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 222: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 223: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 224: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 225: gatehouse.command.Policy
+	(*Connector)(nil),                     // 226: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 227: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 228: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 229: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 230: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 231: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 232: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 233: gatehouse.command.Quota
+	(*Usage)(nil),                         // 234: gatehouse.command.Usage
+	(*List)(nil),                          // 235: gatehouse.command.List
+	(*ListContent)(nil),                   // 236: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 237: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 238: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 239: gatehouse.command.Raised
+	(*Identity)(nil),                      // 240: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 241: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 242: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 243: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 244: gatehouse.command.Marks
+	(*Past)(nil),                          // 245: gatehouse.command.Past
+	(*Finding)(nil),                       // 246: gatehouse.command.Finding
+	(*Basis)(nil),                         // 247: gatehouse.command.Basis
+	(*Filing)(nil),                        // 248: gatehouse.command.Filing
+	(*FileSessions)(nil),                  // 249: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 250: gatehouse.command.FollowUp
+	nil,                                   // 251: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 252: gatehouse.command.Event.FactsEntry
+	nil,                                   // 253: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 254: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 255: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 256: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 257: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	249, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	250, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	251, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	252, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	160, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	174, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
 	136, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
@@ -21650,12 +21914,12 @@ var file_command_proto_depIdxs = []int32{
 	151, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
 	120, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
 	109, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	245, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	247, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
 	153, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
 	151, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	230, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	232, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
 	139, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	251, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	253, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	152, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	153, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
 	184, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
@@ -21663,18 +21927,18 @@ var file_command_proto_depIdxs = []int32{
 	38,  // 36: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	109, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	111, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	245, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	242, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	244, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	252, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	247, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	244, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	246, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	254, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	40,  // 43: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	178, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	111, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	245, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	247, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
 	40,  // 47: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
 	184, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	109, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	253, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	255, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	53,  // 51: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	170, // 52: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
 	139, // 53: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
@@ -21693,8 +21957,8 @@ var file_command_proto_depIdxs = []int32{
 	189, // 66: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	83,  // 67: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
 	190, // 68: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	223, // 69: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	231, // 70: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	225, // 69: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	233, // 70: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	91,  // 71: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
 	139, // 72: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	3,   // 73: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
@@ -21709,26 +21973,26 @@ var file_command_proto_depIdxs = []int32{
 	101, // 82: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
 	3,   // 83: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	3,   // 84: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	239, // 85: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	241, // 85: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	139, // 86: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	235, // 87: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	237, // 87: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	3,   // 88: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	109, // 89: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	241, // 90: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	237, // 91: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	237, // 92: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	243, // 90: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	239, // 91: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	239, // 92: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
 	184, // 93: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	115, // 94: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	116, // 95: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	115, // 96: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	237, // 97: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	239, // 97: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	40,  // 98: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
 	184, // 99: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	120, // 100: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	40,  // 101: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
 	184, // 102: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	139, // 103: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	237, // 104: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	239, // 104: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
 	141, // 105: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	124, // 106: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
 	130, // 107: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
@@ -21736,7 +22000,7 @@ var file_command_proto_depIdxs = []int32{
 	171, // 109: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
 	15,  // 110: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
 	92,  // 111: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	225, // 112: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	227, // 112: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
 	104, // 113: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
 	99,  // 114: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
 	102, // 115: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
@@ -21758,8 +22022,8 @@ var file_command_proto_depIdxs = []int32{
 	151, // 131: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
 	145, // 132: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
 	25,  // 133: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	242, // 134: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	243, // 135: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	244, // 134: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	245, // 135: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
 	3,   // 136: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
 	159, // 137: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
 	155, // 138: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
@@ -21797,66 +22061,74 @@ var file_command_proto_depIdxs = []int32{
 	198, // 170: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
 	197, // 171: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
 	203, // 172: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	211, // 173: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	210, // 174: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 175: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 176: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	212, // 177: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	214, // 178: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	214, // 179: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	214, // 180: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 181: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 182: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	218, // 183: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	216, // 184: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	214, // 185: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 186: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 187: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	221, // 188: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 189: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 190: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	180, // 191: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	224, // 192: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	181, // 193: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 194: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 195: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	230, // 196: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	229, // 197: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	228, // 198: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 199: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	239, // 200: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	239, // 201: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	239, // 202: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	236, // 203: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	235, // 204: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	230, // 205: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	234, // 206: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	184, // 207: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	240, // 208: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 209: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 210: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	235, // 211: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 212: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	230, // 213: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	242, // 214: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	243, // 215: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	244, // 216: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	109, // 217: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	237, // 218: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	246, // 219: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	153, // 220: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	184, // 221: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	254, // 222: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	254, // 223: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	254, // 224: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	254, // 225: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	255, // 226: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 227: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	228, // [228:228] is the sub-list for method output_type
-	228, // [228:228] is the sub-list for method input_type
-	227, // [227:228] is the sub-list for extension type_name
-	222, // [222:227] is the sub-list for extension extendee
-	0,   // [0:222] is the sub-list for field type_name
+	213, // 173: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	136, // 174: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	137, // 175: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	188, // 176: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	85,  // 177: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	216, // 178: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	223, // 179: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	224, // 180: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	213, // 181: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	212, // 182: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 183: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 184: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	214, // 185: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	216, // 186: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	216, // 187: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	216, // 188: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 189: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 190: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	220, // 191: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	218, // 192: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	216, // 193: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 194: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 195: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	223, // 196: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 197: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 198: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	180, // 199: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	226, // 200: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	181, // 201: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 202: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 203: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	232, // 204: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	231, // 205: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	230, // 206: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 207: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	241, // 208: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	241, // 209: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	241, // 210: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	238, // 211: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	237, // 212: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	232, // 213: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	236, // 214: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	184, // 215: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	242, // 216: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 217: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 218: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	237, // 219: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 220: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	232, // 221: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	244, // 222: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	245, // 223: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	246, // 224: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	109, // 225: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	239, // 226: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	248, // 227: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	153, // 228: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	184, // 229: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	256, // 230: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	256, // 231: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	256, // 232: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	256, // 233: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	257, // 234: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 235: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	236, // [236:236] is the sub-list for method output_type
+	236, // [236:236] is the sub-list for method input_type
+	235, // [235:236] is the sub-list for extension type_name
+	230, // [230:235] is the sub-list for extension extendee
+	0,   // [0:230] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -21872,7 +22144,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   252,
+			NumMessages:   254,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

@@ -104,6 +104,9 @@ func (a *applier) startEpoch(p *command.StartEpoch) error {
 			return err
 		}
 	}
+	if p.Reason != QuorumLost && a.get(meta, metaRollback) != nil { // a recovery brings nothing back
+		a.del(meta, metaRollback)
+	}
 	a.answer.Id = strconv.FormatUint(p.Epoch, 10)
 	return a.detachTier(p.Reason)
 }

@@ -265,6 +265,12 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.fileSessions(payload.(*command.FileSessions))
 	case command.Type_FOLLOW_UP:
 		return a.followUp(payload.(*command.FollowUp))
+	case command.Type_NOTE_ROLLBACK:
+		return a.noteRollback(payload.(*command.Rollback))
+	case command.Type_REAPPLY:
+		return a.reapply(payload.(*command.Reapply))
+	case command.Type_END_ROLLBACK:
+		return a.endRollback(payload.(*command.StartEpoch))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

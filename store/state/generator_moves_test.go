@@ -44,6 +44,7 @@ func (g *generator) moves(n int) {
 		{1, g.suspensionMove},
 		{1, g.tokenMove},
 		{1, g.standbyMove},
+		{1, g.rollbackMove},
 		{1, g.exportMove},
 		{1, g.tenantKeyMove},
 		{2, g.presenceMove},

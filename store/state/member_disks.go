@@ -7,9 +7,12 @@ import (
 	"gatehouse/store/command"
 )
 
-// QuorumLost is the reason recorded for an epoch that a quorum recovery starts. The nodes keep their disks in
-// a recovery. Every other epoch is started by a restore onto a new disk.
+// QuorumLost is the reason recorded for an epoch that a quorum recovery starts.
 const QuorumLost = "quorum_lost"
+
+// isRestore reports whether an epoch with this reason began on a new disk. The nodes keep their disks in a recovery,
+// and if they continue after a rollback.
+func isRestore(reason string) bool { return reason != QuorumLost && reason != RollbackReason }
 
 // A DataDirRecord describes one data directory of a node, and its period of use. A restored node takes the id
 // of a former node, so a node may have had several directories.
@@ -68,7 +71,7 @@ func (s *State) loadRestoreEvents(newest uint64) (all []*audit.Leaf, err error) 
 		if err != nil {
 			return nil, err
 		}
-		if first.Reason != QuorumLost {
+		if isRestore(first.Reason) {
 			all = append(all, first)
 		}
 	}

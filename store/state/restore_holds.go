@@ -112,14 +112,23 @@ func (m *restoreMerger) mergeRestoredHold(k, v []byte) error {
 // returns ErrNotFound if the subject or session is not in the restored state.
 func (m *restoreMerger) mergeNewestHold(now *command.Hold, id string) error {
 	a := m.newApplier(now.Tenant)
-	u, object, err := resolveHoldTarget(a, now.Tenant, id)
-	if err != nil {
+	if placed, err := a.keepLongerHold(now, id); err != nil || !placed {
 		return err
+	}
+	m.report.add(holdKept, now.Tenant, now.Object, "The legal hold was set or extended later, and stays in force "+describeHoldEnd(now)+".")
+	return m.flushWrites(&a.tx)
+}
+
+// keepLongerHold is the rule of mergeNewestHold, which also applies after a rollback.
+func (a *applier) keepLongerHold(now *command.Hold, id string) (placed bool, err error) {
+	u, object, err := resolveHoldTarget(a, now.Tenant, id)
+	if err != nil || !isLivePerson(a, u) {
+		return false, err
 	}
 	k := key(now.Tenant, personID(u), object)
 	then, err := loadOptional[command.Hold](a, holds, k)
 	if err != nil || then != nil && !holdEndsLater(now, then) {
-		return err
+		return false, err
 	}
 	if then != nil {
 		a.cancelHoldDeadline(then)
@@ -130,8 +139,7 @@ func (m *restoreMerger) mergeNewestHold(now *command.Hold, id string) error {
 	if now.Object = object; now.UntilNs != 0 {
 		a.put(deadlines, holdDeadlineKey(now), nil)
 	}
-	m.report.add(holdKept, now.Tenant, object, "The legal hold was set or extended later, and stays in force "+describeHoldEnd(now)+".")
-	return errors.Join(a.store(holds, k, now), m.flushWrites(&a.tx))
+	return true, a.store(holds, k, now)
 }
 
 // holdEndsLater reports whether one hold ends after another.

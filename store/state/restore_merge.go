@@ -370,15 +370,20 @@ func (m *restoreMerger) mergeUsers() error {
 // mergeClientLimits gives a restored client the limits that were set later, so that a restore never widens its reach.
 func (m *restoreMerger) mergeClientLimits(c, now *command.Client) error {
 	then := proto.CloneOf(c)
-	if c.MinApiVersion = max(c.MinApiVersion, now.MinApiVersion); now.OwnBranch {
-		c.Branch, c.OwnBranch = now.Branch, true
-	}
+	narrowClient(c, now)
 	if proto.Equal(c, then) {
 		return nil
 	}
 	m.report.add(clientKept, c.Tenant, c.Id, "The client was limited later, to its branch or to newer API versions. The limit stays.")
 	a := m.newApplier(c.Tenant)
 	return errors.Join(a.store(clients, key(c.Tenant, c.Id), c), m.flushWrites(&a.tx))
+}
+
+func narrowClient(c, now *command.Client) {
+	c.MinApiVersion = max(c.MinApiVersion, now.MinApiVersion)
+	if now.OwnBranch {
+		c.Branch, c.OwnBranch = now.Branch, true
+	}
 }
 
 // mergeWebhooks keeps the webhooks that still exist, with their newest configuration.

@@ -44,18 +44,34 @@ func (m *restoreMerger) mergeRetention() error {
 			return err
 		}
 		a := m.newApplier(tenant)
-		a.del(deadlines, periodsDeadlineKey(tenant, then))
 		if then.Next != nil {
 			m.report.add(retentionGone, tenant, "",
 				fmt.Sprintf("The proposal of shorter retention periods (%s) is dropped. Propose them again.", describePeriods(then.Next)))
 		}
-		clearProposal(then)
-		if p, n := then.Periods, now.Periods; p != nil && n != nil && (n.Pictures > p.Pictures || n.Templates > p.Templates || n.Results > p.Results) {
-			p.Pictures, p.Templates, p.Results = max(p.Pictures, n.Pictures), max(p.Templates, n.Templates), max(p.Results, n.Results)
-			m.report.add(retentionKept, tenant, "", "Retention periods that were extended later stay so: "+describePeriods(p)+".")
+		kept, err := a.keepLongerPeriods(now.Periods)
+		if extendsAnyPeriod(kept, then.Periods) {
+			m.report.add(retentionKept, tenant, "", "Retention periods that were extended later stay so: "+describePeriods(kept)+".")
 		}
-		return errors.Join(a.store(retentions, k, then), m.flushWrites(&a.tx))
+		return errors.Join(err, m.flushWrites(&a.tx))
 	})
+}
+
+// keepLongerPeriods is the rule of mergeRetention, which also applies after a rollback. It returns the new periods.
+func (a *applier) keepLongerPeriods(n *command.Periods) (*command.Periods, error) {
+	r, err := loadOptional[command.Retention](a, retentions, key(a.Tenant))
+	if r == nil {
+		return nil, err
+	}
+	a.del(deadlines, periodsDeadlineKey(a.Tenant, r))
+	clearProposal(r)
+	if p := r.Periods; extendsAnyPeriod(n, p) {
+		p.Pictures, p.Templates, p.Results = max(p.Pictures, n.Pictures), max(p.Templates, n.Templates), max(p.Results, n.Results)
+	}
+	return r.Periods, a.store(retentions, key(a.Tenant), r)
+}
+
+func extendsAnyPeriod(n, p *command.Periods) bool {
+	return p != nil && n != nil && (n.Pictures > p.Pictures || n.Templates > p.Templates || n.Results > p.Results)
 }
 
 // mergeLists takes the newest copy of a list if one of its restored versions has since been deleted along

@@ -150,7 +150,7 @@ func (s *State) LastRestoredEpoch() (uint64, error) {
 		return 0, err
 	}
 	for ; epoch > 1; epoch-- {
-		if first, err := s.loadFirstEvent(epoch); err != nil || first.Reason != QuorumLost {
+		if first, err := s.loadFirstEvent(epoch); err != nil || isRestore(first.Reason) {
 			return epoch, nil
 		}
 	}

@@ -38,6 +38,7 @@ var actions = map[command.Type]string{
 	command.Type_ROTATE_CLIENT_KEY: "client.rotate",
 	command.Type_SAVE_USER:         "user.change", command.Type_END_LOGINS: "auth.signout", command.Type_SLOW_SIGNIN: "auth.lock",
 	command.Type_NOTE_STANDBY: "backup.standby", command.Type_REMOVE_STANDBY: "backup.standby", command.Type_FENCE: "backup.fence",
+	command.Type_NOTE_ROLLBACK: "backup.rollback", command.Type_REAPPLY: "backup.continue", command.Type_END_ROLLBACK: "backup.continue",
 	command.Type_SET_PROVIDER: "tenant.change", command.Type_SET_BACKUP: "backup.create",
 	command.Type_SET_TIER: "tier.change", command.Type_MOVE_PICTURES: "tier.move", command.Type_SETTLE_TIER: "tier.delete",
 	command.Type_REPORT_TIER:    "tier.report",

@@ -39,13 +39,14 @@ type Route struct {
 type Trait uint8
 
 const (
-	Sealed         Trait = 1 << iota // also served by a sealed node
-	Local                            // reports this node's state even without a quorum, using the last known credentials
-	Bulk                             // uploads evidence, so is refused when the disk is full
-	Probe                            // also served without a credential, as a bare yes or no, for load balancers
-	Own                              // open to any authenticated caller, for their own data
-	WhileSuspended                   // also served while the caller's tenant is suspended
-	WhileLocked                      // also served while the caller's tenant is locked
+	Sealed          Trait = 1 << iota // also served by a sealed node
+	Local                             // reports this node's state even without a quorum, using the last known credentials
+	Bulk                              // uploads evidence, so is refused when the disk is full
+	Probe                             // also served without a credential, as a bare yes or no, for load balancers
+	Own                               // open to any authenticated caller, for their own data
+	WhileSuspended                    // also served while the caller's tenant is suspended
+	WhileLocked                       // also served while the caller's tenant is locked
+	WhileRolledBack                   // also served after a rollback has stopped the cluster, as are Sealed and Local routes
 )
 
 // HasTrait reports whether the route has any of the traits in t.

@@ -14,6 +14,7 @@ import (
 var notPlayed = map[string]string{
 	"they change nodes, keys or storage, and no customer": `setup sealNode unsealNode resetHSMLogins setSealPolicy addSlot removeSlot inviteNode
 		transferLeadership rotateAuthority changeClusterCA rotateKeys enableBackup disableBackup runBackup removeStandby approveBackupChange
+		continueAfterRollback
 		rejectBackupChange changeBackupSecret enableTier disableTier resizeMember changeMember removeMember rebuildGallery`,
 	"they act on a whole tenant, and need a whole node": `confirmTenantExport createTenant suspendTenant resumeTenant requestTenantAction
 		approveTenantAction setQuota setTenantKey removeTenantKey importTenant abandonTenantImport setTariff`,

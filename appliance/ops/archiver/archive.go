@@ -61,6 +61,8 @@ type Config struct {
 	HasSpace func(uint64) bool // reports whether Dir has that many bytes free
 	Every    time.Duration     // how often the log is written; 0: ten seconds
 	Log      *slog.Logger
+
+	proof *rollbackProof // set by New
 }
 
 // slowInterval returns the interval of tasks that need not keep up with the log: a minute by default.
@@ -92,6 +94,7 @@ type Archiver struct {
 	Config
 
 	refreshing sync.Mutex // keeps an older view of the state from replacing a newer one
+	continuing sync.Mutex // held by Continue
 
 	mu      sync.Mutex
 	start   func(*writer) // nil unless Run is running
@@ -102,6 +105,7 @@ type Archiver struct {
 // New returns an archiver, which writes nothing until Run is called.
 func New(c Config) *Archiver {
 	c.Every = cmp.Or(c.Every, pieceEvery)
+	c.proof = &rollbackProof{}
 	return &Archiver{Config: c}
 }
 

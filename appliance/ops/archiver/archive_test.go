@@ -246,7 +246,7 @@ func TestDrills(t *testing.T) {
 		for _, e := range c.log {
 			cmd, _, err := command.Decode(e.Data)
 			must(t, err)
-			if cmd.Events[0].Action == "backup.drill" && cmd.Events[0].Result == result {
+			if len(cmd.Events) > 0 && cmd.Events[0].Action == "backup.drill" && cmd.Events[0].Result == result {
 				n++
 			}
 		}
@@ -263,12 +263,8 @@ func TestDrills(t *testing.T) {
 	assert.False(t, c.nodes[1].Status().DrillOverdue(time.Now()), "DrillOverdue")
 }
 
-// The copy of the state lacks the events that are in sealed segments.
-func TestSealedEvents(t *testing.T) {
-	testtier.Sequential(t)
-	testtier.Full(t)
-	c := newThreeNodes(t)
-	c.nodes = c.nodes[:1]
+// sealSegment fills the first segment of the system log, and seals it.
+func (c *threeNodes) sealSegment() {
 	full := slices.Repeat([]string{"node.start"}, command.MaxEvents)
 	for range segment.Leaves / command.MaxEvents {
 		c.do(command.Type_RECORD, nil, full...)
@@ -276,6 +272,15 @@ func TestSealedEvents(t *testing.T) {
 	for until := uint64(state.MaxLeavesPerSeal); until <= segment.Leaves; until += state.MaxLeavesPerSeal {
 		c.do(command.Type_SEAL_SEGMENT, &command.SealSegment{Log: audit.System, Until: until})
 	}
+}
+
+// The copy of the state lacks the events that are in sealed segments.
+func TestSealedEvents(t *testing.T) {
+	testtier.Sequential(t)
+	testtier.Full(t)
+	c := newThreeNodes(t)
+	c.nodes = c.nodes[:1]
+	c.sealSegment()
 	c.run(c.nodes[0])
 	n := 0
 	s := c.restored()
@@ -291,13 +296,7 @@ func TestSealedEvents(t *testing.T) {
 // only the audit logs can be compared.
 func TestRollbackBeyondTheLog(t *testing.T) {
 	c := newThreeNodes(t)
-	ahead, behind := c.nodes[1], c.nodes[2]
-	snapshot := slices.Clone(c.log)
-	c.nodes = []*node{ahead}
-	c.run(ahead)
-	c.do(command.Type_RECORD, nil, "node.stop")
-	c.restored()
-	ahead.stop()
+	snapshot, behind := c.leaveBehind()
 	before, err := c.archive().Extent(t.Context(), 1)
 	must(t, err)
 
@@ -308,7 +307,7 @@ func TestRollbackBeyondTheLog(t *testing.T) {
 	c.forget()
 	c.run(behind)
 	testwait.Until(t, func() bool {
-		return strings.Contains(behind.Status()[0].Problem, "the audit logs differ")
+		return behind.CheckServing() != nil
 	}, func() string { return fmt.Sprintf("%+v", behind.Status()) })
 	behind.stop()
 	if after, err := c.archive().Extent(t.Context(), 1); err != nil || after != before {

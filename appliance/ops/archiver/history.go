@@ -1,7 +1,7 @@
 package archiver
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,6 +17,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/backup"
+	"gatehouse/store/command"
 	"gatehouse/store/disk"
 	"gatehouse/store/state"
 )
@@ -36,7 +37,7 @@ type historyCheck struct {
 	mu        sync.Mutex
 	wrote     state.StateHash // the end of the last piece that this node has written
 	undecided time.Time       // when the comparison first needed a rebuild
-	differs   uint64          // archive end index at which a rebuild found a difference
+	differs   backup.Extent   // the extent at which a rebuild found a difference
 }
 
 // checkHistory returns the archive's extent, if this node's history continues the archive. Call it before any
@@ -70,6 +71,9 @@ func (c *Config) compareTips(ctx context.Context, o *writableArchive, e backup.E
 	index, hash := c.State.Applied()
 	if e.End > index {
 		if s := c.Raft.Status(); s.Leader == c.Node && e.End > s.Index {
+			if _, err := o.ReadTip(ctx, e); err != nil { // a name alone proves nothing
+				return err
+			}
 			return fmt.Errorf("%w (the backup ends at entry %d, the cluster at %d)", ErrDiverged, e.End, s.Index)
 		}
 		return errComparisonPending
@@ -90,7 +94,7 @@ func (c *Config) compareTips(ctx context.Context, o *writableArchive, e backup.E
 	case tip.Command == nil:
 		return cluster.ErrCompacted
 	default:
-		err = c.Raft.ForEachEntry(e.End, e.End, func(own state.Entry) error { same = bytes.Equal(own.Data, tip.Command); return nil })
+		same, err = c.hasEntry(tip)
 	}
 	if err == nil && !same {
 		err = fmt.Errorf("%w (entry %d differs)", ErrDiverged, e.End)
@@ -103,7 +107,7 @@ func (c *Config) compareTips(ctx context.Context, o *writableArchive, e backup.E
 func (w *writer) compareByRebuild(ctx context.Context, o *writableArchive, e backup.Extent) (err error) {
 	diverged := fmt.Errorf("%w (the audit logs differ)", ErrDiverged)
 	h := &w.history
-	if h.differs == e.End {
+	if h.differs == e {
 		return diverged
 	}
 	if h.undecided.IsZero() {
@@ -125,13 +129,17 @@ func (w *writer) compareByRebuild(ctx context.Context, o *writableArchive, e bac
 	if err != nil {
 		return err
 	}
+	end, _ := theirs.Applied()
+	applied, _ := w.State.Applied()
 	same, err := extendsAuditLogs(w.State, theirs)
 	switch err = errors.Join(err, theirs.Close()); {
 	case err != nil:
 		return err
+	case applied < end: // another node has written meanwhile
+		return errComparisonPending
 	case !same:
-		h.differs = e.End
-		return diverged
+		h.differs = e
+		return errors.Join(diverged, w.stopServing(ctx, &command.Rollback{Target: w.identity.Target, Epoch: o.branch, Index: end}))
 	case stopped != nil:
 		w.requestCopy()
 	}
@@ -140,23 +148,34 @@ func (w *writer) compareByRebuild(ctx context.Context, o *writableArchive, e bac
 
 // extendsAuditLogs reports whether each audit log of an earlier state is a prefix of the same log in s.
 func extendsAuditLogs(s, earlier *state.State) (bool, error) {
-	logs, err := state.Read(earlier, (*state.View).Logs)
+	epoch, err := epochOf(earlier)
 	if err != nil {
 		return false, err
 	}
+	heads, err := lostHeads(s, earlier, epoch)
+	return len(heads) == 0, err
+}
+
+// lostHeads returns the ends of the other state's audit logs in an epoch, unless they are a prefix of the logs in s.
+func lostHeads(s, other *state.State, epoch uint64) (heads []*command.Signed, err error) {
+	logs, err := state.Read(other, (*state.View).Logs)
 	for _, name := range logs {
-		then, err1 := earlier.Log(name).Head()
-		now, err2 := s.Log(name).Head()
-		if err := errors.Join(err1, err2); err != nil || now.Size < then.Size {
-			return false, err
+		own, theirs := s.Log(state.EpochLogName(name, epoch)), other.Log(state.EpochLogName(name, epoch))
+		then, err1 := theirs.Head()
+		now, err2 := own.Head()
+		if err := errors.Join(err1, err2); err != nil {
+			return nil, err
 		}
-		want, err1 := audit.Root(then.Size, earlier.Log(name))
-		got, err2 := audit.Root(then.Size, s.Log(name))
-		if err := errors.Join(err1, err2); err != nil || got != want {
-			return false, err
+		want, err1 := audit.Root(then.Size, theirs)
+		got, err2 := audit.Root(min(then.Size, now.Size), own)
+		if err := errors.Join(err1, err2); err != nil {
+			return nil, err
+		}
+		if got != want {
+			heads = append(heads, &command.Signed{Log: name, Size: uint64(then.Size), Root: want.String()})
 		}
 	}
-	return true, nil
+	return heads, err
 }
 
 // recordComparison records the outcome of a comparison.
@@ -212,12 +231,16 @@ func (w *writer) loadProgress() {
 
 var errNoSpace = errors.New("not enough space on the data disk")
 
+func (c *Config) checkSpace(size int64) error {
+	if !c.HasSpace(uint64(size)) {
+		return fmt.Errorf("%w for a copy of the state, which needs %d MiB: free some space", errNoSpace, size>>20)
+	}
+	return nil
+}
+
 // makeScratchDir creates a temporary folder if size bytes are free. The caller removes it.
 func (c *Config) makeScratchDir(size int64) (string, error) {
-	if !c.HasSpace(uint64(size)) {
-		return "", fmt.Errorf("%w for a copy of the state, which needs %d MiB: free some space", errNoSpace, size>>20)
-	}
-	if err := disk.MkdirAll(c.Dir); err != nil {
+	if err := cmp.Or(c.checkSpace(size), disk.MkdirAll(c.Dir)); err != nil {
 		return "", err
 	}
 	return os.MkdirTemp(c.Dir, "scratch-")

@@ -124,6 +124,7 @@ func (w *writer) start(ctx context.Context) {
 		loops.Go(func() { w.runTaskLoop(ctx, upkeepTask, w.slowInterval(), nil, w.runMaintenance) })
 		loops.Go(func() { w.runTaskLoop(ctx, standbyTask, w.Every, nil, w.readStandbys) })
 		loops.Go(func() { w.runTaskLoop(ctx, drillTask, w.slowInterval(), nil, w.runDrillIfDue) })
+		loops.Go(func() { w.watchForRollback(ctx) })
 		loops.Go(func() { w.serveRequests(ctx) })
 		loops.Wait()
 	}()
@@ -147,6 +148,9 @@ func (w *writer) runTaskLoop(ctx context.Context, t writerTask, every time.Durat
 
 // runTask opens the archive, runs a task once, and keeps its outcome for the status.
 func (w *writer) runTask(ctx context.Context, t writerTask, do func(context.Context, *writableArchive) error) error {
+	if err := w.checkNotRolledBack(); err != nil { // both backups stay as they are until an administrator has chosen
+		return err
+	}
 	o, err := w.open(ctx)
 	if err == nil {
 		err = do(ctx, o)
@@ -287,8 +291,10 @@ func (w *writer) openTargets(row *command.Backup) (data, ring backup.Target, err
 	return data, ring, nil
 }
 
-func (c *Config) epoch() (epoch uint64, err error) {
-	return state.Read(c.State, func(v *state.View) (uint64, error) { return max(1, v.Epoch()), nil })
+func (c *Config) epoch() (uint64, error) { return epochOf(c.State) }
+
+func epochOf(s *state.State) (uint64, error) {
+	return state.Read(s, func(v *state.View) (uint64, error) { return max(1, v.Epoch()), nil })
 }
 
 // claimBranch begins the branch of this epoch unless it exists, and returns backup.ErrBranch if it

@@ -227,6 +227,11 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 		}
 		defer release()
 	}
+	if !route.HasTrait(access.Sealed | access.Local | access.WhileRolledBack) {
+		if err := g.Backup.CheckServing(); err != nil {
+			return err
+		}
+	}
 	if err := g.checkSuspension(route.Route, c); err != nil {
 		return err
 	}

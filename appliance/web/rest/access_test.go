@@ -250,6 +250,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			continue
 		case "resendAudit": // it needs a syslog sink
 			continue
+		case "continueAfterRollback": // it needs a rollback: TestRolledBackNodeStopsUntilItContinues
+			continue
 		case "removeStandby": // it needs a standby: TestStandbyErases
 			continue
 		case "suspendTenant", "resumeTenant", "requestTenantAction", "approveTenantAction": // they need another tenant: TestTenantLife

@@ -1,6 +1,10 @@
 package rest
 
 import (
+	"errors"
+	"net/http"
+	"time"
+
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/opt"
 	"gatehouse/appliance/base/problem"
@@ -26,6 +30,9 @@ func (s *Server) backupResponse(platform bool) *api.Backup {
 	}
 	out := backupStatus(both[0])
 	out.Copy = opt.Of(s.Backup.State.IsCopy())
+	if proof := s.Backup.RollbackProblem(); proof != "" {
+		out.RolledBack, out.Error = new(true), new("the cluster was rolled back: "+proof)
+	}
 	out.Standbys = s.standbysResponse()
 	if p, err := s.Backup.Proposal(); err == nil && p != nil { // a node whose state cannot be read is about to stop
 		out.Proposal = &api.BackupProposal{Id: p.Id, Text: archiver.DescribeProposal(p), Target: opt.Of(p.Target), KeysTarget: opt.Of(p.Keys),
@@ -80,6 +87,14 @@ func (s *Server) disableBackup(r *request, params api.DisableBackupParams) (*api
 
 func (s *Server) runBackup(r *request) (*api.Backup, error) {
 	return s.backupAfter(s.Backup.RunNow(r.ctx, r.who))
+}
+
+func (s *Server) continueAfterRollback(r *request, params api.ContinueAfterRollbackParams) (*api.Backup, error) {
+	control := http.NewResponseController(r.w)
+	if err := errors.Join(control.SetReadDeadline(time.Time{}), control.SetWriteDeadline(time.Time{})); err != nil { // a large state takes minutes
+		return nil, err
+	}
+	return s.backupAfter(s.Backup.Continue(r.ctx, r.who, opt.Value(params.AcceptLoss)))
 }
 
 func (s *Server) changeBackupSecret(r *request, in api.BackupSecret) (*api.Backup, error) {

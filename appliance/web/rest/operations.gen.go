@@ -343,6 +343,13 @@ func (o operations) RunBackup(w http.ResponseWriter, req *http.Request) {
 	})
 }
 
+func (o operations) ContinueAfterRollback(w http.ResponseWriter, req *http.Request, params api.ContinueAfterRollbackParams) {
+	o.s.serve(w, req, 200, nil, func(r *request) error {
+		out, err := o.s.continueAfterRollback(r, params)
+		return respond[api.Backup](r, out, err)
+	})
+}
+
 func (o operations) RemoveStandby(w http.ResponseWriter, req *http.Request, standby string) {
 	o.s.serve(w, req, 200, nil, func(r *request) error {
 		out, err := o.s.removeStandby(r, standby)

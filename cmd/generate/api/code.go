@@ -41,7 +41,10 @@ type endpoint struct {
 
 // tenantStates says whether an operation works in each restricted state of the caller's tenant. There is no default,
 // so that whoever adds an operation decides.
-type tenantStates struct{ Suspended, Locked *bool }
+type tenantStates struct {
+	Suspended, Locked *bool
+	RolledBack        bool `yaml:"rolled_back"` // optional, because only the ways out of that state need it
+}
 
 // argument is a parameter of an operation, or a reference to one.
 type argument struct {
@@ -168,6 +171,9 @@ func (e *endpoint) route() (string, error) {
 	names := slices.Clone(e.Traits)
 	if *e.While.Suspended {
 		names = append(names, "while_suspended")
+	}
+	if e.While.RolledBack {
+		names = append(names, "while_rolled_back")
 	}
 	if *e.While.Locked {
 		names = append(names, "while_locked")

@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/archiver"
+	"gatehouse/cluster/watch"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/backup"
 )
@@ -111,6 +112,24 @@ Example:
   gatehouse backup now`,
 		Run: cli.Online(runBackupNow, describeBackup),
 	}, {
+		Name: "backup continue", Online: true, Args: "[--accept-loss]", Summary: "serve again after a rollback, without a restore",
+		Manual: `
+A cluster stops serving if its backup proves that it was rolled back, as to a VM snapshot.
+'gatehouse restore' brings the lost changes back. This command gives them up, and keeps
+what the cluster has accepted since. To keep the lost records readable, make a copy with
+'gatehouse restore --copy' first.
+
+It repeats the backup's erasures, revocations and legal holds, revokes the credentials that
+were created since the rollback, and starts a new epoch of the audit logs. Your credential
+must also be valid in the backup. If the command is interrupted, repeat it.
+
+Example:
+  gatehouse backup continue`,
+		Flags: func(fs *flag.FlagSet) {
+			fs.BoolVar(&o.acceptLoss, "accept-loss", false, "skip what cannot be read of the backup; needs a new emergency credential")
+		},
+		Run: cli.Online(o.runContinue, describeContinued),
+	}, {
 		Name: "backup change-secret", Online: true, Args: "[--secret-file FILE]", Summary: "change the recovery secret of the backups",
 		Manual: `
 Gives each enabled backup a new recovery secret ('gatehouse backup secret'), without
@@ -173,6 +192,7 @@ type backupOptions struct {
 	source     offline.Source
 	second     bool
 	newSecret  bool
+	acceptLoss bool
 	access     backupAccessFlags
 	secretFile string
 }
@@ -223,6 +243,10 @@ func runBackupNow(ctx context.Context, c *cli.Call, n *client.Client, _ []string
 	return b, err
 }
 
+func (o *backupOptions) runContinue(ctx context.Context, _ *cli.Call, n *client.Client, _ []string) (*api.Backup, error) {
+	return n.ContinueAfterRollback(ctx, o.acceptLoss)
+}
+
 func (o *backupOptions) runChangeSecret(ctx context.Context, c *cli.Call, _ []string) error {
 	secret, err := ReadRecoverySecret(ctx, c, o.secretFile)
 	if err != nil {
@@ -259,6 +283,8 @@ func anyBackup(b *api.Backup, match func(*api.Backup) bool) bool {
 func backupAdvice(b *api.Backup) string {
 	overdue := func(t *time.Time) bool { return t == nil || time.Since(*t) > archiver.MaxDrillAge }
 	switch {
+	case cli.ValueOr(b.RolledBack, false):
+		return watch.RolledBack.Description() + " " + watch.RolledBack.Advice()
 	case !b.Enabled && cli.ValueOr(b.Copy, false):
 		return "It has no backup."
 	case !b.Enabled:
@@ -308,6 +334,10 @@ func describeBackup(b *api.Backup) string {
 			strings.Join(*b.UncheckedNodes, ", "))
 	}
 	return w.String()
+}
+
+func describeContinued(b *api.Backup) string {
+	return describeBackup(b) + manual.Cite("The cluster serves again. Some steps remain", "docs/operations/restore.md#after-continuing") + "\n"
 }
 
 func describeOneBackup(w *cli.Text, b *api.Backup) {

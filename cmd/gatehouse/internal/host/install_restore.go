@@ -163,9 +163,9 @@ func (in *installFlags) postRestoreAdvice(i *installer.Installation, steps []ins
 	if in.restore.standby {
 		return strings.Replace(text, "restored node", "standby", 1) + "  - Check it: 'gatehouse standby status --data " + i.Data + "'."
 	}
-	text += "  - Use the credentials that you had: there is no setup code.\n"
+	text += "  - Use the credentials that you had: there is no setup code. The cluster's CA and its shares still work.\n"
 	if in.config.Certificate == "" {
-		text += "  - Give clients the node's new certificate, " + filepath.Join(i.Data, "tls", "cert.pem") + " (--ca).\n"
+		text += "  - Only clients that do not trust the cluster's CA need " + filepath.Join(i.Data, "tls", "cert.pem") + " (--ca).\n"
 	}
 	if i.Restore.ReadOnly {
 		return text + "  - This is a copy with real personal data: keep clients away from it, and wipe it when the trial is over."
@@ -176,7 +176,7 @@ func (in *installFlags) postRestoreAdvice(i *installer.Installation, steps []ins
 	}
 	return text + `  - Check 'gatehouse cluster status' until no pictures are missing, and 'gatehouse backup status'.
   - Add the other servers: 'gatehouse cluster invite' here, '` + join + `' there.
-  - Add a second way to unseal the node ('gatehouse seal add'), and send auditors the new keys ('gatehouse audit trust').`
+  - Send auditors the new keys ('gatehouse audit trust'), and see what else 'gatehouse ready' lists.`
 }
 
 // A restoreProcess is a 'gatehouse restore' that runs as the service's user, so that the node

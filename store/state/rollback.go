@@ -1,0 +1,203 @@
+package state
+
+import (
+	"cmp"
+	"errors"
+	"math"
+
+	"gatehouse/store/command"
+)
+
+var metaRollback = []byte("rollback")
+
+const (
+	// RollbackReason is the reason of the events and of the epoch with which a cluster continues after a rollback.
+	RollbackReason = "rolled_back"
+	// maxLostEpochs bounds the work of one entry. Each lost epoch stands for a disaster.
+	maxLostEpochs = 16
+)
+
+// noteRollback passes a node's proof of a rollback on to all nodes. The first proof stays, and one that arrives after
+// the cluster has continued is ignored.
+func (a *applier) noteRollback(p *command.Rollback) error {
+	a.answer.Id = BackupID
+	if p.Epoch != metaUint64(a, metaEpoch) || a.get(meta, metaRollback) != nil {
+		a.Events = nil // no change, so no audit event
+		return nil
+	}
+	p.FoundNs = a.ProposedAtNs
+	return a.store(meta, metaRollback, p)
+}
+
+// endRollback starts the given epoch, which lifts the stop. It passes over the epochs that the lost history has used.
+func (a *applier) endRollback(p *command.StartEpoch) error {
+	epoch := metaUint64(a, metaEpoch)
+	if a.get(meta, metaRollback) == nil || p.Epoch <= epoch || p.Epoch > epoch+maxLostEpochs {
+		return refuse(Malformed)
+	}
+	beyond := p.Beyond
+	for next := epoch + 1; next <= p.Epoch; next++ {
+		if err := a.startEpoch(&command.StartEpoch{Epoch: next, Reason: RollbackReason, Beyond: beyond}); err != nil {
+			return err
+		}
+		beyond = nil
+	}
+	return nil
+}
+
+// reapply repeats a change that a rollback has undone. The cluster has accepted it once, so it needs no second
+// person, and may remove a tenant's last administrator.
+func (a *applier) reapply(p *command.Reapply) error {
+	if a.get(meta, metaRollback) == nil {
+		return refuse(Malformed)
+	}
+	switch {
+	case p.RotateKeys:
+		return a.rotateKeys(nil)
+	case p.RecoverySecret != nil:
+		return a.reapplyRecoverySecret(p.RecoverySecret)
+	}
+	t, err := a.loadTenant()
+	switch {
+	case err != nil:
+		return err
+	case p.Tenant != nil:
+		return a.reapplyTenant(t, p.Tenant)
+	case p.Client != nil:
+		return a.replaceClient(p.Client)
+	case p.User != nil:
+		return a.replaceUser(p.User)
+	case p.Provider != nil:
+		return a.storeProvider(p.Provider)
+	case p.RemoveWebhook != "":
+		return a.removeWebhook(&command.RemoveWebhook{Webhook: p.RemoveWebhook})
+	case p.Periods != nil:
+		_, err := a.keepLongerPeriods(p.Periods)
+		return err
+	case p.Unlink != "":
+		return a.unlinkSubject(&command.UnlinkSubject{Subject: p.Unlink})
+	case p.Unblock != "":
+		return a.unblockFace(&command.Unblock{Blocked: p.Unblock})
+	case p.Erase != "":
+		return a.reapplyErasure(p.Erase, p.Outlived)
+	case p.Hold != nil:
+		return a.reapplyHold(p.Hold)
+	case p.Relationship != nil:
+		return a.setRelationship(p.Relationship)
+	}
+	if _, err := a.loadLivePerson(p.WithdrawConsent); err != nil {
+		return err
+	}
+	return a.withdrawConsent(p.WithdrawConsent)
+}
+
+// reapplyRecoverySecret keeps new key copies from being encrypted to a secret that was replaced.
+func (a *applier) reapplyRecoverySecret(lost *command.Backup) error {
+	both, err := loadBackups(a)
+	if err != nil {
+		return err
+	}
+	for slot, row := range [][]byte{metaBackup, metaSecondBackup} {
+		if b := both[slot]; b != nil && b.Target == lost.Target && len(lost.Receiver) > 0 {
+			b.Receiver, b.SecretChangedNs, b.SecretNs = lost.Receiver, lost.SecretChangedNs, lost.SecretNs
+			return a.store(meta, row, b)
+		}
+	}
+	return refuse(Malformed)
+}
+
+func (a *applier) reapplyTenant(t, lost *command.Tenant) error {
+	t.SuspendedNs = cmp.Or(t.SuspendedNs, lost.SuspendedNs)
+	if d := lost.Deletion; d != nil {
+		return a.buryTenant(t, &command.TenantDeletion{RequestedBy: d.RequestedBy, ApprovedBy: d.ApprovedBy})
+	}
+	t.TokenIssuer, t.TokenIssuerSetBy = lost.TokenIssuer, lost.TokenIssuerSetBy
+	return a.store(tenants, key(t.Id), t)
+}
+
+func (a *applier) replaceClient(c *command.Client) error {
+	if c.Tenant != a.Tenant || !isValidName(c.Id) {
+		return refuse(Malformed)
+	}
+	old, err := loadOptional[command.Client](a, clients, key(c.Tenant, c.Id))
+	if err != nil {
+		return err
+	}
+	a.unindexKeys(old)
+	if c.RevokedNs == 0 {
+		a.indexKeys(c)
+	} else if len(c.Certificate) > 0 {
+		a.del(credentials, key(byCertificate, string(c.Certificate)))
+	}
+	return errors.Join(a.store(clients, key(c.Tenant, c.Id), c), a.dropLapsedProposals())
+}
+
+// replaceUser also signs the user out.
+func (a *applier) replaceUser(u *command.User) error {
+	if u.Tenant != a.Tenant || !isValidName(u.Id) {
+		return refuse(Malformed)
+	}
+	old, err := loadOptional[command.User](a, users, key(u.Tenant, u.Id))
+	if err != nil {
+		return err
+	}
+	u.Revision = a.serial(a.Tenant)
+	return cmp.Or(
+		a.updateNameIndex(u.Id, old.GetLogin(), u.Login),
+		a.updateNameIndex(u.Id, old.GetExternal(), u.External),
+		a.endUserLogins(u.Id, nil),
+		a.store(users, key(u.Tenant, u.Id), u),
+		a.dropLapsedProposals())
+}
+
+// reapplyErasure ends the person's holds first, as the lost history must have done.
+func (a *applier) reapplyErasure(subject string, outlived bool) error {
+	u, err := a.loadLivePerson(subject)
+	if err != nil {
+		return err
+	}
+	objects, _ := a.keySuffixes(holds, append(key(a.Tenant, personID(u)), 0), "", math.MaxInt)
+	for _, object := range objects {
+		k := key(a.Tenant, personID(u), object)
+		h, err := load[command.Hold](a, holds, k)
+		if err != nil {
+			return err
+		}
+		a.cancelHoldDeadline(h)
+		a.del(holds, k)
+		if err := a.logHoldEnd(u, object, a.deriveEventID(0), RollbackReason); err != nil {
+			return err
+		}
+	}
+	a.answer.Id, u.Outlived = u.Id, outlived
+	return a.erasePerson(u, a.Events[0])
+}
+
+func (a *applier) reapplyHold(h *command.Hold) error {
+	h.Tenant = a.Tenant
+	placed, err := a.keepLongerHold(h, h.Object)
+	if errors.Is(err, ErrNotFound) {
+		return refuse(NoSubject)
+	}
+	if !placed {
+		a.Events = nil // no change, so no audit event
+	}
+	return err
+}
+
+// Rollback returns the proof of a rollback that awaits an administrator's choice, or nil.
+func (v *View) Rollback() (*command.Rollback, error) {
+	return loadOptional[command.Rollback](v, meta, metaRollback)
+}
+
+// HasForked reports whether the cluster has ever continued after a rollback, so that its backup may hold another
+// version of a closed audit log. An epoch whose first event cannot be read counts.
+func (s *State) HasForked() (bool, error) {
+	epoch, err := Read(s, func(v *View) (uint64, error) { return v.Epoch(), nil })
+	for ; epoch > 1; epoch-- {
+		if first, err := s.loadFirstEvent(epoch); err != nil || first.Reason == RollbackReason {
+			return true, nil
+		}
+	}
+	return false, err
+}

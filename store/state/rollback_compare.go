@@ -1,0 +1,222 @@
+package state
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// A LostChange is a change that a rollback has undone, and that must be repeated before the cluster serves again.
+type LostChange struct {
+	Tenant  string
+	Payload *command.Reapply
+	Event   *command.Event
+}
+
+// lossFinder compares a rolled-back state with the newest state of the history that it has lost. It follows the rules
+// of MergeNewest, but yields commands, because all nodes of a running cluster must make the changes.
+type lossFinder struct {
+	own, lost *View
+	rollback  *command.Rollback
+	changes   []LostChange
+}
+
+// ForEachLostChange calls apply for each erasure, revocation and legal hold that lost has and s lacks. s must have
+// applied the change when apply returns. A second call finds only what is left.
+func (s *State) ForEachLostChange(lost *State, r *command.Rollback, apply func(LostChange) error) error {
+	f := &lossFinder{rollback: r}
+	// Each step sees the result of those before. Links are undone before erasures, which would otherwise take both people.
+	for _, find := range []func() error{
+		f.findKeys, f.findTenants, f.findClients, f.findUsers, f.findProviders, f.findWebhooks, f.findPeriods,
+		f.findUnlinks, f.findErasures, f.findHolds, f.findDeclarations,
+	} {
+		if err := s.Commit(); err != nil {
+			return err
+		}
+		err := s.ViewCommitted(func(own *View) error {
+			return lost.View(func(v *View) error {
+				f.own, f.lost, f.changes = own, v, nil
+				return find()
+			})
+		})
+		if err != nil {
+			return err
+		}
+		for _, c := range f.changes {
+			if err := apply(c); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// add lists a change, unless its tenant is gone, and returns its event.
+func (f *lossFinder) add(tenant string, action audit.Action, kind, id string, p *command.Reapply) *command.Event {
+	e := &command.Event{Action: string(action), ObjectType: kind, ObjectId: id, Result: string(audit.OK), Reason: RollbackReason}
+	if kind == "subject" {
+		e.Subject = id
+	}
+	if tenant == "" || f.own.get(tenants, key(tenant)) != nil && !isTenantDeleted(f.own, tenant) {
+		f.changes = append(f.changes, LostChange{tenant, p, e})
+	}
+	return e
+}
+
+// eachPair calls do for each row that one state has in a table, with the other state's row or nil.
+func eachPair[T any, P interface {
+	*T
+	proto.Message
+}](one, other *View, t table, do func(row, counterpart P) error) error {
+	return eachRow(one.tableReader, t, func(k []byte, row P) error {
+		counterpart, err := loadOptional[T, P](other, t, k)
+		if err != nil {
+			return err
+		}
+		return do(row, counterpart)
+	})
+}
+
+// findKeys asks for a lost key rotation again: a node cannot decrypt the backup's key copies, and keeps its own keys.
+func (f *lossFinder) findKeys() error {
+	if f.lost.RotationCutoff() > f.own.RotationCutoff() {
+		f.add("", audit.KeyRotate, "keys", "", &command.Reapply{RotateKeys: true})
+	}
+	own, err1 := f.own.Backups()
+	lost, err2 := f.lost.Backups()
+	for slot, b := range lost {
+		if b != nil && b.Target == own[slot].GetTarget() && !bytes.Equal(b.Receiver, own[slot].Receiver) {
+			f.add("", audit.KeyRotate, "backup", "", &command.Reapply{RecoverySecret: b})
+		}
+	}
+	return errors.Join(err1, err2)
+}
+
+func (f *lossFinder) findTenants() error {
+	return eachPair(f.own, f.lost, tenants, func(own, lost *command.Tenant) error {
+		p := &command.Reapply{Tenant: &command.Tenant{
+			SuspendedNs:      lost.GetSuspendedNs(),
+			Deletion:         lost.GetDeletion(),
+			TokenIssuer:      lost.GetTokenIssuer(),
+			TokenIssuerSetBy: lost.GetTokenIssuerSetBy(),
+		}}
+		switch {
+		case lost.GetDeletion() != nil:
+			f.add(own.Id, audit.TenantDelete, "tenant", own.Id, p)
+		case lost.GetSuspendedNs() != 0 && own.SuspendedNs == 0:
+			f.add(own.Id, audit.TenantSuspend, "tenant", own.Id, p)
+		case !proto.Equal(own.TokenIssuer, lost.GetTokenIssuer()):
+			f.add(own.Id, audit.TenantChange, "tenant", own.Id, p)
+		}
+		return nil
+	})
+}
+
+func (f *lossFinder) findWebhooks() error {
+	return eachPair(f.own, f.lost, webhooks, func(own, lost *command.Webhook) error {
+		if lost.GetUrl() != own.Url {
+			f.add(own.Tenant, audit.WebhookChange, "webhook", own.Id, &command.Reapply{RemoveWebhook: own.Id})
+		}
+		return nil
+	})
+}
+
+func (f *lossFinder) findPeriods() error {
+	return eachRow(f.own.tableReader, retentions, func(tenant []byte, own *command.Retention) error {
+		lost, err := loadRetention(f.lost, string(tenant))
+		if err == nil && (own.Next != nil || extendsAnyPeriod(lost.Periods, own.Periods)) {
+			f.add(string(tenant), audit.ConfigActivate, "retention", string(tenant), &command.Reapply{Periods: cmp.Or(lost.Periods, &command.Periods{})})
+		}
+		return err
+	})
+}
+
+// findUnlinks also separates a customer who has returned since the rollback from their erased record.
+func (f *lossFinder) findUnlinks() error {
+	return eachPair(f.own, f.lost, subjects, func(own, lost *command.Subject) error {
+		if own.Person == "" || own.Person == lost.GetPerson() || !isLivePerson(f.own, own) {
+			return nil
+		}
+		first, err := loadOptional[command.Subject](f.lost, subjects, key(own.Tenant, own.Person))
+		if lost != nil || first.GetErasedNs() != 0 {
+			f.add(own.Tenant, audit.SubjectUnlink, "subject", own.Id, &command.Reapply{Unlink: own.Id})
+		}
+		return err
+	})
+}
+
+func (f *lossFinder) findErasures() error {
+	return eachPair(f.own, f.lost, subjects, func(own, lost *command.Subject) error {
+		switch {
+		case lost == nil || own.ErasedNs != 0 || own.Person != "": // a linked subject is erased with the first
+		case own.Blocked != "" && lost.ErasedNs != 0:
+			f.add(own.Tenant, audit.BlocklistRemove, "blocklist_entry", own.Blocked, &command.Reapply{Unblock: own.Blocked})
+		case !IsPerson(own) || isLivePerson(f.lost, lost):
+		case lost.Outlived:
+			f.add(own.Tenant, audit.RetentionDelete, "subject", own.Id, &command.Reapply{Erase: own.Id, Outlived: true})
+		default:
+			f.add(own.Tenant, audit.SubjectEraseRequest, "subject", own.Id, &command.Reapply{Erase: own.Id})
+		}
+		return nil
+	})
+}
+
+// findHolds puts a person's hold on each of their subjects, because the rollback may have undone the links.
+func (f *lossFinder) findHolds() error {
+	return eachRow(f.lost.tableReader, holds, func(_ []byte, lost *command.Hold) error {
+		for _, id := range linkedSubjects(f.lost, lost.Tenant, lost.Object) {
+			u, object, err := resolveHoldTarget(f.own, lost.Tenant, id)
+			if errors.Is(err, ErrNotFound) {
+				continue
+			}
+			if err != nil {
+				return err
+			}
+			own, err := loadOptional[command.Hold](f.own, holds, key(u.Tenant, personID(u), object))
+			if err != nil {
+				return err
+			}
+			if !isLivePerson(f.own, u) || own != nil && !holdEndsLater(lost, own) {
+				continue
+			}
+			h, kind := proto.CloneOf(lost), "session"
+			h.Object = object
+			if id == u.Id {
+				kind = "subject"
+			}
+			f.add(u.Tenant, audit.RetentionHoldSet, kind, object, &command.Reapply{Hold: h}).Subject = u.Id
+		}
+		return nil
+	})
+}
+
+// findDeclarations finds withdrawals of consent and changes of the relationship, which nobody will report again.
+func (f *lossFinder) findDeclarations() error {
+	return eachPair(f.own, f.lost, subjects, func(own, lost *command.Subject) error {
+		if !isLivePerson(f.own, own) {
+			return nil
+		}
+		if lost.GetConsentWithdrawnNs() > own.ConsentWithdrawnNs {
+			f.add(own.Tenant, audit.ConsentWithdraw, "subject", own.Id, &command.Reapply{WithdrawConsent: own.Id})
+		}
+		if own.Person == "" && lost.GetRelationshipNs() > own.RelationshipNs {
+			p := &command.SetRelationship{Subject: own.Id, Relationship: lost.Relationship, SinceNs: lost.RelationshipNs}
+			f.add(own.Tenant, audit.SubjectRelationship, "subject", own.Id, &command.Reapply{Relationship: p})
+		}
+		return nil
+	})
+}
+
+// isLivePerson reports whether a subject is a person whose erasure has not begun.
+func isLivePerson(r reader, u *command.Subject) bool {
+	if u.ErasedNs == 0 && u.Person != "" {
+		first, _ := load[command.Subject](r, subjects, key(u.Tenant, u.Person)) // the next use of the row reports the error
+		return first.GetErasedNs() == 0
+	}
+	return IsPerson(u) && u.ErasedNs == 0
+}
