@@ -1428,6 +1428,9 @@ type Backup struct {
 	PicturesMissing *int            `json:"pictures_missing,omitempty"`
 	Proposal        *BackupProposal `json:"proposal,omitempty"`
 
+	// RolledBack The backup proves that the cluster was rolled back, and the cluster has stopped serving
+	RolledBack *bool `json:"rolled_back,omitempty"`
+
 	// Running A backup that was requested at this node is still being written
 	Running *bool   `json:"running,omitempty"`
 	Second  *Backup `json:"second,omitempty"`
@@ -5909,6 +5912,12 @@ type GetAuditPolicyParams struct {
 type DisableBackupParams struct {
 	// Second Disable only the second backup
 	Second *bool `form:"second,omitempty" json:"second,omitempty"`
+}
+
+// ContinueAfterRollbackParams defines parameters for ContinueAfterRollback.
+type ContinueAfterRollbackParams struct {
+	// AcceptLoss Skip what cannot be read of the backup, which needs a new emergency credential
+	AcceptLoss *bool `form:"accept_loss,omitempty" json:"accept_loss,omitempty"`
 }
 
 // ListBlockedParams defines parameters for ListBlocked.

@@ -149,6 +149,9 @@ func (w *writer) runTaskLoop(ctx context.Context, t writerTask, every time.Durat
 // runTask opens the archive, runs a task once, and keeps its outcome for the status.
 func (w *writer) runTask(ctx context.Context, t writerTask, do func(context.Context, *writableArchive) error) error {
 	if err := w.checkNotRolledBack(); err != nil { // both backups stay as they are until an administrator has chosen
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.problems = [numTasks]string{logTask: "the cluster was rolled back, and has stopped serving"}
 		return err
 	}
 	o, err := w.open(ctx)

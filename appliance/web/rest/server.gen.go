@@ -74,6 +74,9 @@ type ServerInterface interface {
 	// ListBackupArchives Show the times to which each backup can be restored, and its size
 	// (GET /v1/backup/archives)
 	ListBackupArchives(w http.ResponseWriter, r *http.Request)
+	// ContinueAfterRollback Serve again after a rollback, without a restore
+	// (POST /v1/backup/continue)
+	ContinueAfterRollback(w http.ResponseWriter, r *http.Request, params ContinueAfterRollbackParams)
 	// RejectBackupChange Drop a proposed target or recovery secret
 	// (DELETE /v1/backup/proposals/{proposal})
 	RejectBackupChange(w http.ResponseWriter, r *http.Request, proposal ProposalID)
@@ -1329,6 +1332,39 @@ func (siw *ServerInterfaceWrapper) ListBackupArchives(w http.ResponseWriter, r *
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.ListBackupArchives(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// ContinueAfterRollback operation middleware
+func (siw *ServerInterfaceWrapper) ContinueAfterRollback(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ContinueAfterRollbackParams
+
+	// ------------- Optional query parameter "accept_loss" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "accept_loss", r.URL.Query(), &params.AcceptLoss, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "accept_loss"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "accept_loss", Err: err})
+		}
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ContinueAfterRollback(w, r, params)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -9065,6 +9101,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/backup", wrapper.GetBackup)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/backup", wrapper.EnableBackup)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/backup/archives", wrapper.ListBackupArchives)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/backup/continue", wrapper.ContinueAfterRollback)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/backup/proposals/{proposal}", wrapper.RejectBackupChange)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/backup/proposals/{proposal}", wrapper.ApproveBackupChange)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/backup/run", wrapper.RunBackup)

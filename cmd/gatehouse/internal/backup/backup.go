@@ -15,7 +15,6 @@ import (
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/archiver"
-	"gatehouse/cluster/watch"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/backup"
 )
@@ -284,7 +283,8 @@ func backupAdvice(b *api.Backup) string {
 	overdue := func(t *time.Time) bool { return t == nil || time.Since(*t) > archiver.MaxDrillAge }
 	switch {
 	case cli.ValueOr(b.RolledBack, false):
-		return watch.RolledBack.Description() + " " + watch.RolledBack.Advice()
+		return manual.Cite("The cluster has stopped serving. Choose between 'gatehouse restore' and 'gatehouse backup continue'",
+			"docs/operations/restore.md#after-a-rollback")
 	case !b.Enabled && cli.ValueOr(b.Copy, false):
 		return "It has no backup."
 	case !b.Enabled:
