@@ -120,6 +120,12 @@ type Node struct {
 	resizing sync.Mutex // serialises changes of capacity
 	sizing   atomic.Pointer[membership.Sizing]
 
+	checksums    *health.ChecksumUpgrade
+	peerListener io.Closer
+	damage       error  // why Open must repair the state; see Successor
+	awaitTasks   func() // waits for the work that Run has left after an error
+	keepUnsealed bool   // a successor has the keys
+
 	apiHandler, consoleHandler *gate.StartupHandler
 
 	fatal      chan error

@@ -46,6 +46,9 @@ func (n *Node) openKeys() error {
 	if err := n.updateNodeFile(f); err != nil {
 		return err
 	}
+	if n.seal != nil { // from the node that this one succeeds
+		return nil
+	}
 	if _, err := os.Stat(filepath.Join(n.Data, "seal.json")); errors.Is(err, os.ErrNotExist) {
 		return n.createKeys(f)
 	}

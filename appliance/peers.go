@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
+	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/hsmseal"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/tenantkey"
@@ -59,6 +60,7 @@ func (n *Node) openPeers() (err error) {
 	if err != nil {
 		return fmt.Errorf("cannot listen on the peer port: %w", err)
 	}
+	n.peerListener = l
 	n.port = peer.New(peer.Config{Listener: l, Cluster: n.cluster, Node: n.proposer.Node, Identity: n.directory.TLSIdentity(n.identity),
 		Directory: n.directory, Log: n.Log, Now: n.Now})
 	return nil
@@ -71,6 +73,7 @@ func (n *Node) servePeers() {
 	n.distributor.Handle(mux)
 	n.members.Handle(mux)
 	n.members.HandleJoin(join)
+	mux.Handle("GET "+health.ChecksumsPath, n.checksums)
 	mux.Handle("GET "+hsmseal.RejectedPath, hsmseal.ServeRejected(n.hsmLoginFile()))
 	// These services do not exist until the node is open, so the handlers look them up for each request.
 	leading := func() bool { return n.open.Load() && n.raft.IsLeader() }
@@ -90,6 +93,7 @@ func (n *Node) servePeers() {
 	files := http.NewServeMux()
 	files.Handle("/blobs/", n.replica.Handler())
 	files.HandleFunc("GET "+auditlog.SegmentsPath+"{log}/{segment}", n.segments.ServeSegment)
+	files.HandleFunc("GET "+cluster.StatePath, n.raft.ServeState)
 	n.port.Serve(peer.Blob, files)
 	n.port.Serve(peer.Join, join)
 }

@@ -26,13 +26,16 @@ const (
 )
 
 // Run serves until ctx is done, then waits for active requests and jobs to finish. Any error is fatal: the
-// disk may not hold what was acknowledged, and the process must exit with the code from exitcode.Of.
+// disk may not hold what was acknowledged, and the process must exit with the code from exitcode.Of, unless the
+// node has a Successor.
 func (n *Node) Run(ctx context.Context) error {
+	ctx, abort := context.WithCancel(ctx)
+	defer abort()
 	inner, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	work, rest := context.WithCancel(inner)
 	defer rest()
-	failed := make(chan error, 8) // has room for every critical task
+	failed := make(chan error, 16) // has room for every critical task
 	fail := func(err error) { failed <- err }
 	parts, workers := task.Runner{Leading: n.raft.IsLeader, Failed: fail}, task.Runner{Leading: n.raft.IsLeader, Failed: fail}
 	parts.Start(inner, n.coreTasks()...)
@@ -68,6 +71,13 @@ func (n *Node) Run(ctx context.Context) error {
 			err = n.stopIfFenced(err)
 		}
 		n.closeListeners()
+		n.awaitTasks = func() {
+			if arrived != nil {
+				<-arrived
+			}
+			workers.Wait()
+			parts.Wait()
+		}
 		return err // write nothing more after a fatal error
 	}
 	n.Log.Info("the node is stopping on request")
@@ -178,7 +188,7 @@ func (n *Node) Close() error {
 	if n.state != nil {
 		errs = append(errs, n.state.Close())
 	}
-	if n.seal != nil {
+	if n.seal != nil && !n.keepUnsealed {
 		n.seal.Seal()
 	}
 	if n.models != nil {

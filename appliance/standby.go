@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/manual"
@@ -15,12 +16,22 @@ import (
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/web/https"
+	"gatehouse/store/state"
 )
 
 // RunStandby follows a backup in the standby's directory c.Data, and serves only probes and metrics on
 // c.Listen. It calls listening once it does. It returns nil when ctx ends, or the result of a promotion, after
 // which the same configuration opens a node.
-func RunStandby(ctx context.Context, c Config, listening func(address string)) (_ *offline.PromotionResult, err error) {
+func RunStandby(ctx context.Context, c Config, listening func(address string)) (*offline.PromotionResult, error) {
+	result, err := runStandby(ctx, c, nil, listening)
+	for errors.Is(err, state.ErrDamaged) && task.Sleep(ctx, time.Second) == nil {
+		result, err = runStandby(ctx, c, err, listening)
+	}
+	return result, err
+}
+
+// runStandby is RunStandby until the state turns out to be damaged. damage is that error of the previous call.
+func runStandby(ctx context.Context, c Config, damage error, listening func(address string)) (_ *offline.PromotionResult, err error) {
 	n, err := New(c) // for its defaults
 	if err != nil {
 		return nil, err
@@ -31,7 +42,7 @@ func RunStandby(ctx context.Context, c Config, listening func(address string)) (
 		return nil, refusals[0]
 	}
 	s, err := offline.OpenStandby(ctx, offline.StandbyConfig{Data: c.Data, SealFile: c.SealFile, HSM: c.HSM, Reserve: c.Reserve, Every: c.BackupEvery / 5,
-		Watch: 6 * c.BackupEvery, Log: c.Log, Now: c.Now})
+		Watch: 6 * c.BackupEvery, Log: c.Log, Now: c.Now, Damage: damage})
 	if err != nil {
 		return nil, err
 	}

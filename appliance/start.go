@@ -68,8 +68,9 @@ func (n *Node) Open(ctx context.Context) (err error) {
 			err = errors.Join(err, n.Close())
 		}
 	}()
+	repair := func() error { return n.repairState(ctx) }
 	// The ports are bound before the slow steps, so that a port conflict is reported at once.
-	for _, step := range []func() error{n.lockDirectory, n.checkNotFenced, n.openKeys, n.listen, n.openPeers, n.openStores} {
+	for _, step := range []func() error{n.lockDirectory, n.checkNotFenced, n.openKeys, repair, n.listen, n.openPeers, n.openStores} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -194,6 +195,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 		Raft: n.raft, State: n.state, Keys: n.seal, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.localReport,
 		OnLost: n.reassignJobs, ResizeLocal: n.resize, Log: n.Log})
 	n.segments = &auditlog.Transfer{State: n.state, Peers: &peerClient{n, peer.Blob}, Log: n.Log}
+	n.checksums = &health.ChecksumUpgrade{Backend: n.backend, Peers: n.rpc, Voters: n.voters, Done: func() { n.archive.RequestCopy() }}
 	n.peersReady.Store(true)
 	n.directory.UpdateFromState(n.state)
 	if n.port != nil {

@@ -175,6 +175,8 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 		if waits := n.raft.UndecidedFault(); waits != 0 {
 			n.watchdog.SetAlarm(watch.Undecided, true,
 				fmt.Sprintf("applying entry %d has failed here, and too few nodes have reported whether it failed for them", waits))
+		} else if dispute := n.checksums.Dispute(); dispute != "" {
+			n.setAlarm(watch.Undecided, dispute)
 		} else {
 			n.watchdog.SetAlarm(watch.Undecided, v.Outcome == watch.Tie, detail)
 		}

@@ -16,14 +16,14 @@ import (
 // fsm applies Raft's entries to the state.
 type fsm struct {
 	state    *state.State
-	stop     func(error)
+	halt     func(error) // see Node.halt
 	confirm  func(*state.Fault) error
 	applied  func([]*command.Answer)
 	replaced func()
 	writes   *writeTracker
 
-	// abandoned is set if the node closes while a fault is undecided. Raft considers that entry applied, so
-	// no later entry may be applied and no snapshot may be taken.
+	// abandoned is set if the node closes while a fault is undecided or the state is damaged. Raft considers that entry
+	// applied, so no later entry may be applied and no snapshot may be taken.
 	abandoned bool
 
 	mu       sync.Mutex
@@ -32,8 +32,8 @@ type fsm struct {
 
 var _ raft.BatchingFSM = (*fsm)(nil)
 
-func newFSM(c Config, stop func(error), confirm func(*state.Fault) error, writes *writeTracker) *fsm {
-	f := &fsm{state: c.State, stop: stop, confirm: confirm, applied: c.Applied, replaced: c.Replaced, writes: writes, advanced: make(chan struct{})}
+func newFSM(c Config, halt func(error), confirm func(*state.Fault) error, writes *writeTracker) *fsm {
+	f := &fsm{state: c.State, halt: halt, confirm: confirm, applied: c.Applied, replaced: c.Replaced, writes: writes, advanced: make(chan struct{})}
 	if f.applied == nil {
 		f.applied = func([]*command.Answer) {}
 	}
@@ -43,7 +43,7 @@ func newFSM(c Config, stop func(error), confirm func(*state.Fault) error, writes
 	return f
 }
 
-// ApplyBatch applies commands and returns their answers. After a fatal error it never returns.
+// ApplyBatch applies commands and returns their answers. After a fatal error it blocks in halt.
 func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 	entries, place := make([]state.Entry, 0, len(logs)), make([]int, 0, len(logs))
 	for i, l := range logs {
@@ -81,7 +81,8 @@ func (f *fsm) apply(entries []state.Entry) []*command.Answer {
 		case errors.Is(err, errClosing):
 			f.abandoned = true
 		case err != nil:
-			f.stop(err)
+			f.halt(err)
+			f.abandoned = true
 		case fault == nil:
 			return answers
 		default:

@@ -177,7 +177,7 @@ func newNode(c Config, log raftStore) *Node {
 	n := &Node{config: c, store: log, fatal: make(chan error, 1), ended: make(chan struct{}), runID: rand.Text(),
 		started: make(chan struct{}), writes: newWriteTracker(),
 		closing: make(chan struct{})}
-	n.fsm = newFSM(c, n.stop, n.confirmFault, n.writes)
+	n.fsm = newFSM(c, n.halt, n.confirmFault, n.writes)
 	return n
 }
 

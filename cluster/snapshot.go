@@ -29,6 +29,9 @@ const (
 
 	sentMagic  = "GHSTATE1"
 	sentHeader = len(sentMagic) + snapshotSize + 8 // plus the file's size
+
+	stagedSuffix   = ".next"
+	incomingSuffix = ".coming"
 )
 
 // Snapshot commits the state, so that Raft may drop the entries it includes.
@@ -37,7 +40,11 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, errClosing
 	}
 	if err := f.state.Commit(); err != nil {
-		f.stop(fmt.Errorf("%w: %w", ErrDisk, err))
+		if !errors.Is(err, state.ErrDamaged) {
+			err = fmt.Errorf("%w: %w", ErrDisk, err)
+		}
+		f.halt(err)
+		return nil, err
 	}
 	index, hash := f.state.Applied()
 	return snapshot(encodeSnapshot(index, hash)), nil
@@ -63,13 +70,14 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 
 func (s snapshot) Release() {}
 
-// Restore replaces the state file with the received one. On failure it never returns, because Raft would
+// Restore replaces the state file with the received one. On failure it halts, because Raft would
 // continue with an undefined state.
 func (f *fsm) Restore(r io.ReadCloser) error {
 	defer r.Close()
 	killpoint.At(killpoint.StateDurable)
 	if err := f.writes.trackReplace(func() error { return f.state.Replace(stagedStatePath(f.state)) }); err != nil {
-		f.stop(fmt.Errorf("cannot install the received state: %w", err))
+		f.halt(fmt.Errorf("cannot install the received state: %w", err))
+		return err
 	}
 	f.wakeWaiters()
 	f.replaced()
@@ -78,8 +86,8 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 
 // stagedStatePath is where a received state waits once verified. incomingStatePath is where it is written
 // first.
-func stagedStatePath(s *state.State) string   { return s.Path() + ".next" }
-func incomingStatePath(s *state.State) string { return s.Path() + ".coming" }
+func stagedStatePath(s *state.State) string   { return s.Path() + stagedSuffix }
+func incomingStatePath(s *state.State) string { return s.Path() + incomingSuffix }
 
 // snapshotStore is Raft's snapshot store. It sends the state itself to a node that lags too far.
 type snapshotStore struct {
@@ -153,20 +161,32 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 		return meta, r, nil
 	}
 	r.Close()
-	c, err := s.state.Snapshot()
+	stream, err := s.openStream(meta)
 	if err != nil {
 		return nil, nil, err
 	}
+	return meta, stream, nil
+}
+
+// openStream returns the current state for another node, and advances meta, the newest snapshot's, to describe it.
+func (s *snapshotStore) openStream(meta *raft.SnapshotMeta) (*snapshotStream, error) {
+	if err := s.state.InspectIfSmall(); err != nil {
+		return nil, err
+	}
+	c, err := s.state.Snapshot()
+	if err != nil {
+		return nil, err
+	}
 	if c.Index > meta.Index {
 		if err := s.updateConfiguration(meta, c.Index); err != nil {
-			return nil, nil, errors.Join(err, c.Close())
+			return nil, errors.Join(err, c.Close())
 		}
 		meta.Index, meta.Term = c.Index, c.Term
 	}
 	header := append([]byte(sentMagic), encodeSnapshot(c.Index, c.Hash)...)
 	header = binary.BigEndian.AppendUint64(header, uint64(c.Size))
 	meta.Size = int64(len(header)) + c.Size
-	return meta, &snapshotStream{header, c, s.fsm.writes}, nil
+	return &snapshotStream{header, c, s.fsm.writes}, nil
 }
 
 // updateConfiguration sets meta's configuration to the one in force at index, which is after the snapshot. It
@@ -396,10 +416,7 @@ func (s *snapshotSink) stageState() error {
 	if has != index || of != hash {
 		return fmt.Errorf("%w: the received state is at entry %d, not %d", ErrHistory, has, index)
 	}
-	if err := os.Rename(incomingStatePath(st), stagedStatePath(st)); err != nil {
-		return err
-	}
-	if err := disk.SyncDir(filepath.Dir(stagedStatePath(st))); err != nil {
+	if err := renameDurably(incomingStatePath(st), stagedStatePath(st)); err != nil {
 		return err
 	}
 	killpoint.At(killpoint.StateKept)

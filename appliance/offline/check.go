@@ -35,8 +35,8 @@ type LogSize struct {
 	Root   string `json:"root"`
 }
 
-// Check verifies the data directory of a stopped node. It checks rows against each other, audit trees against
-// their leaves and signed checkpoints, and blobs against their names. It needs no key.
+// Check verifies the data directory of a stopped node. It checks rows against their checksums and each other,
+// audit trees against their leaves and signed checkpoints, and blobs against their names. It needs no key.
 func Check(ctx context.Context, dir string, progress func(what string, done, total int)) (*Report, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -55,6 +55,9 @@ func Check(ctx context.Context, dir string, progress func(what string, done, tot
 	}
 	defer lock.Close()
 	s, err := state.Open(filepath.Join(dir, "state.db"), false)
+	if errors.Is(err, state.ErrDamaged) {
+		return nil, fmt.Errorf("%w; start the node, which repairs itself from its peers; without peers, run 'gatehouse restore' into a new directory", err)
+	}
 	if err != nil {
 		return nil, err
 	}

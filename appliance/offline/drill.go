@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -90,6 +91,9 @@ func VerifyBackup(ctx context.Context, from Source, scratch string, now time.Tim
 		return nil, err
 	}
 	counted, err := o.archive.VerifyPieces(ctx)
+	if err == nil {
+		err = o.archive.VerifyNewestState(ctx, o.branch, cmp.Or(scratch, "."))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w. If there is no other copy, delete the file and run 'gatehouse backup now', which writes again what the cluster still has",
 			err)

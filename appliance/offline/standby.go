@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/datadir"
+	"gatehouse/appliance/ops/health"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
 	"gatehouse/store/disk"
@@ -37,6 +38,7 @@ type StandbyConfig struct {
 	SealFile string // where the key file was moved to; empty: where it was
 	HSM      hsm.Config
 	Reserve  uint64 // free bytes that pictures leave on the disk
+	Damage   error  // if set, the state is rebuilt: an earlier Run has found it damaged
 	// Every, Timeout and Watch default to followEvery, targetTimeout and backup.WatchTime.
 	Every, Timeout, Watch time.Duration
 	Log                   *slog.Logger
@@ -70,7 +72,7 @@ type Standby struct {
 	hsmErr    error // of the last round of runHSM
 }
 
-// OpenStandby opens and unseals the directory of a standby. It does not read the backup.
+// OpenStandby opens and unseals the directory of a standby. It reads the backup only if its state is damaged.
 func OpenStandby(ctx context.Context, c StandbyConfig) (_ *Standby, err error) {
 	c.Every, c.Timeout, c.Watch = cmp.Or(c.Every, followEvery), cmp.Or(c.Timeout, targetTimeout), cmp.Or(c.Watch, backup.WatchTime)
 	s := &Standby{StandbyConfig: c, ended: make(chan error, 1), stopBackground: func() {}}
@@ -88,6 +90,9 @@ func OpenStandby(ctx context.Context, c StandbyConfig) (_ *Standby, err error) {
 	if s.backup, err = s.source.open(s.file, &s.StandbyConfig); err != nil {
 		return nil, err
 	}
+	if err := s.openState(ctx); err != nil {
+		return nil, err
+	}
 	if s.blobs, err = blob.Open(s.Data, blob.Config{ReserveBytes: c.Reserve}); err != nil {
 		return nil, err
 	}
@@ -101,7 +106,7 @@ func OpenStandby(ctx context.Context, c StandbyConfig) (_ *Standby, err error) {
 	return s, s.notePosition()
 }
 
-// openDir locks the directory, and opens its keys and state.
+// openDir locks the directory, and opens its keys.
 func (s *Standby) openDir(ctx context.Context) (err error) {
 	if s.Data, err = filepath.Abs(s.Data); err != nil {
 		return err
@@ -130,8 +135,7 @@ func (s *Standby) openDir(ctx context.Context) (err error) {
 	if err := s.unseal(ctx); err != nil {
 		return fmt.Errorf("the standby cannot be unsealed: %w", err)
 	}
-	s.state, err = state.Open(filepath.Join(s.Data, "state.db"), false)
-	return err
+	return nil
 }
 
 // Run follows the backup until ctx ends or the standby is promoted. It returns the promotion's result, or nil.
@@ -149,6 +153,8 @@ func (s *Standby) Run(ctx context.Context) (*PromotionResult, error) {
 	loops.Go(func() { s.runPictures(background) })
 	loops.Go(func() { s.runReports(background) })
 	loops.Go(func() { s.runHSM(background) })
+	inspector := health.Inspector{State: s.state, Started: func() bool { return true }, Log: s.Log}
+	loops.Go(func() { _ = inspector.Run(background) }) // damage fails the state, and so the next round
 	control, err := s.serveControl(ctx)
 	if err != nil {
 		return nil, err

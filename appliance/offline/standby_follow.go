@@ -192,11 +192,7 @@ func (s *Standby) rebuild(ctx context.Context, newest stateCopy) (err error) {
 	if branch == newest.branch && reached <= index && !s.file.Untrusted {
 		return cmp.Or(stopped, useless)
 	}
-	if err := s.stageKeysAt(ctx, newest.branch, reached); err != nil {
-		return err
-	}
-	s.file.WipedUntil = 0 // a copy has free pages too
-	if err := s.file.write(s.Data); err != nil {
+	if err := s.prepareForCopy(ctx, newest.branch, reached); err != nil {
 		return err
 	}
 	if err := s.state.Replace(file); err != nil {
@@ -206,6 +202,15 @@ func (s *Standby) rebuild(ctx context.Context, newest stateCopy) (err error) {
 		f.end = reached
 	}
 	s.pictures.rescan()
+	return s.file.write(s.Data)
+}
+
+// prepareForCopy does what must be durable before a state from the backup replaces the standby's.
+func (s *Standby) prepareForCopy(ctx context.Context, branch, index uint64) error {
+	if err := s.stageKeysAt(ctx, branch, index); err != nil {
+		return err
+	}
+	s.file.WipedUntil = 0 // a copy has free pages too
 	return s.file.write(s.Data)
 }
 

@@ -113,7 +113,10 @@ func (r *RestoreOptions) updateStandby(ctx context.Context, name string, now tim
 	f := s.file
 	f.Name, f.Staged = cmp.Or(name, f.Name), nil
 	out := &StandbyInitResult{Cluster: f.Cluster, ID: f.ID, Name: f.Name, Data: s.Data, Updated: true}
-	if err := s.state.View(func(v *state.View) (err error) { out.Approvers, err = hasTwoApprovers(v, now); return err }); err != nil {
+	if s.state, err = state.Open(filepath.Join(s.Data, "state.db"), false); err == nil {
+		out.Approvers, err = state.Read(s.state, func(v *state.View) (bool, error) { return hasTwoApprovers(v, now) })
+	}
+	if err != nil && !errors.Is(err, state.ErrDamaged) { // a damaged standby needs the backup for its repair
 		return nil, err
 	}
 	return out, o.storeSource(f, s.keys, s.Data)

@@ -24,6 +24,7 @@ const (
 	SlowLink            Kind = "slow_link"
 	Differs             Kind = "state_differs"
 	Undecided           Kind = "state_undecided"
+	StateRepaired       Kind = "state_repaired"
 	Expiring            Kind = "certificate_expiring"
 	Copied              Kind = "node_copied"
 	VoteWithheld        Kind = "vote_withheld"
@@ -75,7 +76,7 @@ func AnomalyKinds() []Kind {
 
 // Kinds returns all kinds of alarm that a node raises about itself.
 func Kinds() []Kind {
-	return []Kind{Stalled, SlowDisk, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
+	return []Kind{Stalled, SlowDisk, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided, StateRepaired,
 		ZoneMajority, SlowLink, HSMFailing, KeyFileFailing,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		StandbyLate, FenceInvalid,
@@ -128,6 +129,8 @@ func (k Kind) Description() string {
 		return "A round trip between two nodes has taken more than 10 ms for half a minute. Writes that wait for it are slower; nothing is lost."
 	case Differs:
 		return "One node's data differs from that of the others. If it is this node, it leaves the cluster and stops with exit code 12; the others continue."
+	case StateRepaired:
+		return "Within the last week, this node found damage in its state and replaced it with another node's copy. Its disk or memory may be failing."
 	case Undecided:
 		return "The data of two nodes differs, and there is no third node to decide which is right. Both continue."
 	case Expiring:
@@ -247,6 +250,8 @@ func (k Kind) Advice() string {
 	case Differs:
 		return "Call the vendor and leave the node's data directory unchanged. Do not start a node that has stopped with exit code 12: replace it " +
 			"with 'gatehouse cluster replace NODE'."
+	case StateRepaired:
+		return "Look for errors of the disk or the memory with 'journalctl -k'. If it happens again, run 'gatehouse cluster replace NODE'."
 	case Undecided:
 		return "Bring back the third node: it decides which is right. Until then, do not restore anything or remove a node. Call the vendor and " +
 			"keep all data directories."

@@ -30,6 +30,8 @@ func (k Kind) Runbook() string {
 		return "docs/runbook.md#a-screening-list-is-outdated"
 	case TrustStale:
 		return "docs/runbook.md#a-trust-store-is-stale"
+	case StateRepaired:
+		return "docs/runbook.md#the-state-is-damaged"
 	case CommandFault, TaskParked:
 		return "docs/runbook.md#a-request-is-refused-as-a-defect"
 	case EmergencyAccess:

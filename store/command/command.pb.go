@@ -103,12 +103,13 @@ const (
 	Type_RENEW_CODE              Type = 17 // another setup code, while none was used
 	Type_BLOCK                   Type = 18 // a face that must not pass
 	Type_UNBLOCK                 Type = 19
-	Type_SEAL_SEGMENT            Type = 20 // leaves that a file holds leave the state
-	Type_COSIGN                  Type = 21 // a witness's signature under a checkpoint
-	Type_SET_AUTHORITY           Type = 22 // who certifies the members
-	Type_SET_RING                Type = 23 // the key-ring that is in force
-	Type_INVITE                  Type = 24 // one node may join
-	Type_JOIN                    Type = 25 // a member, by an invitation or as the first
+	Type_SEAL_SEGMENT            Type = 20  // leaves that a file holds leave the state
+	Type_CHECKSUM_ROWS           Type = 280 // rows of earlier releases are compared, and get checksums
+	Type_COSIGN                  Type = 21  // a witness's signature under a checkpoint
+	Type_SET_AUTHORITY           Type = 22  // who certifies the members
+	Type_SET_RING                Type = 23  // the key-ring that is in force
+	Type_INVITE                  Type = 24  // one node may join
+	Type_JOIN                    Type = 25  // a member, by an invitation or as the first
 	Type_CHANGE_MEMBER           Type = 26
 	Type_REMOVE_MEMBER           Type = 27
 	Type_REASSIGN                Type = 28 // does not count as a failure of the job
@@ -236,6 +237,7 @@ var (
 		18:  "BLOCK",
 		19:  "UNBLOCK",
 		20:  "SEAL_SEGMENT",
+		280: "CHECKSUM_ROWS",
 		21:  "COSIGN",
 		22:  "SET_AUTHORITY",
 		23:  "SET_RING",
@@ -365,6 +367,7 @@ var (
 		"BLOCK":                   18,
 		"UNBLOCK":                 19,
 		"SEAL_SEGMENT":            20,
+		"CHECKSUM_ROWS":           280,
 		"COSIGN":                  21,
 		"SET_AUTHORITY":           22,
 		"SET_RING":                23,
@@ -4130,6 +4133,112 @@ func (x *Tick) GetProbe() *Probe {
 	return nil
 }
 
+// ChecksumRows confirms the rows that the previous step has given checksums, and takes the next step.
+type ChecksumRows struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Step          uint64                 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`    // the number of earlier steps
+	Digest        []byte                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"` // of the previous step's rows, on a majority of the voters
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChecksumRows) Reset() {
+	*x = ChecksumRows{}
+	mi := &file_command_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChecksumRows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChecksumRows) ProtoMessage() {}
+
+func (x *ChecksumRows) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChecksumRows.ProtoReflect.Descriptor instead.
+func (*ChecksumRows) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *ChecksumRows) GetStep() uint64 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *ChecksumRows) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
+// ChecksumProgress says how far one node's rows have checksums.
+type ChecksumProgress struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Next          *ChecksumRows          `protobuf:"bytes,1,opt,name=next,proto3" json:"next,omitempty"`         // with this node's digest
+	Boundary      []byte                 `protobuf:"bytes,2,opt,name=boundary,proto3" json:"boundary,omitempty"` // the first key without a checksum, in the table that has some
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChecksumProgress) Reset() {
+	*x = ChecksumProgress{}
+	mi := &file_command_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChecksumProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChecksumProgress) ProtoMessage() {}
+
+func (x *ChecksumProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChecksumProgress.ProtoReflect.Descriptor instead.
+func (*ChecksumProgress) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *ChecksumProgress) GetNext() *ChecksumRows {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+func (x *ChecksumProgress) GetBoundary() []byte {
+	if x != nil {
+		return x.Boundary
+	}
+	return nil
+}
+
 // Probe says when a node saw that the cluster could take verifications.
 type Probe struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4140,7 +4249,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4152,7 +4261,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4165,7 +4274,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{51}
+	return file_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Probe) GetChangesNs() []int64 {
@@ -4187,7 +4296,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4199,7 +4308,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4212,7 +4321,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{52}
+	return file_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Probed) GetFromNs() int64 {
@@ -4246,7 +4355,7 @@ type EraseSubject struct {
 
 func (x *EraseSubject) Reset() {
 	*x = EraseSubject{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4258,7 +4367,7 @@ func (x *EraseSubject) String() string {
 func (*EraseSubject) ProtoMessage() {}
 
 func (x *EraseSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4271,7 +4380,7 @@ func (x *EraseSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseSubject.ProtoReflect.Descriptor instead.
 func (*EraseSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{53}
+	return file_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *EraseSubject) GetSubject() string {
@@ -4297,7 +4406,7 @@ type Finalise struct {
 
 func (x *Finalise) Reset() {
 	*x = Finalise{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4309,7 +4418,7 @@ func (x *Finalise) String() string {
 func (*Finalise) ProtoMessage() {}
 
 func (x *Finalise) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4322,7 +4431,7 @@ func (x *Finalise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finalise.ProtoReflect.Descriptor instead.
 func (*Finalise) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{54}
+	return file_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Finalise) GetVersion() uint32 {
@@ -4341,7 +4450,7 @@ type RenewCode struct {
 
 func (x *RenewCode) Reset() {
 	*x = RenewCode{}
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4353,7 +4462,7 @@ func (x *RenewCode) String() string {
 func (*RenewCode) ProtoMessage() {}
 
 func (x *RenewCode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4366,7 +4475,7 @@ func (x *RenewCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCode.ProtoReflect.Descriptor instead.
 func (*RenewCode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{55}
+	return file_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RenewCode) GetSetupCode() []byte {
@@ -4387,7 +4496,7 @@ type Block struct {
 
 func (x *Block) Reset() {
 	*x = Block{}
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4399,7 +4508,7 @@ func (x *Block) String() string {
 func (*Block) ProtoMessage() {}
 
 func (x *Block) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4412,7 +4521,7 @@ func (x *Block) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Block.ProtoReflect.Descriptor instead.
 func (*Block) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{56}
+	return file_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Block) GetBlocked() *Blocked {
@@ -4445,7 +4554,7 @@ type Unblock struct {
 
 func (x *Unblock) Reset() {
 	*x = Unblock{}
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4457,7 +4566,7 @@ func (x *Unblock) String() string {
 func (*Unblock) ProtoMessage() {}
 
 func (x *Unblock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4470,7 +4579,7 @@ func (x *Unblock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unblock.ProtoReflect.Descriptor instead.
 func (*Unblock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{57}
+	return file_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Unblock) GetBlocked() string {
@@ -4490,7 +4599,7 @@ type SealSegment struct {
 
 func (x *SealSegment) Reset() {
 	*x = SealSegment{}
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4502,7 +4611,7 @@ func (x *SealSegment) String() string {
 func (*SealSegment) ProtoMessage() {}
 
 func (x *SealSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4515,7 +4624,7 @@ func (x *SealSegment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealSegment.ProtoReflect.Descriptor instead.
 func (*SealSegment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{58}
+	return file_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SealSegment) GetLog() string {
@@ -4541,7 +4650,7 @@ type Cosign struct {
 
 func (x *Cosign) Reset() {
 	*x = Cosign{}
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4553,7 +4662,7 @@ func (x *Cosign) String() string {
 func (*Cosign) ProtoMessage() {}
 
 func (x *Cosign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4566,7 +4675,7 @@ func (x *Cosign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosign.ProtoReflect.Descriptor instead.
 func (*Cosign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{59}
+	return file_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Cosign) GetCosignature() *Cosignature {
@@ -4585,7 +4694,7 @@ type SetAuthority struct {
 
 func (x *SetAuthority) Reset() {
 	*x = SetAuthority{}
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4597,7 +4706,7 @@ func (x *SetAuthority) String() string {
 func (*SetAuthority) ProtoMessage() {}
 
 func (x *SetAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4610,7 +4719,7 @@ func (x *SetAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAuthority.ProtoReflect.Descriptor instead.
 func (*SetAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{60}
+	return file_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SetAuthority) GetAuthority() *Authority {
@@ -4631,7 +4740,7 @@ type SetAPIAuthority struct {
 
 func (x *SetAPIAuthority) Reset() {
 	*x = SetAPIAuthority{}
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4643,7 +4752,7 @@ func (x *SetAPIAuthority) String() string {
 func (*SetAPIAuthority) ProtoMessage() {}
 
 func (x *SetAPIAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4656,7 +4765,7 @@ func (x *SetAPIAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAPIAuthority.ProtoReflect.Descriptor instead.
 func (*SetAPIAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{61}
+	return file_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SetAPIAuthority) GetNext() *Authority {
@@ -4683,7 +4792,7 @@ type SealPolicy struct {
 
 func (x *SealPolicy) Reset() {
 	*x = SealPolicy{}
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4695,7 +4804,7 @@ func (x *SealPolicy) String() string {
 func (*SealPolicy) ProtoMessage() {}
 
 func (x *SealPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4708,7 +4817,7 @@ func (x *SealPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPolicy.ProtoReflect.Descriptor instead.
 func (*SealPolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{62}
+	return file_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SealPolicy) GetRequireHsm() bool {
@@ -4732,7 +4841,7 @@ type StartEpoch struct {
 
 func (x *StartEpoch) Reset() {
 	*x = StartEpoch{}
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4744,7 +4853,7 @@ func (x *StartEpoch) String() string {
 func (*StartEpoch) ProtoMessage() {}
 
 func (x *StartEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4757,7 +4866,7 @@ func (x *StartEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEpoch.ProtoReflect.Descriptor instead.
 func (*StartEpoch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{63}
+	return file_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StartEpoch) GetEpoch() uint64 {
@@ -4793,7 +4902,7 @@ type Signed struct {
 
 func (x *Signed) Reset() {
 	*x = Signed{}
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4805,7 +4914,7 @@ func (x *Signed) String() string {
 func (*Signed) ProtoMessage() {}
 
 func (x *Signed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4818,7 +4927,7 @@ func (x *Signed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signed.ProtoReflect.Descriptor instead.
 func (*Signed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{64}
+	return file_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Signed) GetLog() string {
@@ -4858,7 +4967,7 @@ type ChangeAuthority struct {
 
 func (x *ChangeAuthority) Reset() {
 	*x = ChangeAuthority{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4870,7 +4979,7 @@ func (x *ChangeAuthority) String() string {
 func (*ChangeAuthority) ProtoMessage() {}
 
 func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4883,7 +4992,7 @@ func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAuthority.ProtoReflect.Descriptor instead.
 func (*ChangeAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ChangeAuthority) GetBefore() []byte {
@@ -4931,7 +5040,7 @@ type SetRing struct {
 
 func (x *SetRing) Reset() {
 	*x = SetRing{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4943,7 +5052,7 @@ func (x *SetRing) String() string {
 func (*SetRing) ProtoMessage() {}
 
 func (x *SetRing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4956,7 +5065,7 @@ func (x *SetRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRing.ProtoReflect.Descriptor instead.
 func (*SetRing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SetRing) GetRing() *Ring {
@@ -4982,7 +5091,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4994,7 +5103,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5007,7 +5116,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Invite) GetInvitation() *Invitation {
@@ -5027,7 +5136,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5039,7 +5148,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5052,7 +5161,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Join) GetInvitation() string {
@@ -5087,7 +5196,7 @@ type ChangeMember struct {
 
 func (x *ChangeMember) Reset() {
 	*x = ChangeMember{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5099,7 +5208,7 @@ func (x *ChangeMember) String() string {
 func (*ChangeMember) ProtoMessage() {}
 
 func (x *ChangeMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5112,7 +5221,7 @@ func (x *ChangeMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMember.ProtoReflect.Descriptor instead.
 func (*ChangeMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ChangeMember) GetNode() string {
@@ -5187,7 +5296,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5199,7 +5308,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5212,7 +5321,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RemoveMember) GetNode() string {
@@ -5233,7 +5342,7 @@ type Reassign struct {
 
 func (x *Reassign) Reset() {
 	*x = Reassign{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5245,7 +5354,7 @@ func (x *Reassign) String() string {
 func (*Reassign) ProtoMessage() {}
 
 func (x *Reassign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5258,7 +5367,7 @@ func (x *Reassign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassign.ProtoReflect.Descriptor instead.
 func (*Reassign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Reassign) GetSession() string {
@@ -5291,7 +5400,7 @@ type AddWebhook struct {
 
 func (x *AddWebhook) Reset() {
 	*x = AddWebhook{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5303,7 +5412,7 @@ func (x *AddWebhook) String() string {
 func (*AddWebhook) ProtoMessage() {}
 
 func (x *AddWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5316,7 +5425,7 @@ func (x *AddWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddWebhook.ProtoReflect.Descriptor instead.
 func (*AddWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *AddWebhook) GetWebhook() *Webhook {
@@ -5343,7 +5452,7 @@ type ChangeWebhook struct {
 
 func (x *ChangeWebhook) Reset() {
 	*x = ChangeWebhook{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5355,7 +5464,7 @@ func (x *ChangeWebhook) String() string {
 func (*ChangeWebhook) ProtoMessage() {}
 
 func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5368,7 +5477,7 @@ func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWebhook.ProtoReflect.Descriptor instead.
 func (*ChangeWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ChangeWebhook) GetWebhook() string {
@@ -5429,7 +5538,7 @@ type RemoveWebhook struct {
 
 func (x *RemoveWebhook) Reset() {
 	*x = RemoveWebhook{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5441,7 +5550,7 @@ func (x *RemoveWebhook) String() string {
 func (*RemoveWebhook) ProtoMessage() {}
 
 func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5454,7 +5563,7 @@ func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
 func (*RemoveWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *RemoveWebhook) GetWebhook() string {
@@ -5473,7 +5582,7 @@ type SettleNotices struct {
 
 func (x *SettleNotices) Reset() {
 	*x = SettleNotices{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5485,7 +5594,7 @@ func (x *SettleNotices) String() string {
 func (*SettleNotices) ProtoMessage() {}
 
 func (x *SettleNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5498,7 +5607,7 @@ func (x *SettleNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleNotices.ProtoReflect.Descriptor instead.
 func (*SettleNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SettleNotices) GetSettled() []*Settled {
@@ -5522,7 +5631,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5534,7 +5643,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5547,7 +5656,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Settled) GetTenant() string {
@@ -5595,7 +5704,7 @@ type ResendNotices struct {
 
 func (x *ResendNotices) Reset() {
 	*x = ResendNotices{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5607,7 +5716,7 @@ func (x *ResendNotices) String() string {
 func (*ResendNotices) ProtoMessage() {}
 
 func (x *ResendNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5620,7 +5729,7 @@ func (x *ResendNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResendNotices.ProtoReflect.Descriptor instead.
 func (*ResendNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ResendNotices) GetWebhook() string {
@@ -5653,7 +5762,7 @@ type SaveUser struct {
 
 func (x *SaveUser) Reset() {
 	*x = SaveUser{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5665,7 +5774,7 @@ func (x *SaveUser) String() string {
 func (*SaveUser) ProtoMessage() {}
 
 func (x *SaveUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5678,7 +5787,7 @@ func (x *SaveUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveUser.ProtoReflect.Descriptor instead.
 func (*SaveUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *SaveUser) GetUser() *User {
@@ -5740,7 +5849,7 @@ type EndLogins struct {
 
 func (x *EndLogins) Reset() {
 	*x = EndLogins{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5752,7 +5861,7 @@ func (x *EndLogins) String() string {
 func (*EndLogins) ProtoMessage() {}
 
 func (x *EndLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5765,7 +5874,7 @@ func (x *EndLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLogins.ProtoReflect.Descriptor instead.
 func (*EndLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *EndLogins) GetUser() string {
@@ -5791,7 +5900,7 @@ type NoteLogins struct {
 
 func (x *NoteLogins) Reset() {
 	*x = NoteLogins{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5803,7 +5912,7 @@ func (x *NoteLogins) String() string {
 func (*NoteLogins) ProtoMessage() {}
 
 func (x *NoteLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5816,7 +5925,7 @@ func (x *NoteLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogins.ProtoReflect.Descriptor instead.
 func (*NoteLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *NoteLogins) GetSeen() []*Seen {
@@ -5839,7 +5948,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5851,7 +5960,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5864,7 +5973,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Seen) GetTenant() string {
@@ -5905,7 +6014,7 @@ type SlowSignin struct {
 
 func (x *SlowSignin) Reset() {
 	*x = SlowSignin{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5917,7 +6026,7 @@ func (x *SlowSignin) String() string {
 func (*SlowSignin) ProtoMessage() {}
 
 func (x *SlowSignin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5930,7 +6039,7 @@ func (x *SlowSignin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowSignin.ProtoReflect.Descriptor instead.
 func (*SlowSignin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *SlowSignin) GetName() []byte {
@@ -5956,7 +6065,7 @@ type SetProvider struct {
 
 func (x *SetProvider) Reset() {
 	*x = SetProvider{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5968,7 +6077,7 @@ func (x *SetProvider) String() string {
 func (*SetProvider) ProtoMessage() {}
 
 func (x *SetProvider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5981,7 +6090,7 @@ func (x *SetProvider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProvider.ProtoReflect.Descriptor instead.
 func (*SetProvider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SetProvider) GetProvider() *Provider {
@@ -6006,7 +6115,7 @@ type ChangePolicy struct {
 
 func (x *ChangePolicy) Reset() {
 	*x = ChangePolicy{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6018,7 +6127,7 @@ func (x *ChangePolicy) String() string {
 func (*ChangePolicy) ProtoMessage() {}
 
 func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6031,7 +6140,7 @@ func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePolicy.ProtoReflect.Descriptor instead.
 func (*ChangePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ChangePolicy) GetKind() string {
@@ -6080,7 +6189,7 @@ type SettlePolicy struct {
 
 func (x *SettlePolicy) Reset() {
 	*x = SettlePolicy{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6092,7 +6201,7 @@ func (x *SettlePolicy) String() string {
 func (*SettlePolicy) ProtoMessage() {}
 
 func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6105,7 +6214,7 @@ func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePolicy.ProtoReflect.Descriptor instead.
 func (*SettlePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *SettlePolicy) GetKind() string {
@@ -6138,7 +6247,7 @@ type SetQuota struct {
 
 func (x *SetQuota) Reset() {
 	*x = SetQuota{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6150,7 +6259,7 @@ func (x *SetQuota) String() string {
 func (*SetQuota) ProtoMessage() {}
 
 func (x *SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6163,7 +6272,7 @@ func (x *SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
 func (*SetQuota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *SetQuota) GetQuota() *Quota {
@@ -6184,7 +6293,7 @@ type ProposeTrust struct {
 
 func (x *ProposeTrust) Reset() {
 	*x = ProposeTrust{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6196,7 +6305,7 @@ func (x *ProposeTrust) String() string {
 func (*ProposeTrust) ProtoMessage() {}
 
 func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6209,7 +6318,7 @@ func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeTrust.ProtoReflect.Descriptor instead.
 func (*ProposeTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ProposeTrust) GetVersion() *TrustVersion {
@@ -6243,7 +6352,7 @@ type SettleTrust struct {
 
 func (x *SettleTrust) Reset() {
 	*x = SettleTrust{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6255,7 +6364,7 @@ func (x *SettleTrust) String() string {
 func (*SettleTrust) ProtoMessage() {}
 
 func (x *SettleTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6268,7 +6377,7 @@ func (x *SettleTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
 func (*SettleTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SettleTrust) GetVersion() string {
@@ -6303,7 +6412,7 @@ type TrustVersion struct {
 
 func (x *TrustVersion) Reset() {
 	*x = TrustVersion{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6315,7 +6424,7 @@ func (x *TrustVersion) String() string {
 func (*TrustVersion) ProtoMessage() {}
 
 func (x *TrustVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6328,7 +6437,7 @@ func (x *TrustVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
 func (*TrustVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *TrustVersion) GetId() string {
@@ -6407,7 +6516,7 @@ type HSMKey struct {
 
 func (x *HSMKey) Reset() {
 	*x = HSMKey{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6419,7 +6528,7 @@ func (x *HSMKey) String() string {
 func (*HSMKey) ProtoMessage() {}
 
 func (x *HSMKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6432,7 +6541,7 @@ func (x *HSMKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKey.ProtoReflect.Descriptor instead.
 func (*HSMKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *HSMKey) GetLabel() string {
@@ -6475,7 +6584,7 @@ type SetTenantKey struct {
 
 func (x *SetTenantKey) Reset() {
 	*x = SetTenantKey{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6487,7 +6596,7 @@ func (x *SetTenantKey) String() string {
 func (*SetTenantKey) ProtoMessage() {}
 
 func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6500,7 +6609,7 @@ func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantKey.ProtoReflect.Descriptor instead.
 func (*SetTenantKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SetTenantKey) GetHsmKey() *HSMKey {
@@ -6540,7 +6649,7 @@ type NoteProtected struct {
 
 func (x *NoteProtected) Reset() {
 	*x = NoteProtected{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6552,7 +6661,7 @@ func (x *NoteProtected) String() string {
 func (*NoteProtected) ProtoMessage() {}
 
 func (x *NoteProtected) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6565,7 +6674,7 @@ func (x *NoteProtected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteProtected.ProtoReflect.Descriptor instead.
 func (*NoteProtected) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *NoteProtected) GetSinceNs() int64 {
@@ -6584,7 +6693,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6596,7 +6705,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6609,7 +6718,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -6629,7 +6738,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6641,7 +6750,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6654,7 +6763,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -6681,7 +6790,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6693,7 +6802,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6706,7 +6815,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -6734,7 +6843,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6746,7 +6855,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6759,7 +6868,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -6802,7 +6911,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6814,7 +6923,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6827,7 +6936,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -6914,7 +7023,7 @@ type RecordExport struct {
 
 func (x *RecordExport) Reset() {
 	*x = RecordExport{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6926,7 +7035,7 @@ func (x *RecordExport) String() string {
 func (*RecordExport) ProtoMessage() {}
 
 func (x *RecordExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6939,7 +7048,7 @@ func (x *RecordExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
 func (*RecordExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *RecordExport) GetTenant() string {
@@ -6990,7 +7099,7 @@ type ExportPoint struct {
 
 func (x *ExportPoint) Reset() {
 	*x = ExportPoint{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7002,7 +7111,7 @@ func (x *ExportPoint) String() string {
 func (*ExportPoint) ProtoMessage() {}
 
 func (x *ExportPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7015,7 +7124,7 @@ func (x *ExportPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
 func (*ExportPoint) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ExportPoint) GetIndex() uint64 {
@@ -7061,7 +7170,7 @@ type TenantExport struct {
 
 func (x *TenantExport) Reset() {
 	*x = TenantExport{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7073,7 +7182,7 @@ func (x *TenantExport) String() string {
 func (*TenantExport) ProtoMessage() {}
 
 func (x *TenantExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7086,7 +7195,7 @@ func (x *TenantExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
 func (*TenantExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *TenantExport) GetId() string {
@@ -7148,7 +7257,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7160,7 +7269,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7173,7 +7282,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -7247,7 +7356,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7259,7 +7368,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7272,7 +7381,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -7329,7 +7438,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7341,7 +7450,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7354,7 +7463,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ImportList) GetList() string {
@@ -7395,7 +7504,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7407,7 +7516,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7420,7 +7529,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ActivateList) GetList() string {
@@ -7449,7 +7558,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7461,7 +7570,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7474,7 +7583,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *UndoList) GetList() string {
@@ -7514,7 +7623,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7526,7 +7635,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7539,7 +7648,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RemoveList) GetList() string {
@@ -7573,7 +7682,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7585,7 +7694,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7598,7 +7707,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -7719,7 +7828,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7731,7 +7840,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7744,7 +7853,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -7793,7 +7902,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7805,7 +7914,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7818,7 +7927,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *EntryRef) GetList() string {
@@ -7847,7 +7956,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7859,7 +7968,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7872,7 +7981,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -7923,7 +8032,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7935,7 +8044,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7948,7 +8057,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -8049,7 +8158,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8061,7 +8170,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8074,7 +8183,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -8175,7 +8284,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8187,7 +8296,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8200,7 +8309,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -8250,7 +8359,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8262,7 +8371,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8275,7 +8384,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *AlertCount) GetList() string {
@@ -8318,7 +8427,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8330,7 +8439,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8343,7 +8452,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -8393,7 +8502,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8405,7 +8514,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8418,7 +8527,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -8504,7 +8613,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8516,7 +8625,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8529,7 +8638,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -8572,7 +8681,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8584,7 +8693,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8597,7 +8706,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -8637,7 +8746,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8649,7 +8758,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8662,7 +8771,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -8681,7 +8790,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8693,7 +8802,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8706,7 +8815,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -8727,7 +8836,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8739,7 +8848,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8752,7 +8861,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -8786,7 +8895,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8798,7 +8907,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8811,7 +8920,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -8837,7 +8946,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8849,7 +8958,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8862,7 +8971,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -8884,7 +8993,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8896,7 +9005,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8909,7 +9018,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -8953,7 +9062,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8965,7 +9074,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8978,7 +9087,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -9017,7 +9126,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9029,7 +9138,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9042,7 +9151,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -9055,7 +9164,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9067,7 +9176,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9080,7 +9189,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -9103,7 +9212,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9115,7 +9224,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9128,7 +9237,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -9176,7 +9285,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9188,7 +9297,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9201,7 +9310,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -9226,7 +9335,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9238,7 +9347,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9251,7 +9360,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 type Reseal struct {
@@ -9263,7 +9372,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9275,7 +9384,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9288,7 +9397,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -9311,7 +9420,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9323,7 +9432,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9336,7 +9445,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Resealed) GetTable() string {
@@ -9385,7 +9494,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9397,7 +9506,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9410,7 +9519,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -9505,7 +9614,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9517,7 +9626,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9530,7 +9639,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Tenant) GetId() string {
@@ -9706,7 +9815,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9718,7 +9827,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9731,7 +9840,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Client) GetId() string {
@@ -9864,7 +9973,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9876,7 +9985,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9889,7 +9998,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Issuer) GetId() string {
@@ -9933,7 +10042,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9945,7 +10054,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9958,7 +10067,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Subject) GetId() string {
@@ -10102,7 +10211,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10114,7 +10223,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10127,7 +10236,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Note) GetBy() *Actor {
@@ -10184,7 +10293,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10196,7 +10305,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10209,7 +10318,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -10280,7 +10389,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10292,7 +10401,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10305,7 +10414,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Shards) GetTenant() string {
@@ -10340,7 +10449,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10352,7 +10461,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10365,7 +10474,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Wiped) GetNode() string {
@@ -10393,7 +10502,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10405,7 +10514,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10418,7 +10527,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -10463,7 +10572,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10475,7 +10584,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10488,7 +10597,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Ticket) GetLink() string {
@@ -10580,7 +10689,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10592,7 +10701,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10605,7 +10714,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -10647,7 +10756,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10659,7 +10768,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10672,7 +10781,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -10709,7 +10818,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10721,7 +10830,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10734,7 +10843,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -10781,7 +10890,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10793,7 +10902,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10806,7 +10915,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -10871,7 +10980,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10883,7 +10992,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10896,7 +11005,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Session) GetId() string {
@@ -11252,7 +11361,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11264,7 +11373,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11277,7 +11386,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Evidence) GetId() string {
@@ -11404,7 +11513,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11416,7 +11525,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11429,7 +11538,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Result) GetSession() string {
@@ -11476,7 +11585,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11488,7 +11597,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11501,7 +11610,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Template) GetSession() string {
@@ -11573,7 +11682,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11585,7 +11694,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11598,7 +11707,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -11639,7 +11748,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11651,7 +11760,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11664,7 +11773,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -11702,7 +11811,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11714,7 +11823,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11727,7 +11836,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -11806,7 +11915,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11818,7 +11927,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11831,7 +11940,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -11875,7 +11984,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11887,7 +11996,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11900,7 +12009,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -11949,7 +12058,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11961,7 +12070,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11974,7 +12083,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Embedding) GetModel() string {
@@ -12007,7 +12116,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12019,7 +12128,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12032,7 +12141,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *ModelPack) GetName() string {
@@ -12095,7 +12204,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12107,7 +12216,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12120,7 +12229,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -12156,7 +12265,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12168,7 +12277,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12181,7 +12290,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -12262,7 +12371,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12274,7 +12383,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12287,7 +12396,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -12345,7 +12454,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12357,7 +12466,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12370,7 +12479,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -12421,7 +12530,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12433,7 +12542,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12446,7 +12555,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -12540,7 +12649,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12552,7 +12661,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12565,7 +12674,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -12613,7 +12722,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12625,7 +12734,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12638,7 +12747,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *TrialCount) GetName() string {
@@ -12670,7 +12779,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12682,7 +12791,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12695,7 +12804,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Trial) GetPair() string {
@@ -12755,7 +12864,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12767,7 +12876,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12780,7 +12889,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Enrolment) GetList() string {
@@ -12842,7 +12951,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12854,7 +12963,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12867,7 +12976,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Blocked) GetId() string {
@@ -12940,7 +13049,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12952,7 +13061,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12965,7 +13074,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -13027,7 +13136,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13039,7 +13148,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13052,7 +13161,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -13109,7 +13218,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13121,7 +13230,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13134,7 +13243,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -13173,7 +13282,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13185,7 +13294,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13198,7 +13307,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -13248,7 +13357,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13260,7 +13369,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13273,7 +13382,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -13304,7 +13413,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13316,7 +13425,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13329,7 +13438,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Invitation) GetId() string {
@@ -13389,7 +13498,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13401,7 +13510,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13414,7 +13523,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Member) GetId() string {
@@ -13521,7 +13630,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13533,7 +13642,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13546,7 +13655,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Location) GetNode() string {
@@ -13601,7 +13710,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13613,7 +13722,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13626,7 +13735,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Webhook) GetId() string {
@@ -13736,7 +13845,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13748,7 +13857,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13761,7 +13870,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -13781,7 +13890,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13793,7 +13902,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13806,7 +13915,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -13852,7 +13961,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13864,7 +13973,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13877,7 +13986,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Notice) GetId() string {
@@ -14028,7 +14137,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14040,7 +14149,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14053,7 +14162,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -14112,7 +14221,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14124,7 +14233,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14137,7 +14246,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -14197,7 +14306,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14209,7 +14318,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14222,7 +14331,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Case) GetTenant() string {
@@ -14382,7 +14491,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14394,7 +14503,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14407,7 +14516,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Step) GetAction() string {
@@ -14519,7 +14628,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14531,7 +14640,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14544,7 +14653,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -14589,7 +14698,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14601,7 +14710,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14614,7 +14723,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *User) GetId() string {
@@ -14765,7 +14874,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14777,7 +14886,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14790,7 +14899,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Login) GetAuthn() string {
@@ -14856,7 +14965,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14868,7 +14977,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14881,7 +14990,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Provider) GetTenant() string {
@@ -14977,7 +15086,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14989,7 +15098,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15002,7 +15111,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -15021,7 +15130,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15033,7 +15142,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15046,7 +15155,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -15075,7 +15184,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15087,7 +15196,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15100,7 +15209,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -15184,7 +15293,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15196,7 +15305,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15209,7 +15318,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Group) GetName() string {
@@ -15239,7 +15348,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15251,7 +15360,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15264,7 +15373,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -15310,7 +15419,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15322,7 +15431,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15335,7 +15444,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -15391,7 +15500,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15403,7 +15512,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15416,7 +15525,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -15447,7 +15556,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15459,7 +15568,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15472,7 +15581,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -15521,7 +15630,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15533,7 +15642,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15546,7 +15655,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -15574,7 +15683,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15586,7 +15695,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15599,7 +15708,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -15629,7 +15738,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15641,7 +15750,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15654,7 +15763,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -15698,7 +15807,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15710,7 +15819,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15723,7 +15832,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -15770,7 +15879,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15782,7 +15891,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15795,7 +15904,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Standby) GetId() string {
@@ -15856,7 +15965,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15868,7 +15977,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15881,7 +15990,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -15902,7 +16011,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15914,7 +16023,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15927,7 +16036,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -15962,7 +16071,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15974,7 +16083,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15987,7 +16096,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -16021,7 +16130,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16033,7 +16142,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16046,7 +16155,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -16076,7 +16185,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16088,7 +16197,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16101,7 +16210,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -16144,7 +16253,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16156,7 +16265,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16169,7 +16278,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -16210,7 +16319,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16222,7 +16331,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16235,7 +16344,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -16311,7 +16420,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16323,7 +16432,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16336,7 +16445,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Backup) GetTarget() string {
@@ -16407,7 +16516,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16419,7 +16528,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16432,7 +16541,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -16458,7 +16567,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16470,7 +16579,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16483,7 +16592,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -16505,7 +16614,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16517,7 +16626,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16530,7 +16639,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -16567,7 +16676,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16579,7 +16688,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16592,7 +16701,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -16626,7 +16735,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16638,7 +16747,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16651,7 +16760,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -16679,7 +16788,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16691,7 +16800,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16704,7 +16813,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -16786,7 +16895,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16798,7 +16907,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16811,7 +16920,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -16872,7 +16981,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16884,7 +16993,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16897,7 +17006,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -16916,7 +17025,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16928,7 +17037,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16941,7 +17050,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -16967,7 +17076,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16979,7 +17088,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16992,7 +17101,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Hold) GetTenant() string {
@@ -17055,7 +17164,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17067,7 +17176,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17080,7 +17189,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -17130,7 +17239,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17142,7 +17251,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17155,7 +17264,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Policy) GetTenant() string {
@@ -17283,7 +17392,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17295,7 +17404,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17308,7 +17417,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Connector) GetName() string {
@@ -17350,7 +17459,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17362,7 +17471,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17375,7 +17484,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -17404,7 +17513,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17416,7 +17525,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17429,7 +17538,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -17472,7 +17581,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17484,7 +17593,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17497,7 +17606,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -17582,7 +17691,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17594,7 +17703,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17607,7 +17716,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -17647,7 +17756,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17659,7 +17768,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17672,7 +17781,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -17738,7 +17847,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17750,7 +17859,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17763,7 +17872,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -17815,7 +17924,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17827,7 +17936,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17840,7 +17949,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Quota) GetTenant() string {
@@ -17891,7 +18000,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17903,7 +18012,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17916,7 +18025,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -17967,7 +18076,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17979,7 +18088,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17992,7 +18101,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *List) GetTenant() string {
@@ -18083,7 +18192,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18095,7 +18204,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18108,7 +18217,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -18136,7 +18245,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18148,7 +18257,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18161,7 +18270,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -18195,7 +18304,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18207,7 +18316,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18220,7 +18329,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -18298,7 +18407,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18310,7 +18419,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18323,7 +18432,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Raised) GetSession() string {
@@ -18406,7 +18515,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18418,7 +18527,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18431,7 +18540,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -18473,7 +18582,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18485,7 +18594,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18498,7 +18607,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *ListVersion) GetId() string {
@@ -18674,7 +18783,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18686,7 +18795,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18699,7 +18808,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ListFile) GetName() string {
@@ -18750,7 +18859,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18762,7 +18871,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18775,7 +18884,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -18864,7 +18973,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18876,7 +18985,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18889,7 +18998,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -18955,7 +19064,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18967,7 +19076,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18980,7 +19089,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *Past) GetApproved() bool {
@@ -19035,7 +19144,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19047,7 +19156,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19060,7 +19169,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *Finding) GetSession() string {
@@ -19131,7 +19240,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19143,7 +19252,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19156,7 +19265,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -19196,7 +19305,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19208,7 +19317,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19221,7 +19330,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *Filing) GetSession() string {
@@ -19285,7 +19394,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19297,7 +19406,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19310,7 +19419,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -19350,7 +19459,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19362,7 +19471,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19375,7 +19484,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -19808,7 +19917,13 @@ const file_command_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"6\n" +
 	"\x04Tick\x12.\n" +
-	"\x05probe\x18_ \x01(\v2\x18.gatehouse.command.ProbeR\x05probe\"&\n" +
+	"\x05probe\x18_ \x01(\v2\x18.gatehouse.command.ProbeR\x05probe\":\n" +
+	"\fChecksumRows\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\fR\x06digest\"c\n" +
+	"\x10ChecksumProgress\x123\n" +
+	"\x04next\x18\x01 \x01(\v2\x1f.gatehouse.command.ChecksumRowsR\x04next\x12\x1a\n" +
+	"\bboundary\x18\x02 \x01(\fR\bboundary\"&\n" +
 	"\x05Probe\x12\x1d\n" +
 	"\n" +
 	"changes_ns\x18\x01 \x03(\x03R\tchangesNs\"\\\n" +
@@ -21167,7 +21282,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\xb57\n" +
+	"\bREPEATED\x10\x03*\xef7\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -21192,7 +21307,8 @@ const file_command_proto_rawDesc = "" +
 	"RENEW_CODE\x10\x11\x1a#\x88\xb5\x18\x01\x92\xb5\x18\tRenewCode\xa2\xb5\x18\x0erenewSetupCode\x12%\n" +
 	"\x05BLOCK\x10\x12\x1a\x1a\x88\xb5\x18\x01\x92\xb5\x18\x05Block\xa2\xb5\x18\tblockFace\x12+\n" +
 	"\aUNBLOCK\x10\x13\x1a\x1e\x88\xb5\x18\x01\x92\xb5\x18\aUnblock\xa2\xb5\x18\vunblockFace\x124\n" +
-	"\fSEAL_SEGMENT\x10\x14\x1a\"\x88\xb5\x18\x01\x92\xb5\x18\vSealSegment\xa2\xb5\x18\vsealSegment\x12.\n" +
+	"\fSEAL_SEGMENT\x10\x14\x1a\"\x88\xb5\x18\x01\x92\xb5\x18\vSealSegment\xa2\xb5\x18\vsealSegment\x128\n" +
+	"\rCHECKSUM_ROWS\x10\x98\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\fChecksumRows\xa2\xb5\x18\fchecksumRows\x12.\n" +
 	"\x06COSIGN\x10\x15\x1a\"\x88\xb5\x18\x01\x92\xb5\x18\x06Cosign\xa2\xb5\x18\x10storeCosignature\x124\n" +
 	"\rSET_AUTHORITY\x10\x16\x1a!\x88\xb5\x18\x02\x92\xb5\x18\fSetAuthority\x98\xb5\x18\x01\xa2\xb5\x18\x05setCA\x12/\n" +
 	"\bSET_RING\x10\x17\x1a!\x88\xb5\x18\x02\x92\xb5\x18\aSetRing\x98\xb5\x18\x01\xa2\xb5\x18\n" +
@@ -21364,7 +21480,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 252)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 254)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -21419,444 +21535,447 @@ var file_command_proto_goTypes = []any{
 	(*ReopenCase)(nil),                    // 50: gatehouse.command.ReopenCase
 	(*RetakeCase)(nil),                    // 51: gatehouse.command.RetakeCase
 	(*Tick)(nil),                          // 52: gatehouse.command.Tick
-	(*Probe)(nil),                         // 53: gatehouse.command.Probe
-	(*Probed)(nil),                        // 54: gatehouse.command.Probed
-	(*EraseSubject)(nil),                  // 55: gatehouse.command.EraseSubject
-	(*Finalise)(nil),                      // 56: gatehouse.command.Finalise
-	(*RenewCode)(nil),                     // 57: gatehouse.command.RenewCode
-	(*Block)(nil),                         // 58: gatehouse.command.Block
-	(*Unblock)(nil),                       // 59: gatehouse.command.Unblock
-	(*SealSegment)(nil),                   // 60: gatehouse.command.SealSegment
-	(*Cosign)(nil),                        // 61: gatehouse.command.Cosign
-	(*SetAuthority)(nil),                  // 62: gatehouse.command.SetAuthority
-	(*SetAPIAuthority)(nil),               // 63: gatehouse.command.SetAPIAuthority
-	(*SealPolicy)(nil),                    // 64: gatehouse.command.SealPolicy
-	(*StartEpoch)(nil),                    // 65: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 66: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 67: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 68: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 69: gatehouse.command.Invite
-	(*Join)(nil),                          // 70: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 71: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 72: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 73: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 74: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 75: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 76: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 77: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 78: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 79: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 80: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 81: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 82: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 83: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 84: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 85: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 86: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 87: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 88: gatehouse.command.SetQuota
-	(*ProposeTrust)(nil),                  // 89: gatehouse.command.ProposeTrust
-	(*SettleTrust)(nil),                   // 90: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 91: gatehouse.command.TrustVersion
-	(*HSMKey)(nil),                        // 92: gatehouse.command.HSMKey
-	(*SetTenantKey)(nil),                  // 93: gatehouse.command.SetTenantKey
-	(*NoteProtected)(nil),                 // 94: gatehouse.command.NoteProtected
-	(*SetTariff)(nil),                     // 95: gatehouse.command.SetTariff
-	(*SuspendTenant)(nil),                 // 96: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 97: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 98: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 99: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 100: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 101: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 102: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 103: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 104: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 105: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 106: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 107: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 108: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 109: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 110: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 111: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 112: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 113: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 114: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 115: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 116: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 117: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 118: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 119: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 120: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 121: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 122: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 123: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 124: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 125: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 126: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 127: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 128: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 129: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 130: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 131: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 132: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 133: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 134: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 135: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 136: gatehouse.command.Tenant
-	(*Client)(nil),                        // 137: gatehouse.command.Client
-	(*Issuer)(nil),                        // 138: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 139: gatehouse.command.Subject
-	(*Note)(nil),                          // 140: gatehouse.command.Note
-	(*Renewal)(nil),                       // 141: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 142: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 143: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 144: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 145: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 146: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 147: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 148: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 149: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 150: gatehouse.command.Session
-	(*Evidence)(nil),                      // 151: gatehouse.command.Evidence
-	(*Result)(nil),                        // 152: gatehouse.command.Result
-	(*Template)(nil),                      // 153: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 154: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 155: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 156: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 157: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 158: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 159: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 160: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 161: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 162: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 163: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 164: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 165: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 166: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 167: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 168: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 169: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 170: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 171: gatehouse.command.Replay
-	(*Head)(nil),                          // 172: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 173: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 174: gatehouse.command.Authority
-	(*Ring)(nil),                          // 175: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 176: gatehouse.command.Invitation
-	(*Member)(nil),                        // 177: gatehouse.command.Member
-	(*Location)(nil),                      // 178: gatehouse.command.Location
-	(*Webhook)(nil),                       // 179: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 180: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 181: gatehouse.command.Secret
-	(*Notice)(nil),                        // 182: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 183: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 184: gatehouse.command.Triage
-	(*Case)(nil),                          // 185: gatehouse.command.Case
-	(*Step)(nil),                          // 186: gatehouse.command.Step
-	(*Desk)(nil),                          // 187: gatehouse.command.Desk
-	(*User)(nil),                          // 188: gatehouse.command.User
-	(*Login)(nil),                         // 189: gatehouse.command.Login
-	(*Provider)(nil),                      // 190: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 191: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 192: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 193: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 194: gatehouse.command.Group
-	(*SetTier)(nil),                       // 195: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 196: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 197: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 198: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 199: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 200: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 201: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 202: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 203: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 204: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 205: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 206: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 207: gatehouse.command.Fence
-	(*SetBackup)(nil),                     // 208: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 209: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 210: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 211: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 212: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 213: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 214: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 215: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 216: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 217: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 218: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 219: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 220: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 221: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 222: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 223: gatehouse.command.Policy
-	(*Connector)(nil),                     // 224: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 225: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 226: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 227: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 228: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 229: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 230: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 231: gatehouse.command.Quota
-	(*Usage)(nil),                         // 232: gatehouse.command.Usage
-	(*List)(nil),                          // 233: gatehouse.command.List
-	(*ListContent)(nil),                   // 234: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 235: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 236: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 237: gatehouse.command.Raised
-	(*Identity)(nil),                      // 238: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 239: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 240: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 241: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 242: gatehouse.command.Marks
-	(*Past)(nil),                          // 243: gatehouse.command.Past
-	(*Finding)(nil),                       // 244: gatehouse.command.Finding
-	(*Basis)(nil),                         // 245: gatehouse.command.Basis
-	(*Filing)(nil),                        // 246: gatehouse.command.Filing
-	(*FileSessions)(nil),                  // 247: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 248: gatehouse.command.FollowUp
-	nil,                                   // 249: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 250: gatehouse.command.Event.FactsEntry
-	nil,                                   // 251: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 252: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 253: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 254: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 255: google.protobuf.FieldOptions
+	(*ChecksumRows)(nil),                  // 53: gatehouse.command.ChecksumRows
+	(*ChecksumProgress)(nil),              // 54: gatehouse.command.ChecksumProgress
+	(*Probe)(nil),                         // 55: gatehouse.command.Probe
+	(*Probed)(nil),                        // 56: gatehouse.command.Probed
+	(*EraseSubject)(nil),                  // 57: gatehouse.command.EraseSubject
+	(*Finalise)(nil),                      // 58: gatehouse.command.Finalise
+	(*RenewCode)(nil),                     // 59: gatehouse.command.RenewCode
+	(*Block)(nil),                         // 60: gatehouse.command.Block
+	(*Unblock)(nil),                       // 61: gatehouse.command.Unblock
+	(*SealSegment)(nil),                   // 62: gatehouse.command.SealSegment
+	(*Cosign)(nil),                        // 63: gatehouse.command.Cosign
+	(*SetAuthority)(nil),                  // 64: gatehouse.command.SetAuthority
+	(*SetAPIAuthority)(nil),               // 65: gatehouse.command.SetAPIAuthority
+	(*SealPolicy)(nil),                    // 66: gatehouse.command.SealPolicy
+	(*StartEpoch)(nil),                    // 67: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 68: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 69: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 70: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 71: gatehouse.command.Invite
+	(*Join)(nil),                          // 72: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 73: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 74: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 75: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 76: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 77: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 78: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 79: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 80: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 81: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 82: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 83: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 84: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 85: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 86: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 87: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 88: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 89: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 90: gatehouse.command.SetQuota
+	(*ProposeTrust)(nil),                  // 91: gatehouse.command.ProposeTrust
+	(*SettleTrust)(nil),                   // 92: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 93: gatehouse.command.TrustVersion
+	(*HSMKey)(nil),                        // 94: gatehouse.command.HSMKey
+	(*SetTenantKey)(nil),                  // 95: gatehouse.command.SetTenantKey
+	(*NoteProtected)(nil),                 // 96: gatehouse.command.NoteProtected
+	(*SetTariff)(nil),                     // 97: gatehouse.command.SetTariff
+	(*SuspendTenant)(nil),                 // 98: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 99: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 100: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 101: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 102: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 103: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 104: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 105: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 106: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 107: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 108: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 109: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 110: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 111: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 112: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 113: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 114: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 115: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 116: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 117: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 118: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 119: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 120: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 121: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 122: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 123: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 124: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 125: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 126: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 127: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 128: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 129: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 130: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 131: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 132: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 133: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 134: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 135: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 136: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 137: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 138: gatehouse.command.Tenant
+	(*Client)(nil),                        // 139: gatehouse.command.Client
+	(*Issuer)(nil),                        // 140: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 141: gatehouse.command.Subject
+	(*Note)(nil),                          // 142: gatehouse.command.Note
+	(*Renewal)(nil),                       // 143: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 144: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 145: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 146: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 147: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 148: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 149: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 150: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 151: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 152: gatehouse.command.Session
+	(*Evidence)(nil),                      // 153: gatehouse.command.Evidence
+	(*Result)(nil),                        // 154: gatehouse.command.Result
+	(*Template)(nil),                      // 155: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 156: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 157: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 158: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 159: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 160: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 161: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 162: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 163: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 164: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 165: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 166: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 167: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 168: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 169: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 170: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 171: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 172: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 173: gatehouse.command.Replay
+	(*Head)(nil),                          // 174: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 175: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 176: gatehouse.command.Authority
+	(*Ring)(nil),                          // 177: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 178: gatehouse.command.Invitation
+	(*Member)(nil),                        // 179: gatehouse.command.Member
+	(*Location)(nil),                      // 180: gatehouse.command.Location
+	(*Webhook)(nil),                       // 181: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 182: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 183: gatehouse.command.Secret
+	(*Notice)(nil),                        // 184: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 185: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 186: gatehouse.command.Triage
+	(*Case)(nil),                          // 187: gatehouse.command.Case
+	(*Step)(nil),                          // 188: gatehouse.command.Step
+	(*Desk)(nil),                          // 189: gatehouse.command.Desk
+	(*User)(nil),                          // 190: gatehouse.command.User
+	(*Login)(nil),                         // 191: gatehouse.command.Login
+	(*Provider)(nil),                      // 192: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 193: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 194: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 195: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 196: gatehouse.command.Group
+	(*SetTier)(nil),                       // 197: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 198: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 199: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 200: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 201: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 202: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 203: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 204: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 205: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 206: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 207: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 208: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 209: gatehouse.command.Fence
+	(*SetBackup)(nil),                     // 210: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 211: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 212: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 213: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 214: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 215: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 216: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 217: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 218: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 219: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 220: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 221: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 222: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 223: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 224: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 225: gatehouse.command.Policy
+	(*Connector)(nil),                     // 226: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 227: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 228: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 229: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 230: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 231: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 232: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 233: gatehouse.command.Quota
+	(*Usage)(nil),                         // 234: gatehouse.command.Usage
+	(*List)(nil),                          // 235: gatehouse.command.List
+	(*ListContent)(nil),                   // 236: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 237: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 238: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 239: gatehouse.command.Raised
+	(*Identity)(nil),                      // 240: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 241: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 242: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 243: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 244: gatehouse.command.Marks
+	(*Past)(nil),                          // 245: gatehouse.command.Past
+	(*Finding)(nil),                       // 246: gatehouse.command.Finding
+	(*Basis)(nil),                         // 247: gatehouse.command.Basis
+	(*Filing)(nil),                        // 248: gatehouse.command.Filing
+	(*FileSessions)(nil),                  // 249: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 250: gatehouse.command.FollowUp
+	nil,                                   // 251: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 252: gatehouse.command.Event.FactsEntry
+	nil,                                   // 253: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 254: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 255: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 256: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 257: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	249, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	250, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	160, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	174, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
-	136, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	137, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	136, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	137, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	160, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	251, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	252, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	162, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	176, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	138, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	139, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	138, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	139, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	162, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	11,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	136, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	138, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	3,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	160, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	162, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	16,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	137, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	150, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	139, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	151, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	139, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	152, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	141, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	153, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	25,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	151, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	120, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
-	109, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	245, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
-	153, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
-	151, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	230, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	139, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	251, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	152, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	153, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	184, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	153, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	122, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
+	111, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
+	247, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	155, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	153, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	232, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	141, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	253, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	154, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	155, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	186, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	40,  // 35: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	38,  // 36: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	109, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	111, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	245, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	242, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	244, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	252, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	111, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	113, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	247, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	244, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	246, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	254, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	40,  // 43: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	178, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	111, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	245, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	180, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	113, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	247, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
 	40,  // 47: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	184, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	109, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	253, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	53,  // 51: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	170, // 52: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	139, // 53: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	153, // 54: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	173, // 55: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	174, // 56: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	174, // 57: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
-	66,  // 58: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	175, // 59: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	176, // 60: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	177, // 61: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	178, // 62: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	179, // 63: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	78,  // 64: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	188, // 65: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	189, // 66: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	83,  // 67: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	190, // 68: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	223, // 69: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	231, // 70: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	91,  // 71: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	139, // 72: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	3,   // 73: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 74: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	92,  // 75: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	104, // 76: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	99,  // 77: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	3,   // 78: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	3,   // 79: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	101, // 80: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	101, // 81: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	101, // 82: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	3,   // 83: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	3,   // 84: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	239, // 85: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	139, // 86: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	235, // 87: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 88: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	109, // 89: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	241, // 90: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	237, // 91: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	237, // 92: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	184, // 93: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	115, // 94: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	116, // 95: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	115, // 96: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	237, // 97: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	40,  // 98: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	184, // 99: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	120, // 100: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	40,  // 101: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	184, // 102: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	139, // 103: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	237, // 104: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	141, // 105: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	124, // 106: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	130, // 107: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	134, // 108: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	171, // 109: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	15,  // 110: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	92,  // 111: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	225, // 112: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	104, // 113: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	99,  // 114: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	102, // 115: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	103, // 116: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	193, // 117: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	138, // 118: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	91,  // 119: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	91,  // 120: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	34,  // 121: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	21,  // 122: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	138, // 123: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	138, // 124: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	140, // 125: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 126: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	142, // 127: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	143, // 128: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	144, // 129: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	144, // 130: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	151, // 131: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	145, // 132: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 133: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	242, // 134: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	243, // 135: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	3,   // 136: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	159, // 137: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	155, // 138: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	159, // 139: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	158, // 140: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	158, // 141: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	160, // 142: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	160, // 143: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 144: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	160, // 145: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	160, // 146: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	163, // 147: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	164, // 148: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	167, // 149: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	167, // 150: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	167, // 151: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	151, // 152: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 153: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	178, // 154: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	181, // 155: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	179, // 156: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	184, // 157: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 158: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	186, // 159: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	151, // 160: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	186, // 161: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 162: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	178, // 163: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	138, // 164: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	194, // 165: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	193, // 166: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	137, // 167: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	194, // 168: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	198, // 169: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	198, // 170: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	197, // 171: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	203, // 172: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	211, // 173: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	210, // 174: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 175: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 176: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	212, // 177: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	214, // 178: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	214, // 179: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	214, // 180: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 181: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 182: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	218, // 183: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	216, // 184: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	214, // 185: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 186: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 187: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	221, // 188: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 189: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 190: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	180, // 191: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	224, // 192: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	181, // 193: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 194: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 195: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	230, // 196: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	229, // 197: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	228, // 198: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 199: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	239, // 200: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	239, // 201: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	239, // 202: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	236, // 203: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	235, // 204: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	230, // 205: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	234, // 206: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	184, // 207: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	240, // 208: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 209: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 210: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	235, // 211: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 212: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	230, // 213: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	242, // 214: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	243, // 215: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	244, // 216: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	109, // 217: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	237, // 218: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	246, // 219: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	153, // 220: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	184, // 221: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	254, // 222: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	254, // 223: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	254, // 224: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	254, // 225: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	255, // 226: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 227: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	228, // [228:228] is the sub-list for method output_type
-	228, // [228:228] is the sub-list for method input_type
-	227, // [227:228] is the sub-list for extension type_name
-	222, // [222:227] is the sub-list for extension extendee
-	0,   // [0:222] is the sub-list for field type_name
+	186, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	111, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	255, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	55,  // 51: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	53,  // 52: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
+	172, // 53: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	141, // 54: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	155, // 55: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	175, // 56: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	176, // 57: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	176, // 58: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	68,  // 59: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	177, // 60: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	178, // 61: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	179, // 62: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	180, // 63: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	181, // 64: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	80,  // 65: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	190, // 66: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	191, // 67: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	85,  // 68: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	192, // 69: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	225, // 70: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	233, // 71: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	93,  // 72: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	141, // 73: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	3,   // 74: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 75: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	94,  // 76: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	106, // 77: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	101, // 78: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	3,   // 79: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	3,   // 80: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	103, // 81: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	103, // 82: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	103, // 83: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	3,   // 84: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	3,   // 85: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	241, // 86: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	141, // 87: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	237, // 88: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 89: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	111, // 90: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	243, // 91: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	239, // 92: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	239, // 93: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	186, // 94: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	117, // 95: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	118, // 96: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	117, // 97: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	239, // 98: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	40,  // 99: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	186, // 100: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	122, // 101: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	40,  // 102: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	186, // 103: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	141, // 104: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	239, // 105: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	143, // 106: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	126, // 107: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	132, // 108: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	136, // 109: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	173, // 110: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 111: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	94,  // 112: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	227, // 113: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	106, // 114: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	101, // 115: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	104, // 116: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	105, // 117: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	195, // 118: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	140, // 119: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	93,  // 120: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	93,  // 121: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	34,  // 122: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	21,  // 123: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	140, // 124: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	140, // 125: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	142, // 126: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 127: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	144, // 128: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	145, // 129: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	146, // 130: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	146, // 131: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	153, // 132: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	147, // 133: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 134: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	244, // 135: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	245, // 136: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	3,   // 137: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	161, // 138: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	157, // 139: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	161, // 140: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	160, // 141: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	160, // 142: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	162, // 143: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	162, // 144: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 145: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	162, // 146: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	162, // 147: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	165, // 148: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	166, // 149: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	169, // 150: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	169, // 151: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	169, // 152: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	153, // 153: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 154: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	180, // 155: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	183, // 156: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	181, // 157: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	186, // 158: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 159: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	188, // 160: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	153, // 161: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	188, // 162: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 163: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	180, // 164: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	140, // 165: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	196, // 166: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	195, // 167: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	139, // 168: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	196, // 169: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	200, // 170: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	200, // 171: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	199, // 172: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	205, // 173: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	213, // 174: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	212, // 175: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 176: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 177: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	214, // 178: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	216, // 179: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	216, // 180: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	216, // 181: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 182: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 183: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	220, // 184: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	218, // 185: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	216, // 186: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 187: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 188: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	223, // 189: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 190: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 191: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	182, // 192: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	226, // 193: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	183, // 194: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 195: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 196: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	232, // 197: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	231, // 198: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	230, // 199: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 200: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	241, // 201: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	241, // 202: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	241, // 203: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	238, // 204: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	237, // 205: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	232, // 206: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	236, // 207: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	186, // 208: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	242, // 209: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 210: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 211: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	237, // 212: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 213: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	232, // 214: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	244, // 215: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	245, // 216: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	246, // 217: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	111, // 218: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	239, // 219: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	248, // 220: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	155, // 221: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	186, // 222: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	256, // 223: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	256, // 224: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	256, // 225: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	256, // 226: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	257, // 227: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 228: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	229, // [229:229] is the sub-list for method output_type
+	229, // [229:229] is the sub-list for method input_type
+	228, // [228:229] is the sub-list for extension type_name
+	223, // [223:228] is the sub-list for extension extendee
+	0,   // [0:223] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -21865,14 +21984,14 @@ func file_command_proto_init() {
 		return
 	}
 	file_command_proto_msgTypes[16].OneofWrappers = []any{}
-	file_command_proto_msgTypes[69].OneofWrappers = []any{}
+	file_command_proto_msgTypes[71].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   252,
+			NumMessages:   254,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

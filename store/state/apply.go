@@ -31,8 +31,9 @@ type applier struct {
 	answer   *command.Answer
 	segments *segment.Store
 	entryCounters
-	clockSteady bool  // the clock has not jumped recently
-	fault       error // first fault in a task of this TICK
+	clockSteady bool         // the clock has not jumped recently
+	fault       error        // first fault in a task of this TICK
+	afterFlush  func() error // changes how rows are stored, which is no part of the state hash
 }
 
 // entryCounters tracks what an entry has used so far.

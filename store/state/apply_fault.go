@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"os"
 	"runtime/debug"
 
 	bolt "go.etcd.io/bbolt"
@@ -58,27 +57,6 @@ func (s *State) ReplayWith(entries []Entry, applied func(*command.Answer)) error
 		}
 		s.AcceptFault(f)
 	}
-}
-
-// InspectNow reads every page of the file, so that a node without peers can rule out evident
-// damage before it accepts a fault. Reads continue meanwhile. Error: ErrDamaged.
-func (s *State) InspectNow() (err error) {
-	if err := s.Commit(); err != nil {
-		return err
-	}
-	f, err := os.Open(s.path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	err = s.db.View(func(tx *bolt.Tx) (err error) {
-		defer recoverAsDamage(&err)()
-		return inspectPages(f, tx, nil)
-	})
-	if err != nil {
-		return fmt.Errorf("%w: %w: %s: %v", ErrUnusable, ErrDamaged, s.path, err)
-	}
-	return nil
 }
 
 // danglingRefError is the error for a row that refers to a missing row. The cause can be a defect in the

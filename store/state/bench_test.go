@@ -9,10 +9,15 @@ import (
 )
 
 // BenchmarkApply applies the load of make bench-cluster: events with 1 KiB for a subject, 64 per batch, and a
-// commit every 512. It has no baseline, and only shows the time and allocations per entry.
+// commit every 512. It shows the time and allocations per entry.
 func BenchmarkApply(b *testing.B) {
+	b.Run("without checksums", func(b *testing.B) { benchmarkApply(b, 6) })
+	b.Run("with checksums", func(b *testing.B) { benchmarkApply(b, command.Version) })
+}
+
+func benchmarkApply(b *testing.B, version uint32) {
 	const batch = 64
-	w := founded(b)
+	w := foundedAt(b, version)
 	w.ok(w.create("ses_1", "sub_1", ""))
 	value := make([]byte, 1024)
 	_, _ = rand.Read(value) // it never fails

@@ -1,11 +1,7 @@
 package state
 
 import (
-	"errors"
-	"fmt"
 	"slices"
-
-	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/command"
 )
@@ -15,47 +11,17 @@ import (
 // not delay commits. Errors: ErrDamaged, which fails the state, or the error of a state that has already
 // failed.
 func (s *State) BlobNames(after string, limit int) (names []string, err error) {
-	err = s.readCommitted(func(tx *bolt.Tx) { names = keysAfter(tx, blobs, after, limit) })
+	err = s.ViewCommitted(func(v *View) error { names = v.keysAfter(blobs, after, limit); return nil })
 	return names, err
 }
 
 // keysAfter returns up to limit keys of a table that sort after after.
-func keysAfter(tx *bolt.Tx, t table, after string, limit int) (keys []string) {
-	c := tx.Bucket([]byte(t.name())).Cursor()
-	for k, _ := c.Seek(key(after)); k != nil && len(keys) < limit; k, _ = c.Next() {
-		if string(k) != after {
-			keys = append(keys, string(k))
-		}
-	}
+func (v *View) keysAfter(t table, after string, limit int) (keys []string) {
+	v.scan(t, nil, key(after, ""), func(k, _ []byte) bool {
+		keys = append(keys, string(k))
+		return len(keys) < limit
+	})
 	return keys
-}
-
-// readCommitted calls read with a read transaction, without holding the lock. Its errors are those of BlobNames.
-func (s *State) readCommitted(read func(*bolt.Tx)) (err error) {
-	s.mu.Lock()
-	var tx *bolt.Tx
-	db := s.db
-	if err = s.failed; err == nil {
-		tx, err = db.Begin(false)
-	}
-	s.mu.Unlock()
-	if err != nil {
-		return err
-	}
-	err = func() (err error) {
-		defer recoverAsDamage(&err)()
-		read(tx)
-		return nil
-	}()
-	if closed := tx.Rollback(); err == nil {
-		return closed
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if errors.Is(err, ErrDamaged) && s.db == db { // unless the file was replaced meanwhile
-		err = s.fail(fmt.Errorf("%w: %w: %s", ErrUnusable, err, s.path))
-	}
-	return err
 }
 
 // BlobOwner returns the session that has the blob as evidence. Error: ErrNotFound.

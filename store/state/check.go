@@ -36,9 +36,10 @@ var errTooManyFindings = errors.New("too many findings")
 // the state and its segment files, its Merkle tree recomputes, and blob (if not nil) finds every object that
 // evidence refers to. It blocks Apply, so it is meant for a node that is not serving. It stops after 1,000
 // findings. Errors: ErrUnusable, or the context's.
-func (s *State) Check(ctx context.Context, blob func(name string) error, progress func(done, total int)) ([]Finding, error) {
+func (s *State) Check(ctx context.Context, blob func(name string) error, progress func(done, total int)) (_ []Finding, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	defer s.recoverBoltPanic(&err)()
 	if err := s.commit(); err != nil {
 		return nil, err
 	}
@@ -50,7 +51,7 @@ func (s *State) Check(ctx context.Context, blob func(name string) error, progres
 		}
 	}
 	c := &checker{ctx: ctx, blob: blob, progress: progress, segments: s.segments, decodeLeaf: s.decodeLeaf}
-	err := s.db.View(c.run)
+	err = s.db.View(c.run)
 	if errors.Is(err, errTooManyFindings) {
 		err = nil
 	}
@@ -92,8 +93,8 @@ func (c *checker) run(tx *bolt.Tx) (err error) {
 	if c.tableReader, err = newRows(tx); err != nil {
 		return err
 	}
-	for _, b := range c.buckets {
-		c.total += b.Stats().KeyN
+	for _, t := range c.tables {
+		c.total += t.bucket.Stats().KeyN
 	}
 	if c.get(meta, metaFound) == nil {
 		return c.checkEmpty()
@@ -150,7 +151,7 @@ func (c *checker) run(tx *bolt.Tx) (err error) {
 // checkEmpty checks that a cluster that was never bootstrapped has no rows.
 func (c *checker) checkEmpty() error {
 	for t := meta + 1; t < tableCount; t++ {
-		if k, _ := c.buckets[t].Cursor().First(); k != nil {
+		if k, _ := c.tables[t].bucket.Cursor().First(); k != nil {
 			if err := c.addFinding("row", describeRow(t, k), "the row exists although the cluster's bootstrap record is missing"); err != nil {
 				return err
 			}
@@ -165,7 +166,7 @@ func (c *checker) checkRowOwners() error {
 		blocked, openings, heads, leaves, hashes, cosignatures, webhooks, outbox, abandonedEvents, backlogs, cases, queue, claims, queueCounts, users,
 		userNames, logins, signinBackoffs, providers, retentions, holds, policies, policyStatuses, quotas, usages, lists,
 		judgements, identities, raisedHits, screeningRecords, shards, statistics, findings, sharers, revisions, followUps} {
-		cursor := c.buckets[t].Cursor()
+		cursor := c.tables[t].bucket.Cursor()
 		for k, _ := cursor.First(); k != nil; {
 			first, _, _ := bytes.Cut(k, []byte{0})
 			if c.isBeingImported(t, k, nil) {
@@ -207,7 +208,7 @@ func (c *checker) epochs() iter.Seq[uint64] {
 }
 
 func (c *checker) checkHeadsExist(t table) error {
-	cursor := c.buckets[t].Cursor()
+	cursor := c.tables[t].bucket.Cursor()
 	for k, _ := cursor.First(); k != nil; {
 		log, _, _ := bytes.Cut(k, []byte{0})
 		if c.get(heads, log) == nil && !c.isBeingImported(t, k, nil) {

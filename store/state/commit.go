@@ -1,5 +1,7 @@
 package state
 
+import bolt "go.etcd.io/bbolt"
+
 const (
 	// maxFreelistPages is the longest freelist (512 KiB) that every commit writes, so that a start need not
 	// scan the file for free pages. A longer one, as after a mass deletion, would cost more than the commit.
@@ -54,14 +56,23 @@ func (s *State) commit() (err error) {
 	if s.open == nil || s.pending == 0 {
 		return nil
 	}
-	if err := s.rows.buckets[meta].Put(metaApplied, s.encodeApplied()); err != nil {
+	if err := s.rows.tables[meta].write(metaApplied, s.encodeApplied()); err != nil {
 		return s.fail(err)
+	}
+	if err := s.checkChangedPages(); err != nil {
+		return s.fail(wrapDamaged(s.path, err))
 	}
 	tx := s.open
 	s.open, s.rows, s.pending = nil, nil, 0
 	st := s.db.Stats()
 	s.db.NoFreelistSync = st.FreePageN+st.PendingPageN > s.freelistLimit || s.snapshots.Load() > 0 && st.PendingPageN > maxPinnedPages
 	s.freelistUnwritten, s.idleCommits = s.db.NoFreelistSync, 0
+	return s.commitTx(tx)
+}
+
+func (s *State) commitTx(tx *bolt.Tx) error {
+	defer func() { _ = tx.Rollback() }() // after a panic, the file could not be closed otherwise
+	s.lastTx = tx.ID()
 	if err := tx.Commit(); err != nil {
 		return s.fail(err)
 	}
@@ -81,13 +92,10 @@ func (s *State) writeFreelist() (err error) {
 			return s.fail(err)
 		}
 	}
-	tx, err := s.db.Begin(true)
+	tx, err := s.beginTx(true)
 	if err != nil {
 		return s.fail(err)
 	}
 	s.db.NoFreelistSync, s.freelistUnwritten = false, false
-	if err := tx.Commit(); err != nil {
-		return s.fail(err)
-	}
-	return nil
+	return s.commitTx(tx)
 }

@@ -265,6 +265,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.fileSessions(payload.(*command.FileSessions))
 	case command.Type_FOLLOW_UP:
 		return a.followUp(payload.(*command.FollowUp))
+	case command.Type_CHECKSUM_ROWS:
+		return a.checksumRows(payload.(*command.ChecksumRows))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -1,8 +1,11 @@
 package state
 
 import (
+	"errors"
 	"io"
 	"slices"
+
+	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -81,4 +84,58 @@ func (v *View) RetentionStart(tenant, subject string) (int64, error) {
 	}
 	g, err := deletionDates(v, u, &command.Periods{}, v.Time())
 	return g.EndedNs, err
+}
+
+// Question is one read of the state.
+type Question func(*View) string
+
+// Ask returns the answer, or reports damage without failing the state.
+func (q Question) Ask(v *View) (answer string, damaged bool) {
+	defer func() {
+		if p := recover(); p != nil {
+			damaged = isDamagePanic(p)
+		}
+	}()
+	return q(v), false
+}
+
+// Questions returns a lookup of each row, and short scans in both directions from the gap after it.
+func (v *View) Questions() (all []Question) {
+	for t := meta + 1; t < tableCount; t++ {
+		for _, k := range append(v.Keys(t.name()), "") {
+			all = append(all, func(v *View) string {
+				if row := v.get(t, key(k)); row != nil {
+					return string(row)
+				}
+				return "missing"
+			})
+			for _, scan := range []func(*View, table, []byte, []byte, func(k, v []byte) bool){(*View).scan, (*View).scanReverse} {
+				all = append(all, func(v *View) (rows string) {
+					n := 0
+					scan(v, t, nil, key(k, ""), func(k, row []byte) bool {
+						rows += string(k) + string(row)
+						n++
+						return n < 2
+					})
+					return rows
+				})
+			}
+		}
+	}
+	return all
+}
+
+// RemoveChecksums stores all rows as earlier releases did, so that a test can read and alter them.
+func RemoveChecksums(tx *bolt.Tx) error {
+	if b := tx.Bucket([]byte(meta.name())); b == nil || b.Sequence() == 0 {
+		return nil
+	}
+	r, err := newRows(tx)
+	for t := meta; t < tableCount && err == nil; t++ {
+		for k, row := range (&View{tableReader: r}).Rows(t.name()) {
+			err = errors.Join(err, r.tables[t].bucket.Put([]byte(k), []byte(row)))
+		}
+		err = errors.Join(err, r.tables[t].bucket.SetSequence(0))
+	}
+	return err
 }

@@ -35,8 +35,8 @@ func (s *State) PrefetchEnrolments(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, tx.Rollback()) }()
-	p := &pageReader{file: f, size: int64(tx.DB().Info().PageSize)}
-	p.seen = make([]bool, tx.Size()/p.size)
+	p := newPageReader(f, tx)
+	p.seen = make([]bool, p.pages)
 	b := tx.Bucket([]byte(enrolments.name()))
 	if b == nil || b.RootPage() == 0 {
 		return nil

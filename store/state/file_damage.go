@@ -28,7 +28,34 @@ const (
 // Inspect reads and validates every page of a bbolt file. bbolt panics on a damaged page, and when it opens a
 // file for writing it does so in its own goroutine, where the panic cannot be recovered. So the file is
 // checked here first.
-func Inspect(path string) (err error) {
+func Inspect(path string) error { return inspectFile(path, func(*bolt.Tx) error { return nil }) }
+
+// Verify is like Inspect for a closed state, and also verifies the checksums of its rows.
+func Verify(path string) error {
+	return inspectFile(path, func(tx *bolt.Tx) error { return verifyRows(tx, unthrottled) })
+}
+
+// verifyRows reads every row if the file has checksums, and panics at damage. It calls may for each chunk of rows.
+func verifyRows(tx *bolt.Tx, may func(bytes int) error) error {
+	const chunk = 64 << 10
+	if b := tx.Bucket([]byte(meta.name())); b != nil && b.Sequence() == 0 {
+		return nil // an earlier release's file, which may lack tables
+	}
+	r, err := newRows(tx)
+	read := 0
+	for t := meta; t < tableCount && err == nil; t++ {
+		r.scan(t, nil, nil, func(k, v []byte) bool {
+			for read += len(k) + len(v); read >= chunk && err == nil; read -= chunk {
+				err = may(chunk)
+			}
+			return err == nil
+		})
+	}
+	return err
+}
+
+// inspectFile validates the pages of a file, and then calls next.
+func inspectFile(path string, next func(*bolt.Tx) error) (err error) {
 	defer recoverAsDamage(&err)()
 	f, err := os.Open(path)
 	if err != nil {
@@ -55,15 +82,18 @@ func Inspect(path string) (err error) {
 		if err != nil {
 			return err
 		}
-		return inspectPages(f, tx, free)
+		if err := inspectPages(f, tx, free); err != nil {
+			return err
+		}
+		return next(tx)
 	})
 }
 
 // inspectPages validates the pages of a transaction. free is its freelist, or nil.
 func inspectPages(f io.ReaderAt, tx *bolt.Tx, free *freelist) error {
-	p := &pageReader{file: f, size: int64(tx.DB().Info().PageSize)}
-	p.seen = make([]bool, tx.Size()/p.size)
-	if err := p.walk(uint64(tx.Cursor().Bucket().RootPage()), true, nil, nil); err != nil {
+	p := newPageReader(f, tx)
+	p.seen = make([]bool, p.pages)
+	if _, err := p.walk(uint64(tx.Cursor().Bucket().RootPage()), true, nil, nil); err != nil {
 		return err
 	}
 	if free == nil {
@@ -80,10 +110,16 @@ func inspectPages(f io.ReaderAt, tx *bolt.Tx, free *freelist) error {
 
 // pageReader reads the pages of a bbolt file.
 type pageReader struct {
-	file io.ReaderAt
-	size int64
-	seen []bool
-	last []byte // buffer of the last read
+	file  io.ReaderAt
+	size  int64
+	pages uint64
+	seen  []bool // if nil, walk does not descend
+	last  []byte // buffer of the last read
+}
+
+func newPageReader(f io.ReaderAt, tx *bolt.Tx) *pageReader {
+	size := int64(tx.DB().Info().PageSize)
+	return &pageReader{file: f, size: size, pages: uint64(tx.Size() / size)}
 }
 
 // read returns n pages starting at id. The result is valid until the next call.
@@ -96,38 +132,38 @@ func (p *pageReader) read(id, n uint64) ([]byte, error) {
 	return b, err
 }
 
-// walk validates a page and its descendants, whose keys must be in [low, high). tables is true in the root
-// tree, whose values are tables.
-func (p *pageReader) walk(id uint64, tables bool, low, high []byte) error {
-	if id < 2 || id >= uint64(len(p.seen)) {
-		return fmt.Errorf("page %d does not exist", id)
+// walk validates a page and its descendants, whose keys must begin with low and stay below high, and returns
+// the page. tables is true in the root tree, whose values are tables.
+func (p *pageReader) walk(id uint64, tables bool, low, high []byte) ([]byte, error) {
+	if id < 2 || id >= p.pages {
+		return nil, fmt.Errorf("page %d does not exist", id)
 	}
 	b, err := p.read(id, 1)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	more := uint64(binary.NativeEndian.Uint32(b[12:]))
-	if binary.NativeEndian.Uint64(b) != id || more >= maxPage/uint64(p.size) || id+more >= uint64(len(p.seen)) {
-		return fmt.Errorf("the header of page %d is damaged", id)
+	if binary.NativeEndian.Uint64(b) != id || more >= maxPage/uint64(p.size) || id+more >= p.pages {
+		return nil, fmt.Errorf("the header of page %d is damaged", id)
 	}
-	for i := id; i <= id+more; i++ {
+	for i := id; i <= id+more && p.seen != nil; i++ {
 		if p.seen[i] {
-			return fmt.Errorf("page %d is referred to twice", i)
+			return nil, fmt.Errorf("page %d is referred to twice", i)
 		}
 		p.seen[i] = true
 	}
 	if more > 0 {
 		if b, err = p.read(id, 1+more); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if binary.NativeEndian.Uint16(b[8:]) != leafPage || tables { // other pages are read while this one is still in use
 		b = bytes.Clone(b)
 	}
 	if err := p.checkElements(b, tables, low, high); err != nil {
-		return fmt.Errorf("page %d: %w", id, err)
+		return nil, fmt.Errorf("page %d: %w", id, err)
 	}
-	return nil
+	return b, nil
 }
 
 func (p *pageReader) checkElements(b []byte, tables bool, low, high []byte) error {
@@ -138,7 +174,7 @@ func (p *pageReader) checkElements(b []byte, tables bool, low, high []byte) erro
 	if flags != leafPage && (flags != branchPage || count == 0) || pageHeader+count*elementSize > len(b) {
 		return errors.New("the page header is damaged")
 	}
-	if flags == branchPage {
+	if flags == branchPage && p.seen != nil {
 		p.readAhead(b, count)
 	}
 	var last []byte
@@ -154,12 +190,13 @@ func (p *pageReader) checkElements(b []byte, tables bool, low, high []byte) erro
 			return fmt.Errorf("element %d lies outside the page", i)
 		}
 		key, value := e[pos:][:keySize], e[pos+keySize:][:valueSize]
-		if i > 0 && bytes.Compare(key, last) <= 0 || bytes.Compare(key, low) < 0 || high != nil && bytes.Compare(key, high) >= 0 {
+		if i > 0 && bytes.Compare(key, last) <= 0 || i == 0 && low != nil && !bytes.Equal(key, low) || high != nil && bytes.Compare(key, high) >= 0 {
 			return fmt.Errorf("element %d is out of order", i)
 		}
 		last = key
 		var err error
 		switch {
+		case p.seen == nil:
 		case flags == branchPage:
 			next := high
 			if i+1 < count {
@@ -167,12 +204,12 @@ func (p *pageReader) checkElements(b []byte, tables bool, low, high []byte) erro
 					return err
 				}
 			}
-			err = p.walk(childPage(b, i), tables, key, next)
+			_, err = p.walk(childPage(b, i), tables, key, next)
 		case tables != (field(0) == bucketLeaf), tables && valueSize < bucketSize:
 			err = fmt.Errorf("element %d has the wrong type (table or value)", i)
 		case tables:
 			if root := binary.NativeEndian.Uint64(value); root != 0 {
-				err = p.walk(root, false, nil, nil)
+				_, err = p.walk(root, false, nil, nil)
 			} else { // a small table is stored inline
 				err = p.checkElements(value[bucketSize:], false, nil, nil)
 			}

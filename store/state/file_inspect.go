@@ -14,40 +14,44 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// inspection is the deferred page check of a large file. Deferring it is possible if the file has a freelist,
-// because bbolt then reads pages only on demand.
+// inspection is a check of every page and row of a file that is in use. For a large file it also replaces the check at
+// the start. That is possible if the file has a freelist, because bbolt then reads pages only on demand.
 type inspection struct {
-	tx   *bolt.Tx // pins the file as it was opened, so that no page is reused
+	tx   *bolt.Tx // pins the file as it was, so that no page is reused
 	file *os.File
 	free *freelist
 	stop chan struct{} // closed when the state is being closed or replaced
-	done chan struct{} // closed when tx and file are released
+	done chan struct{} // closed when tx is released
 }
 
-// deferInspection prepares the later inspection of the file that was just opened.
-func (s *State) deferInspection() error {
-	f, err := os.Open(s.path)
+// newInspection prepares an inspection of the last commit. s.mu must be held if the state is in use.
+func (s *State) newInspection() (*inspection, error) {
+	tx, err := s.beginTx(false)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	tx, err := s.db.Begin(false)
-	if err != nil {
-		return errors.Join(err, f.Close())
-	}
-	free, err := readFreelist(f, int64(s.db.Info().PageSize))
+	free, err := readFreelist(s.file, int64(s.db.Info().PageSize))
 	if err == nil && free != nil && free.txid != uint64(tx.ID()) {
 		err = errors.New("the freelist does not belong to the newest transaction")
 	}
 	if err != nil {
-		return errors.Join(err, tx.Rollback(), f.Close())
+		return nil, s.fail(errors.Join(wrapDamaged(s.path, err), tx.Rollback()))
 	}
-	s.deferred = &inspection{tx: tx, file: f, free: free, stop: make(chan struct{}), done: make(chan struct{})}
-	return nil
+	return &inspection{tx: tx, file: s.file, free: free, stop: make(chan struct{}), done: make(chan struct{})}, nil
+}
+
+// run checks the pages, which it reads from f, and then the rows.
+func (i *inspection) run(f io.ReaderAt, may func(bytes int) error) (err error) {
+	defer recoverAsDamage(&err)()
+	if err := inspectPages(f, i.tx, i.free); err != nil {
+		return err
+	}
+	return verifyRows(i.tx, may)
 }
 
 func (i *inspection) close() error {
 	defer close(i.done)
-	return errors.Join(i.tx.Rollback(), i.file.Close())
+	return i.tx.Rollback()
 }
 
 // stopInspection cancels a deferred or running inspection, and waits until it has released the file. s.mu
@@ -67,32 +71,32 @@ func (s *State) stopInspection() (err error) {
 
 var errInspectionStopped = errors.New("the file is closed")
 
-// Inspect checks every page of a file that OpenLazy has not checked, while the state stays in use. It returns
-// nil at once if no inspection is pending. It calls may with the size of each read, and stops if that fails.
+// Inspect checks every page and row, while the state stays in use. It calls may with the size of each read, and stops
+// if that fails. Only one call may run at a time.
 // Errors: ErrDamaged, which fails the state; ErrClosed if the file was closed or replaced meanwhile; the
 // error of may.
-func (s *State) Inspect(may func(bytes int) error) error {
+func (s *State) Inspect(may func(bytes int) error) (err error) {
 	s.mu.Lock()
 	i := s.deferred
 	if i == nil {
-		s.mu.Unlock()
-		return nil
+		if i, err = s.newInspection(); err != nil {
+			s.mu.Unlock()
+			return err
+		}
 	}
 	s.deferred, s.inspecting = nil, i
 	s.mu.Unlock()
+	var asked error
 	ask := func(bytes int) error {
 		select {
 		case <-i.stop:
-			return errInspectionStopped
+			asked = errInspectionStopped
 		default:
-			return may(bytes)
+			asked = may(bytes)
 		}
+		return asked
 	}
-	var asked error
-	err := func() (err error) {
-		defer recoverAsDamage(&err)()
-		return inspectPages(&throttledReader{i.file, ask, &asked}, i.tx, i.free)
-	}()
+	err = i.run(&throttledReader{i.file, ask}, ask)
 	closed := i.close()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -104,20 +108,49 @@ func (s *State) Inspect(may func(bytes int) error) error {
 	case asked != nil:
 		return asked
 	case err != nil:
-		return s.fail(fmt.Errorf("%w: %w: %s: %v", ErrUnusable, ErrDamaged, s.path, err))
+		return s.fail(wrapDamaged(s.path, err))
 	}
 	return closed
 }
 
+// InspectNow commits, and checks every page and row at full speed. Reads and writes continue meanwhile. Error:
+// ErrDamaged, which fails the state.
+func (s *State) InspectNow() error {
+	if err := s.Commit(); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	db := s.db
+	i, err := s.newInspection()
+	s.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	if err = i.run(i.file, unthrottled); err != nil {
+		err = wrapDamaged(s.path, err)
+	}
+	return s.failIfDamaged(db, errors.Join(err, i.close()))
+}
+
+// InspectIfSmall is InspectNow for a file that its receiver checks in full before using it. The sender thus learns of
+// damage that would make every transfer fail.
+func (s *State) InspectIfSmall() error {
+	if size, _ := s.Size(); size > lazyInspectSize {
+		return nil
+	}
+	return s.InspectNow()
+}
+
+func unthrottled(int) error { return nil }
+
 type throttledReader struct {
-	file  io.ReaderAt
-	ask   func(bytes int) error
-	asked *error
+	file io.ReaderAt
+	ask  func(bytes int) error
 }
 
 func (r *throttledReader) ReadAt(b []byte, off int64) (int, error) {
-	if *r.asked = r.ask(len(b)); *r.asked != nil {
-		return 0, *r.asked
+	if err := r.ask(len(b)); err != nil {
+		return 0, err
 	}
 	return r.file.ReadAt(b, off)
 }
@@ -147,13 +180,14 @@ func (s *State) recoverBoltPanic(err *error) func() {
 		if !isDamagePanic(p) {
 			panic(p)
 		}
-		*err = s.fail(fmt.Errorf("%w: %w: %s: %v", ErrUnusable, ErrDamaged, s.path, p))
+		*err = s.fail(wrapDamaged(s.path, p))
 	}
 }
 
-// isDamagePanic reports whether a panic comes from bbolt or from a memory fault.
+// isDamagePanic reports whether a panic comes from a checksum, from bbolt or from a memory fault.
 func isDamagePanic(p any) bool {
-	if _, fault := p.(interface{ Addr() uintptr }); fault {
+	switch p.(type) {
+	case damagedTable, interface{ Addr() uintptr }:
 		return true
 	}
 	calls := make([]uintptr, 16)

@@ -24,7 +24,7 @@ func always(bytes *int) func(int) error {
 	return func(n int) error { *bytes += n; return nil }
 }
 
-// A large file is inspected once while it serves, and found intact.
+// A large file is inspected while it serves, and found intact.
 func TestInspectedWhileItServes(t *testing.T) {
 	const half = 600
 	st, _ := tell(t, 11, 2*half)
@@ -55,7 +55,9 @@ func TestInspectedWhileItServes(t *testing.T) {
 		t.Errorf("%d bytes were read, %d are in use", read, used)
 	}
 	st.end(t, s)
-	must(t, s.Inspect(func(int) error { t.Error("it is read again"); return nil }))
+	read = 0
+	must(t, s.Inspect(always(&read)))
+	assert.Greater(t, read, used, "bytes that the next inspection reads")
 }
 
 // inUse returns the size of a file's data pages in bytes.

@@ -20,6 +20,7 @@ type Snapshot struct {
 	Size        int64 // file size in bytes
 	tx          *bolt.Tx
 	state       *State
+	damage      error // what Read has found
 }
 
 // Snapshot commits and returns a snapshot. The snapshot includes the freelist, so that the receiver need not
@@ -35,12 +36,12 @@ func (s *State) Snapshot() (*Snapshot, error) {
 			return nil, err
 		}
 	}
-	tx, err := s.db.Begin(false)
+	tx, err := s.beginTx(false)
 	if err != nil {
 		return nil, err
 	}
 	s.snapshots.Add(1)
-	return &Snapshot{s.index, s.term, s.hash, tx.Size(), tx, s}, nil
+	return &Snapshot{Index: s.index, Term: s.term, Hash: s.hash, Size: tx.Size(), tx: tx, state: s}, nil
 }
 
 // WriteTo writes the snapshot's file to w. It bypasses the page cache if possible, to avoid evicting pages
@@ -54,13 +55,14 @@ func (c *Snapshot) WriteTo(w io.Writer) (n int64, err error) {
 	return n, err
 }
 
-// Close releases the snapshot's pages.
+// Close releases the snapshot's pages, and fails the state if Read has found damage.
 func (c *Snapshot) Close() error {
-	err := c.tx.Rollback()
-	if err == nil { // a second Close fails
-		c.state.snapshots.Add(-1)
+	db := c.tx.DB()
+	if err := c.tx.Rollback(); err != nil { // a second Close fails
+		return err
 	}
-	return err
+	c.state.snapshots.Add(-1)
+	return c.state.failIfDamaged(db, c.damage)
 }
 
 // snapshotWriter makes bbolt copy in chunks of copyBufferSize. That takes an eighth of the system calls of
@@ -103,7 +105,7 @@ func (p *snapshotWriter) ReadFrom(r io.Reader) (n int64, err error) {
 func (s *State) ValidateSnapshot(path string) (index uint64, hash [32]byte, err error) {
 	later, err := canDeferInspection(path, s.lazySize)
 	if err == nil && !later {
-		err = Inspect(path)
+		err = Verify(path)
 	}
 	if err != nil {
 		return 0, hash, wrapUnreadable(path, err)
@@ -141,7 +143,7 @@ func (s *State) Replace(path string) error {
 			return s.fail(err)
 		}
 	}
-	if err := errors.Join(s.stopInspection(), s.db.Close()); err != nil {
+	if err := errors.Join(s.stopInspection(), s.db.Close(), s.file.Close()); err != nil {
 		return s.fail(err)
 	}
 	if err := os.Rename(path, own); err != nil {
@@ -159,11 +161,14 @@ func (s *State) Replace(path string) error {
 		return s.fail(err)
 	}
 	s.db = db
+	if s.file, err = os.Open(own); err != nil {
+		return s.fail(err)
+	}
 	if err := s.load(); err != nil {
 		return s.fail(err)
 	}
 	if later {
-		if err := s.deferInspection(); err != nil {
+		if s.deferred, err = s.newInspection(); err != nil {
 			return s.fail(wrapUnusable(own, err))
 		}
 	}

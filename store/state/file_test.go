@@ -19,6 +19,7 @@ import (
 func rows(t testing.TB, w *world) map[string]string {
 	t.Helper()
 	path, _ := copied(t, w.s)
+	alter(t, path, func(*bolt.Tx) {})
 	db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true})
 	if err != nil {
 		t.Fatal(err)
@@ -90,14 +91,14 @@ func tables(t testing.TB, path string) (names []string) {
 	return names
 }
 
-// alter changes rows of a closed file.
+// alter changes rows of a closed file, after removing its checksums.
 func alter(t testing.TB, path string, do func(tx *bolt.Tx)) {
 	t.Helper()
-	db, err := bolt.Open(path, 0o600, nil)
+	db, err := bolt.Open(path, 0o600, &bolt.Options{NoSync: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := db.Update(func(tx *bolt.Tx) error { do(tx); return nil }); err != nil {
+	if err := db.Update(func(tx *bolt.Tx) error { must(t, state.RemoveChecksums(tx)); do(tx); return nil }); err != nil {
 		t.Fatal(err)
 	}
 	if err := db.Close(); err != nil {

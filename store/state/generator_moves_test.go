@@ -58,7 +58,7 @@ func (g *generator) moves(n int) {
 		{2, g.monitoringMove},
 		{2, g.recordMove}, {2, g.detachMove}, {1, g.unlinkMove}, {1, g.userDeletionMove},
 		{2, g.authorityMove},
-		{3, g.followUpMove}, {2, g.filingMove},
+		{3, g.followUpMove}, {2, g.filingMove}, {2, g.checksumMove},
 	} {
 		for range m.weight * oneOf(g, 1, 1, 1, 3) {
 			deck = append(deck, m.move)

@@ -14,10 +14,12 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 
 	bolt "go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
 	"golang.org/x/sys/unix"
 
 	"gatehouse/store/audit"
@@ -68,15 +70,18 @@ type Entry struct {
 type State struct {
 	path        string
 	db          *bolt.DB
+	file        *os.File       // the file of db, for reading its pages
 	segments    *segment.Store // sealed leaves of the audit logs
 	stateHashes atomic.Pointer[[]StateHash]
 	latest      atomic.Pointer[StateHash] // last applied entry
 	version     atomic.Uint64             // active version after that entry; 0 if ActiveVersion must read it
+	damage      atomic.Pointer[error]     // failed, if that is ErrDamaged
 	snapshots   atomic.Int64              // number of open Snapshots
 
 	mu            sync.Mutex
 	open          *bolt.Tx // the open write transaction, nil between commits
 	rows          *tableReader
+	lastTx        int // id of the last committed transaction
 	pending       int
 	budget        int // rows of personal data that one entry may delete; tests lower it
 	freelistLimit int // longest freelist that every commit writes
@@ -122,7 +127,7 @@ func open(path string, create bool, soon int64) (*State, error) {
 	}
 	owed, err := canDeferInspection(path, soon)
 	if err == nil && !owed {
-		err = Inspect(path)
+		err = Verify(path)
 	}
 	if err != nil {
 		return nil, wrapUnreadable(path, err)
@@ -133,12 +138,16 @@ func open(path string, create bool, soon int64) (*State, error) {
 	}
 	s := &State{path: path, db: db, lazySize: soon, budget: maxDeletedRows, decodeLeaf: audit.DecodeLeaf,
 		freelistLimit: maxFreelistPages, segments: segment.OpenStore(filepath.Join(filepath.Dir(path), "audit"))}
-	err = s.load()
+	s.file, err = os.Open(path)
+	if err == nil {
+		err = s.load()
+	}
 	if err == nil && owed {
-		err = s.deferInspection()
+		s.deferred, err = s.newInspection()
 	}
 	if err != nil {
 		db.Close()
+		s.file.Close()
 		return nil, wrapUnusable(path, err)
 	}
 	return s, nil
@@ -150,7 +159,18 @@ func wrapUnreadable(path string, err error) error {
 	if errors.Is(err, unix.ENOMEM) {
 		return fmt.Errorf("%s does not fit into the address space: %w; raise its limit (LimitAS in the unit, or ulimit -v)", path, err)
 	}
-	return fmt.Errorf("%w: %s: %v", ErrUnusable, path, err)
+	if errors.As(err, new(unix.Errno)) && !errors.Is(err, unix.EIO) || errors.Is(err, bolterrors.ErrTimeout) {
+		return fmt.Errorf("%w: %s: %v", ErrUnusable, path, err)
+	}
+	return wrapDamaged(path, err)
+}
+
+// wrapDamaged returns an error that matches ErrUnusable and ErrDamaged, for an error or the value of a panic.
+func wrapDamaged(path string, cause any) error {
+	if err, ok := cause.(error); ok && errors.Is(err, ErrDamaged) {
+		return wrapUnusable(path, err)
+	}
+	return wrapUnusable(path, fmt.Errorf("%w: %v", ErrDamaged, cause))
 }
 
 // wrapUnusable adds the path to err and makes it match ErrUnusable.
@@ -180,7 +200,8 @@ func openFile(path string) (db *bolt.DB, err error) {
 func addTables(db *bolt.DB) error {
 	missing := false
 	err := db.View(func(tx *bolt.Tx) error {
-		// The file is new, or else damaged or of another format, which load reports.
+		// The file is new, or else damaged or of another format, which load reports. A file with checksums ends here
+		// too: it has had all tables, so a missing one is damage.
 		if m := tx.Bucket([]byte(meta.name())); m == nil || !bytes.Equal(m.Get(metaFormat), []byte{Format}) {
 			return nil
 		}
@@ -248,6 +269,7 @@ func (s *State) load() (err error) {
 		}
 		s.index, s.term = binary.BigEndian.Uint64(a), binary.BigEndian.Uint64(a[8:])
 		copy(s.hash[:], a[16:])
+		s.lastTx = tx.ID()
 		s.setSegmentHome(r)
 		s.latest.Store(&StateHash{s.index, s.hash})
 		return nil
@@ -262,17 +284,50 @@ func (s *State) begin() error {
 	if s.open != nil {
 		return nil
 	}
-	tx, err := s.db.Begin(true)
+	tx, err := s.beginTx(true)
 	if err != nil {
 		return s.fail(err)
 	}
-	r, err := newRows(tx)
-	if err != nil {
-		return s.fail(errors.Join(err, tx.Rollback()))
+	s.open = tx // Close rolls it back, even after a panic
+	if s.rows, err = newRows(tx); err != nil {
+		return s.fail(err)
 	}
-	r.journal = &s.journal
-	s.open, s.rows = tx, r
+	s.rows.journal = &s.journal
 	return nil
+}
+
+// beginTx begins a transaction after the last commit. If that commit's meta page is damaged, bbolt would silently go
+// back to the one before. s.mu must be held.
+func (s *State) beginTx(writable bool) (*bolt.Tx, error) {
+	if s.failed != nil {
+		return nil, s.failed
+	}
+	tx, err := s.db.Begin(writable)
+	if err != nil {
+		return nil, err
+	}
+	want := s.lastTx
+	if writable {
+		want++
+	}
+	if tx.ID() != want {
+		return nil, s.fail(errors.Join(wrapDamaged(s.path, "the last commit is lost"), tx.Rollback()))
+	}
+	return tx, nil
+}
+
+// failIfDamaged fails the state if a reader without the lock has found damage in db, unless that file was replaced
+// meanwhile. The reader must have ended its transaction, because Close holds the lock while it waits for that.
+func (s *State) failIfDamaged(db *bolt.DB, err error) error {
+	if !errors.Is(err, ErrDamaged) {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.db != db {
+		return err
+	}
+	return s.fail(err)
 }
 
 // fail records the first fatal error. Nothing is applied or read after it.
@@ -283,8 +338,19 @@ func (s *State) fail(err error) error {
 		if !errors.Is(err, ErrUnusable) && !errors.Is(err, command.ErrUnknown) && !errors.Is(err, ErrClosed) {
 			s.failed = fmt.Errorf("%w: %w", ErrUnusable, err)
 		}
+		if errors.Is(err, ErrDamaged) {
+			s.damage.Store(new(s.failed))
+		}
 	}
 	return s.failed
+}
+
+// Damage returns the ErrDamaged that has failed the state, or nil. It takes no lock, so a hanging disk cannot block it.
+func (s *State) Damage() error {
+	if err := s.damage.Load(); err != nil {
+		return *err
+	}
+	return nil
 }
 
 func (s *State) encodeApplied() []byte {
@@ -351,7 +417,7 @@ func (s *State) Close() error {
 	}
 	s.failed = ErrClosed
 	s.version.Store(0)
-	return errors.Join(err, s.stopInspection(), s.segments.Close(), s.db.Close())
+	return errors.Join(err, s.stopInspection(), s.segments.Close(), s.db.Close(), s.file.Close())
 }
 
 // Apply applies entries in order and returns an answer for each. Entries at or below the applied index are
@@ -436,6 +502,9 @@ func (s *State) applyEntry(e Entry) (*command.Answer, error) {
 		a.recordFault(f)
 	}
 	hash, err := a.flush(s.hash, &s.scratch)
+	if err == nil && a.afterFlush != nil {
+		err = a.afterFlush()
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -465,19 +534,30 @@ func (s *State) View(read func(*View) error) (err error) {
 
 // ViewCommitted is like View, but takes no lock, so that several cores can read many rows. It does not see the entries
 // since the last commit.
-func (s *State) ViewCommitted(read func(*View) error) (err error) {
-	defer recoverAsDamage(&err)()
+func (s *State) ViewCommitted(read func(*View) error) error {
 	s.mu.Lock()
-	if s.failed != nil {
-		defer s.mu.Unlock()
-		return s.failed
-	}
-	tx, err := s.db.Begin(false)
+	db := s.db
+	tx, err := s.beginTx(false)
 	s.mu.Unlock()
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, tx.Rollback()) }()
+	err = s.viewTx(tx, read)
+	return s.failIfDamaged(db, errors.Join(err, tx.Rollback()))
+}
+
+// viewTx calls read with a view of a read transaction.
+func (s *State) viewTx(tx *bolt.Tx, read func(*View) error) (err error) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		switch p := recover(); {
+		case p == nil:
+		case isDamagePanic(p):
+			err = wrapDamaged(s.path, p)
+		default:
+			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+		}
+	}()
 	r, err := newRows(tx)
 	if err != nil {
 		return err

@@ -2,7 +2,7 @@ package state
 
 import "slices"
 
-// table is one bucket of the file.
+// table is one bucket of the file. Its number is part of its checksums, so a new table goes last.
 type table int
 
 const (

@@ -34,6 +34,9 @@ func (a *applier) bootstrapCluster(p *command.Found) error {
 	a.put(meta, metaEpoch, binary.BigEndian.AppendUint64(nil, 1))
 	a.put(meta, metaVersion, binary.BigEndian.AppendUint64(nil, max(1, uint64(p.Version))))
 	a.answer.Id = p.Cluster
+	if a.isVersionActive(sinceChecksums) {
+		a.afterFlush = a.beginWithChecksums
+	}
 	if p.Pack != nil && a.isVersionActive(sinceModels) {
 		if err := a.saveModels(&command.Models{Active: p.Pack}); err != nil {
 			return err

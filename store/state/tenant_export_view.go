@@ -1,6 +1,7 @@
 package state
 
 import (
+	"errors"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -10,13 +11,12 @@ import (
 
 // Read calls read with a view of the snapshot. It holds no lock, so it may take long. read must not use the State, whose
 // Close and Replace hold the lock while they wait for the snapshot.
-func (c *Snapshot) Read(read func(*View) error) (err error) {
-	defer recoverAsDamage(&err)()
-	rows, err := newRows(c.tx)
-	if err != nil {
-		return err
+func (c *Snapshot) Read(read func(*View) error) error {
+	err := c.state.viewTx(c.tx, read)
+	if errors.Is(err, ErrDamaged) {
+		c.damage = err
 	}
-	return read(&View{rows, c.Index})
+	return err
 }
 
 // ExportedRow is a row of a tenant. Its bytes are valid only during the call that receives it.

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	bolt "go.etcd.io/bbolt"
-
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 )
@@ -72,7 +70,7 @@ func (v *View) TierDeletions(target uint32, after string, limit int) (names []st
 
 // TieredBlobNames is like BlobNames, for the pictures in the storage tier.
 func (s *State) TieredBlobNames(after string, limit int) (names []string, err error) {
-	err = s.readCommitted(func(tx *bolt.Tx) { names = keysAfter(tx, tiered, after, limit) })
+	err = s.ViewCommitted(func(v *View) error { names = v.keysAfter(tiered, after, limit); return nil })
 	return names, err
 }
 
@@ -96,12 +94,12 @@ func (s *State) OldLocalBlobs(after string, limit int, createdBy time.Time) (nam
 }
 
 func (s *State) localBlobs(after string, limit int, wanted func(owner []byte) bool) (names []string, next string, err error) {
-	err = s.readCommitted(func(tx *bolt.Tx) {
-		if names = keysAfter(tx, blobs, after, limit); len(names) == limit {
+	err = s.ViewCommitted(func(v *View) error {
+		if names = v.keysAfter(blobs, after, limit); len(names) == limit {
 			next = names[limit-1]
 		}
-		owners, marks := tx.Bucket([]byte(blobs.name())), tx.Bucket([]byte(tiered.name()))
-		names = slices.DeleteFunc(names, func(name string) bool { return marks.Get(key(name)) != nil || !wanted(owners.Get(key(name))) })
+		names = slices.DeleteFunc(names, func(name string) bool { return v.get(tiered, key(name)) != nil || !wanted(v.get(blobs, key(name))) })
+		return nil
 	})
 	return names, next, err
 }

@@ -9,6 +9,8 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/command"
 )
 
 // key joins parts with zero bytes. Only the last part may contain one.
@@ -39,7 +41,7 @@ func uint64Key(n uint64) string {
 
 // tableReader reads tables of one bbolt transaction.
 type tableReader struct {
-	buckets [tableCount]*bolt.Bucket
+	tables  [tableCount]storedTable
 	journal *journal // nil unless the tables are those of an open State
 	cache   rowCache
 }
@@ -49,14 +51,19 @@ func newRows(tx *bolt.Tx) (*tableReader, error) {
 	for t := range tableCount {
 		b := tx.Bucket([]byte(t.name()))
 		if b == nil {
-			return nil, fmt.Errorf("%w: table %s is missing", ErrUnusable, t.name())
+			return nil, fmt.Errorf("%w: %w: table %s is missing", ErrUnusable, ErrDamaged, t.name())
 		}
 		switch t {
 		case blobs, tiered, references, metadata, replays: // Their keys are hashes, so both halves of a page fill again.
 		default:
 			b.FillPercent = fillPercent
 		}
-		r.buckets[t] = b
+		r.tables[t] = storedTable{table: t, bucket: b}
+	}
+	if t := r.firstUncovered(); t != nil && t.coverage() == someRows {
+		progress, err := load[command.ChecksumProgress](r, meta, metaChecksums)
+		t.require(err == nil)
+		t.boundary = progress.Boundary
 	}
 	return r, nil
 }
@@ -65,36 +72,35 @@ func newRows(tx *bolt.Tx) (*tableReader, error) {
 // rows are appended, and with the default half of each page would stay empty.
 const fillPercent = 0.9
 
-func (r *tableReader) get(t table, k []byte) []byte { return r.buckets[t].Get(k) }
+func (r *tableReader) get(t table, k []byte) []byte { return r.tables[t].get(k) }
 
 // getNearby returns a function like get for many keys of one table. It tries the rows after its previous result
 // before it searches the tree, which saves the search for keys that mostly ascend in small steps.
 func (r *tableReader) getNearby(t table) func(k []byte) []byte {
 	const maxSteps = 8
-	c := r.buckets[t].Cursor()
-	var at, value []byte
+	var c cursor
 	return func(k []byte) []byte {
-		for i := 0; i < maxSteps && at != nil && bytes.Compare(at, k) < 0; i++ {
-			at, value = c.Next()
+		for i := 0; i < maxSteps && c.key != nil && bytes.Compare(c.key, k) < 0; i++ {
+			c.advance()
 		}
-		if !bytes.Equal(at, k) {
-			if at, value = c.Seek(k); !bytes.Equal(at, k) {
-				return nil
-			}
+		if !bytes.Equal(c.key, k) {
+			c = r.tables[t].seek(k)
 		}
-		return value
+		if c.key == nil || !bytes.Equal(c.key, k) {
+			return nil
+		}
+		return c.value()
 	}
 }
 
 // scan calls do for the rows whose key begins with prefix and is not before
 // from, until it returns false.
 func (r *tableReader) scan(t table, prefix, from []byte, do func(k, v []byte) bool) {
-	c := r.buckets[t].Cursor()
 	if bytes.Compare(from, prefix) < 0 {
 		from = prefix
 	}
-	for k, v := c.Seek(from); k != nil && bytes.HasPrefix(k, prefix); k, v = c.Next() {
-		if !do(k, v) {
+	for c := r.tables[t].seek(from); c.key != nil && bytes.HasPrefix(c.key, prefix); c.advance() {
+		if !do(c.key, c.value()) {
 			return
 		}
 	}
@@ -102,20 +108,14 @@ func (r *tableReader) scan(t table, prefix, from []byte, do func(k, v []byte) bo
 
 // scanReverse is like scan, but runs backwards from the last row with the prefix that sorts before to.
 func (r *tableReader) scanReverse(t table, prefix, to []byte, do func(k, v []byte) bool) {
-	first, _ := r.buckets[t].Cursor().Seek(prefix)
-	if first == nil || !bytes.HasPrefix(first, prefix) || bytes.Compare(first, to) >= 0 {
+	if !bytes.HasPrefix(r.tables[t].seek(prefix).key, prefix) {
 		return
 	}
-	c := r.buckets[t].Cursor()
-	c.Seek(to)
-	for {
-		k, v := c.Prev()
-		for k == nil { // an emptied page, as in keyBefore
-			k, v = c.Prev()
-		}
-		if !do(k, v) || bytes.Equal(k, first) {
-			return
-		}
+	c := r.tables[t].bucket.Cursor()
+	at, _ := c.Seek(to)
+	k, v := r.tables[t].previous(c, to, at)
+	for k != nil && bytes.Compare(k, prefix) >= 0 && do(k, v) {
+		k, v = r.tables[t].previous(c, k, k)
 	}
 }
 
@@ -126,14 +126,11 @@ func (r *tableReader) lastKey(t table, tenant string) []byte {
 
 // keyBefore returns the last key of a tenant's rows that sorts before end, or nil.
 func (r *tableReader) keyBefore(t table, tenant string, end []byte) []byte {
-	c := r.buckets[t].Cursor()
-	if k, _ := c.Seek(tenantPrefix(tenant)); k == nil || bytes.Compare(k, end) >= 0 {
+	stored := &r.tables[t]
+	at, _, _ := stored.find(end)
+	k, _ := stored.previous(stored.finder, end, at)
+	if bytes.Compare(k, tenantPrefix(tenant)) < 0 {
 		return nil
-	}
-	c.Seek(end)
-	k, _ := c.Prev()
-	for k == nil { // a page whose rows were deleted since the last commit: bbolt stops at it
-		k, _ = c.Prev()
 	}
 	return k
 }
@@ -290,13 +287,7 @@ func (t *tx) store(tb table, k []byte, m proto.Message) error {
 // tombstone), each with its length. scratch is a buffer that is reused across commands.
 func (t *tx) flush(h [32]byte, scratch *[]byte) ([32]byte, error) {
 	for _, w := range t.writes {
-		var err error
-		if w.value == nil {
-			err = t.buckets[w.table].Delete(w.key)
-		} else {
-			err = t.buckets[w.table].Put(w.key, w.value)
-		}
-		if err != nil {
+		if err := t.tables[w.table].write(w.key, w.value); err != nil {
 			return h, err
 		}
 		t.cache.update(&w)

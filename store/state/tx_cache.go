@@ -4,7 +4,7 @@ import "google.golang.org/protobuf/proto"
 
 // rowCache holds the rows that nearly every command reads, so that they are looked up and decoded once per
 // bbolt transaction instead of once per entry. Only commands fill it, and the next commit drops it. It mirrors
-// the transaction exactly: flush updates both, and the only other write, of metaApplied, ends the transaction.
+// the transaction exactly: flush updates both, and no command reads metaApplied or metaChecksums through it.
 type rowCache [tableCount]map[string]*cachedRow
 
 type cachedRow struct {

@@ -101,7 +101,7 @@ func TestGetNearbyAgreesWithGet(t *testing.T) {
 	rowKey := func(n int) []byte { return key("ten_a", uint64Key(uint64(n))) }
 	update(func(r *tableReader) error {
 		for n := 10; n < rows-10; n += 1 + random.IntN(3) {
-			if err := r.buckets[cases].Put(rowKey(n), fmt.Appendf(nil, "%100d", n)); err != nil {
+			if err := r.tables[cases].bucket.Put(rowKey(n), fmt.Appendf(nil, "%100d", n)); err != nil {
 				return err
 			}
 		}
@@ -109,7 +109,7 @@ func TestGetNearbyAgreesWithGet(t *testing.T) {
 	})
 	update(func(r *tableReader) error {
 		for n := rows / 4; n < rows/2; n++ {
-			if err := r.buckets[cases].Delete(rowKey(n)); err != nil {
+			if err := r.tables[cases].bucket.Delete(rowKey(n)); err != nil {
 				return err
 			}
 		}

@@ -17,6 +17,14 @@ import (
 	"gatehouse/store/state"
 )
 
+// RequestCopy asks for a new copy of the state in each backup. It follows the comparison of an earlier release's rows,
+// because older copies may come from a node that turned out to be damaged.
+func (a *Archiver) RequestCopy() {
+	for _, w := range a.activeWriters() {
+		w.requestCopy()
+	}
+}
+
 // requestCopy asks for a new copy of the state, because the log alone cannot continue the archive.
 func (w *writer) requestCopy() {
 	w.mu.Lock()
@@ -85,6 +93,9 @@ func (w *writer) copyState(ctx context.Context, o *writableArchive) (index uint6
 	tip, size, err := w.copyStateToDisk(ctx, o, file)
 	if err != nil {
 		return 0, err
+	}
+	if err := state.Verify(file); err != nil { // the inspection starts a repair if the original is damaged too
+		return 0, errors.Join(fmt.Errorf("the copy of the state is damaged, and was not backed up; check this node's disk: %w", err), w.State.InspectNow())
 	}
 	w.flushPictures(ctx, o)
 	if err := errors.Join(o.PutSegments(ctx, w.State), o.PutCheckpoints(ctx, o.branch, tip.Index, signed)); err != nil {

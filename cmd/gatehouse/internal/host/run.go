@@ -285,21 +285,31 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, _ []string) error {
 	if err != nil {
 		return err
 	}
-	if err := n.Open(ctx); err != nil {
-		if s := (*appliance.SettingError)(nil); errors.As(err, &s) && where[s.Setting] != nil {
-			err = fmt.Errorf("%s:%d: %w", r.file, where[s.Setting].Line, err)
-		}
-		return c.FailWithNodeCode(err)
-	}
 	reload.workers, reload.device = c.Workers, c.Device
-	go reload.run(ended, hangup, n, log)
-	r.printStartupInfo(c, n)
-	if err := notifyReady(ctx, n); err != nil {
-		log.Warn("cannot notify the service manager that the node is ready", "error", err)
+	serve := func(n *appliance.Node) error {
+		if err := n.Open(ctx); err != nil {
+			if s := (*appliance.SettingError)(nil); errors.As(err, &s) && where[s.Setting] != nil {
+				err = fmt.Errorf("%s:%d: %w", r.file, where[s.Setting].Line, err)
+			}
+			return err
+		}
+		serving, stop := context.WithCancel(ended)
+		defer stop()
+		go reload.run(serving, hangup, n, log)
+		r.printStartupInfo(c, n)
+		if err := notifyReady(ctx, n); err != nil {
+			log.Warn("cannot notify the service manager that the node is ready", "error", err)
+		}
+		err := n.Run(serving)
+		if err != nil {
+			log.Error("the node stops", "error", err)
+		}
+		return err
 	}
-	if err := n.Run(ended); err != nil {
-		log.Error("the node stops", "error", err)
-		return c.FailWithNodeCode(err) // Close would block on whatever is hanging
+	for err := serve(n); err != nil; err = serve(n) {
+		if n, err = n.Successor(err); err != nil {
+			return c.FailWithNodeCode(err) // Close would block on whatever is hanging
+		}
 	}
 	if err := n.Close(); err != nil || gpus.path == "" {
 		return err
