@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -21,6 +22,14 @@ import (
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
+
+// fillSessions creates enough sessions for a page of their own, which other writes do not move.
+func fillSessions(t *testing.T, operator *appliancetest.Client) (last string) {
+	for range 12 {
+		last = operator.Create(t)
+	}
+	return last
+}
 
 // flipSessions flips a bit in the row of each new session.
 func flipSessions(t *testing.T, data string) {
@@ -46,7 +55,7 @@ func TestADamagedNodeRepairsItselfAndStaysUnsealed(t *testing.T) {
 	c := appliancetest.StartCluster(t)
 	first, damaged := c.Nodes[0], c.Nodes[2]
 	operator := first.Home.Key(t, access.Operator)
-	session := damaged.At(operator).Create(t)
+	session := fillSessions(t, damaged.At(operator))
 	c.Stop(t, damaged)
 	n, err := appliance.New(damaged.Configuration())
 	require.NoError(t, err)
@@ -94,11 +103,28 @@ func TestALoneNodeKeepsItsDamagedState(t *testing.T) {
 	assert.True(t, bytes.Equal(before, after), "the file is unchanged")
 }
 
+func TestADamagedStateIsNotBackedUp(t *testing.T) {
+	testtier.Full(t)
+	n := startWithBackup(t)
+	fillSessions(t, n.Home.Key(t, access.Operator))
+	n.waitForBackup(t)
+	flipSessions(t, n.Data)
+	_, _ = n.Home.Admin.Send(n.Home.Admin.Request(t, "POST", "/v1/backup/run", nil)) // the node stops meanwhile
+	testwait.For(t, "the node to stop", func() bool {
+		_, err := n.Home.Admin.Send(n.Home.Admin.Request(t, "GET", "/livez", nil))
+		return err != nil
+	})
+	assert.ErrorIs(t, n.End(), state.ErrDamaged, "the node's end")
+	_, err := offline.VerifyBackup(t.Context(), n.source, t.TempDir(), time.Now())
+	assert.NoError(t, err, "the backup")
+}
+
 func TestADamagedStandbyRebuildsItsState(t *testing.T) {
 	testtier.Full(t)
 	n, _ := startWithApprovers(t)
 	operator := n.Home.Key(t, access.Operator)
-	operator.Create(t)
+	fillSessions(t, operator)
+	n.waitForBackup(t)
 	s := startStandby(t, n)
 	s.waitUntilCaughtUp(t, n)
 	flipSessions(t, s.Data)

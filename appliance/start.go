@@ -195,7 +195,8 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 		Raft: n.raft, State: n.state, Keys: n.seal, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.localReport,
 		OnLost: n.reassignJobs, ResizeLocal: n.resize, Log: n.Log})
 	n.segments = &auditlog.Transfer{State: n.state, Peers: &peerClient{n, peer.Blob}, Log: n.Log}
-	n.checksums = &health.ChecksumUpgrade{Backend: n.backend, Peers: n.rpc, Voters: n.voters, Done: func() { n.archive.RequestCopy() }}
+	n.checksums = &health.ChecksumUpgrade{Backend: n.backend, Peers: n.rpc, Voters: n.voters, Leading: n.raft.IsLeader,
+		Done: func() { n.archive.RequestCopy() }}
 	n.peersReady.Store(true)
 	n.directory.UpdateFromState(n.state)
 	if n.port != nil {

@@ -74,7 +74,7 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Periodic("simulated reviews", task.Schedule{On: task.Leader, Every: reviewEvery}, n.runTestReviews),
 		task.Periodic("availability probe", task.Schedule{On: task.EveryNode, Every: health.ProbeEvery}, n.uptime.Sample),
 		task.Periodic("anomalies", task.Schedule{On: task.EveryNode, Every: anomaly.CheckEvery}, n.checkAnomalies),
-		task.Periodic("checksums", task.Schedule{On: task.Leader, Every: time.Second}, n.checksums.Advance),
+		task.Periodic("checksums", task.Schedule{On: task.EveryNode, Every: time.Second}, n.checksums.Advance), // acts on the leader
 		task.Loop("audit segments", n.auditLog.Run),
 		task.Loop("staff", n.staff.Run),
 		task.Loop("backup", n.archive.Run),

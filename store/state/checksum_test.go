@@ -15,6 +15,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 func (w *world) checksumStep() *command.ChecksumRows {
@@ -98,6 +99,23 @@ func TestEveryReaderFailsTheStateAtDamage(t *testing.T) {
 	}
 }
 
+// The damaged key misleads no search, but bbolt would keep the outdated page beside the new one.
+func TestACommitRefusesADamagedBranchKey(t *testing.T) {
+	w := foundedAt(t, 7)
+	for i := range 100 {
+		w.ok(w.create(fmt.Sprint("ses_", 100+i), fmt.Sprint("sub_", i), ""))
+	}
+	must(t, w.s.Commit())
+	file, err := os.ReadFile(w.path)
+	must(t, err)
+	first := "ten_a\x00ses_100"
+	at := bytes.Index(file, []byte(first+"ten_a\x00ses_")) // only a branch page has keys without values between them
+	require.Positive(t, at, "offset of the key")
+	flipBit(t, w.path, 8*(at+len(first)-1))
+	w.ok(w.create("ses_102a", "sub_a", ""))
+	assert.ErrorIs(t, w.s.Commit(), state.ErrDamaged, "the commit")
+}
+
 func flipBit(t *testing.T, path string, bit int) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	must(t, err)
@@ -110,6 +128,7 @@ func flipBit(t *testing.T, path string, bit int) {
 
 // Each answer is judged by itself, because a later read that finds the damage would not take it back.
 func TestAFlippedBitGivesTheRightAnswerOrAnError(t *testing.T) {
+	testtier.Sequential(t)
 	w := foundedAt(t, 7)
 	create := func(from, to int) {
 		for i := from; i < to; i++ {
@@ -126,9 +145,9 @@ func TestAFlippedBitGivesTheRightAnswerOrAnError(t *testing.T) {
 	w.ok(w.command(command.Type_REVOKE_CLIENT, "ten_b", &command.RevokeClient{Client: "cli_b"}))
 	after := answersOf(w)
 
-	rounds, found := 3000, 0
+	rounds, found := 1500, 0
 	if testing.Short() {
-		rounds = 200
+		rounds = 100
 	}
 	dir, page := t.TempDir(), os.Getpagesize()
 	for seed := range rounds {

@@ -77,16 +77,15 @@ func (r *tableReader) takeChecksumStep(step uint64) error {
 // addChecksums gives checksums to the next maxChecksumBytes of rows. It returns their digest, and the key at which
 // it has stopped within a table.
 func (r *tableReader) addChecksums() (digest, boundary []byte, err error) {
-	type row struct{ key, value, next []byte }
 	var sum [sha256.Size]byte
 	var scratch []byte
 	room := maxChecksumBytes
 	for t := r.firstUncovered(); t != nil && room > 0; t = r.firstUncovered() {
-		var rows []row
+		var rows []linkedRow
 		first, c := t.seek(nil).key, t.seek(t.boundary)
 		for ; c.key != nil && (room > 0 || t.table == meta); c.advance() { // meta holds the boundary, so it cannot have one
 			w := pendingWrite{t.table, c.key, c.value()}
-			rows = append(rows, row{w.key, w.value, c.next})
+			rows = append(rows, linkedRow{w.key, w.value, c.next})
 			room -= max(minChecksumCost, len(w.key)+len(w.value))
 			if t.table != meta || !bytes.Equal(w.key, metaApplied) { // nodes commit at different entries
 				scratch = w.appendHashInput(scratch[:0], sum)

@@ -14,6 +14,9 @@ import (
 // OpenSoonOver is OpenLazy with another size of what is large.
 func OpenSoonOver(path string, size int64) (*State, error) { return open(path, false, size) }
 
+// IsInspectionDeferred reports whether the file is in use although its pages have not been read.
+func (s *State) IsInspectionDeferred() bool { return s.deferred != nil }
+
 // List limits the number of free pages that are listed at each commit.
 func (s *State) List(most int) { s.freelistLimit = most }
 

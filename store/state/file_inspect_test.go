@@ -81,11 +81,8 @@ func TestKilledAndOpenedSoon(t *testing.T) {
 	must(t, os.WriteFile(path, b, 0o600))
 	s, err := state.OpenSoonOver(path, 0)
 	must(t, err)
-	read := 0
-	must(t, s.Inspect(always(&read)))
-	if read == 0 {
-		t.Error("the whole file was read at the start")
-	}
+	assert.True(t, s.IsInspectionDeferred(), "the start leaves pages for later")
+	must(t, s.Inspect(always(new(int))))
 	found, err := s.Check(t.Context(), nil, nil)
 	require.NoError(t, err)
 	assert.Empty(t, found, "found")
@@ -339,12 +336,12 @@ func TestManyFreePagesAreListedLater(t *testing.T) {
 
 // leftForLater reports whether opening leaves pages for Inspect to read.
 func leftForLater(t *testing.T, path string) bool {
-	t.Helper()
 	s, err := state.OpenSoonOver(path, 0)
 	must(t, err)
-	read := 0
-	must(t, errors.Join(s.Inspect(always(&read)), s.Close()))
-	return read > 0
+	defer s.Close()
+	deferred := s.IsInspectionDeferred()
+	must(t, s.Inspect(always(new(int))))
+	return deferred
 }
 
 // The pages that an open snapshot pins are not listed at each commit, but again once it is closed.

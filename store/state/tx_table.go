@@ -34,10 +34,13 @@ type storedTable struct {
 	bucket   *bolt.Bucket
 	boundary []byte       // with someRows, the first key that has no checksum
 	finder   *bolt.Cursor // reused by get and write
-	newest   []byte       // the value that was stored last, which bbolt refers to until the commit
+	newest   linkedRow    // the row that was stored last, if it has a checksum; its value includes that
 	written  [][]byte     // the keys that the transaction has changed
 	shrunk   bool         // it has deleted a row
 }
+
+// linkedRow is a row with the key that follows it.
+type linkedRow struct{ key, value, next []byte }
 
 func (t *storedTable) require(intact bool) {
 	if !intact {
@@ -114,6 +117,13 @@ func (t *storedTable) get(k []byte) []byte {
 
 // write stores a row, or deletes it if v is nil. It verifies each checksum that it replaces, so that it hides no damage.
 func (t *storedTable) write(k, v []byte) error {
+	// Most writes repeat or follow the previous one, and need no search.
+	if n := t.newest; v != nil && n.key != nil && bytes.Compare(n.key, k) <= 0 && (n.next == nil || bytes.Compare(k, n.next) < 0) {
+		end := len(n.value) - checksumSize
+		binary.BigEndian.PutUint32(n.value[end:], t.checksum(n.key, n.value[:end], k)) // bbolt refers to it until the commit
+		return t.store(k, v, n.next)
+	}
+	t.newest = linkedRow{}
 	next, stored, found := t.find(k)
 	if !found {
 		before, value := t.previous(t.finder, k, next)
@@ -147,9 +157,6 @@ func (t *storedTable) link(k, v, next []byte) error {
 		return nil
 	case k == nil:
 		return t.storeHeader(t.coverage(), next)
-	case len(v) > 0 && t.newest != nil && &v[0] == &t.newest[0]: // saves a search and a copy when rows are appended
-		binary.BigEndian.PutUint32(t.newest[len(v):], t.checksum(k, v, next))
-		return nil
 	}
 	return t.store(k, v, next)
 }
@@ -161,11 +168,13 @@ func (t *storedTable) storeHeader(coverage uint64, first []byte) error {
 func (t *storedTable) store(k, v, next []byte) error {
 	t.written = append(t.written, k)
 	if !t.hasChecksum(k) {
+		t.newest = linkedRow{}
 		return t.bucket.Put(k, v)
 	}
 	stored := append(make([]byte, 0, len(v)+checksumSize), v...)
-	t.newest = binary.BigEndian.AppendUint32(stored, t.checksum(k, v, next))
-	return t.bucket.Put(k, t.newest)
+	stored = binary.BigEndian.AppendUint32(stored, t.checksum(k, v, next))
+	t.newest = linkedRow{k, stored, next}
+	return t.bucket.Put(k, stored)
 }
 
 // cursor reads a table forwards. It stays one row ahead, because a row is verified with the next key.

@@ -30,17 +30,29 @@ const (
 // of the voters has for the previous step's rows. A node with another digest, even the leader, then knows that it is damaged.
 type ChecksumUpgrade struct {
 	proposal.Backend
-	Peers  peer.Sender
-	Voters func() []string
-	Done   func() // called on the node that has proposed the last step
+	Peers   peer.Sender
+	Voters  func() []string
+	Leading func() bool
+	Done    func() // called on every node that sees the end, because the leader may turn out to be the damaged one
 
+	awaited  bool                                 // this node has seen rows without checksums
 	disputed atomic.Pointer[command.ChecksumRows] // the last step for which the voters differed without a majority
 }
 
-// Advance proposes steps until none is left or the voters do not agree yet. It runs on the leader.
+// Advance takes the steps that are due if this node leads, and reports their end. It is called regularly.
 func (u *ChecksumUpgrade) Advance(ctx context.Context) {
-	own, err := u.nextStep()
-	for own != nil && err == nil && task.Sleep(ctx, checksumPause) == nil {
+	version, err := u.State.ActiveVersion()
+	own, unread := u.nextStep()
+	if err != nil || unread != nil {
+		return // the state reports its own errors
+	}
+	awaited := own != nil || version < uint64(command.MinVersion(command.Type_CHECKSUM_ROWS))
+	if u.awaited && !awaited {
+		u.Log.Info("all rows of the state have checksums now")
+		u.Done()
+	}
+	u.awaited = awaited
+	for own != nil && err == nil && u.Leading() && task.Sleep(ctx, checksumPause) == nil {
 		agreed := u.poll(ctx, own)
 		if agreed == nil {
 			return
@@ -48,10 +60,7 @@ func (u *ChecksumUpgrade) Advance(ctx context.Context) {
 		if _, err = u.Propose(ctx, access.Caller{}, command.Type_CHECKSUM_ROWS, agreed, nil); err != nil {
 			break
 		}
-		if own, err = u.nextStep(); own == nil && err == nil {
-			u.Log.Info("all rows of the state have checksums now")
-			u.Done()
-		}
+		own, err = u.nextStep()
 	}
 	if err != nil && ctx.Err() == nil {
 		u.Log.Warn("rows of an earlier release cannot get checksums yet", "error", err)
