@@ -13,6 +13,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/state/statetest"
 )
 
 // loseRow deletes the row of ses_1 from a closed node's state, so that erasing its subject fails. On every
@@ -21,6 +22,7 @@ func loseRow(t *testing.T, dir string) {
 	t.Helper()
 	db, err := bolt.Open(filepath.Join(dir, "state.db"), 0o600, nil)
 	must(t, err)
+	must(t, db.Update(statetest.RemoveChecksums))
 	must(t, db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte("sessions")).Delete([]byte("ten_a\x00ses_1")) }))
 	must(t, db.Close())
 }

@@ -17,6 +17,7 @@ import (
 	"gatehouse/cmd/internal/process"
 	commands "gatehouse/store/command"
 	"gatehouse/store/earlier"
+	"gatehouse/store/state/statetest"
 	"gatehouse/store/testport"
 	"gatehouse/store/testtier"
 )
@@ -127,6 +128,7 @@ func TestStateOfANewerRelease(t *testing.T) {
 	const newer = commands.Version + 1
 	db, err := bolt.Open(filepath.Join(s.Data, "state.db"), 0o600, nil)
 	require.NoError(t, err)
+	require.NoError(t, db.Update(statetest.RemoveChecksums))
 	err = db.Update(func(tx *bolt.Tx) error {
 		rows := tx.Bucket([]byte("members"))
 		id, row := rows.Cursor().First() // its own

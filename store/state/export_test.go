@@ -1,11 +1,8 @@
 package state
 
 import (
-	"errors"
 	"io"
 	"slices"
-
-	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -126,19 +123,4 @@ func (v *View) Questions() (all []Question) {
 		}
 	}
 	return all
-}
-
-// RemoveChecksums stores all rows as earlier releases did, so that a test can read and alter them.
-func RemoveChecksums(tx *bolt.Tx) error {
-	if b := tx.Bucket([]byte(meta.name())); b == nil || b.Sequence() == 0 {
-		return nil
-	}
-	r, err := newRows(tx)
-	for t := meta; t < tableCount && err == nil; t++ {
-		for k, row := range (&View{tableReader: r}).Rows(t.name()) {
-			err = errors.Join(err, r.tables[t].bucket.Put([]byte(k), []byte(row)))
-		}
-		err = errors.Join(err, r.tables[t].bucket.SetSequence(0))
-	}
-	return err
 }

@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/state"
+	"gatehouse/store/state/statetest"
 )
 
 // These helpers read the file directly, bypassing the package.
@@ -98,7 +99,7 @@ func alter(t testing.TB, path string, do func(tx *bolt.Tx)) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := db.Update(func(tx *bolt.Tx) error { must(t, state.RemoveChecksums(tx)); do(tx); return nil }); err != nil {
+	if err := db.Update(func(tx *bolt.Tx) error { must(t, statetest.RemoveChecksums(tx)); do(tx); return nil }); err != nil {
 		t.Fatal(err)
 	}
 	if err := db.Close(); err != nil {
