@@ -72,7 +72,7 @@ func TestADamagedNodeRepairsItselfAndStaysUnsealed(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()
 	testwait.For(t, "the alarm", func() bool {
-		return strings.Contains(string(first.Home.Admin.Do(t, "GET", "/v1/cluster", nil).Body), "state_repaired")
+		return strings.Contains(string(first.Home.Admin.Do(t, "GET", "/v1/cluster", nil).Body), "found damage in its state")
 	})
 	stop()
 	require.NoError(t, <-ended)
