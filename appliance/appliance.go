@@ -122,6 +122,12 @@ type Node struct {
 	resizing sync.Mutex // serialises changes of capacity
 	sizing   atomic.Pointer[membership.Sizing]
 
+	checksums    *health.ChecksumUpgrade
+	peerListener io.Closer
+	damage       error  // why Open must repair the state; see Successor
+	awaitTasks   func() // waits for the work that Run has left after an error
+	keepUnsealed bool   // a successor has the keys
+
 	apiHandler, consoleHandler *gate.StartupHandler
 
 	fatal      chan error
@@ -157,7 +163,11 @@ func New(c Config) (*Node, error) {
 	if c.Rand == nil {
 		c.Rand = rand.Reader
 	}
-	keeper := clock.New(c.Now)
+	return newNode(c, clock.New(c.Now)), nil
+}
+
+// newNode returns a node with a checked configuration.
+func newNode(c Config, keeper *clock.Clock) *Node {
 	c.Now = keeper.Now
 	n := &Node{Config: c, clock: keeper, wakeups: newWakeups(), loaded: make(chan error, 1), proposer: &proposal.Proposer{Now: c.Now, Rand: c.Rand},
 		fatal: make(chan error, 1), metrics: health.NewMetrics(c.Version)}
@@ -167,7 +177,7 @@ func New(c Config) (*Node, error) {
 	}
 	n.started = c.Now()
 	n.stopping, n.beginStop = context.WithCancel(context.Background())
-	return n, nil
+	return n
 }
 
 // SetupCode returns the one-time setup code, or "" if the node is already set up.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"gatehouse/cluster"
+	"gatehouse/cluster/watch"
 	"gatehouse/store/command"
 )
 
@@ -12,10 +13,12 @@ func (n *Node) isServing() bool { return n.archive.CheckServing() == nil }
 
 func (n *Node) isServingLeader() bool { return n.raft.IsLeader() && n.isServing() }
 
-// blockWorkers keeps the workers from taking jobs while the node lacks its models or must not serve.
+// blockWorkers keeps the workers from taking jobs while the node lacks its models or must not serve. It also raises the
+// alarm, so that the first status after a start has it.
 func (n *Node) blockWorkers() {
 	hasPack, _ := n.models.Ready()
 	n.jobs.SetBlocked(!hasPack || !n.isServing())
+	n.setAlarm(watch.RolledBack, n.archive.RollbackProblem())
 }
 
 // rollbackGuard refuses the commands that must wait after a rollback, whichever request or task proposes them.

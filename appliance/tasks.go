@@ -26,6 +26,7 @@ func (n *Node) coreTasks() []task.Task {
 		}),
 		task.Critical("disk probe", n.probe.Run),
 		task.Critical("state inspection", inspector.Run),
+		task.Periodic("repair alarm", task.Schedule{On: task.EveryNode, First: time.Nanosecond, Every: time.Minute}, n.reportRepair),
 		task.Critical("fence", n.fences.Run),
 		task.Loop("watchdog", n.watchdog.Run),
 		task.Loop("health checks", n.runHealthChecks),
@@ -74,6 +75,7 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Periodic("simulated reviews", task.Schedule{On: task.Leader, Every: reviewEvery}, n.runTestReviews),
 		task.Periodic("availability probe", task.Schedule{On: task.EveryNode, Every: health.ProbeEvery}, n.uptime.Sample),
 		task.Periodic("anomalies", task.Schedule{On: task.EveryNode, Every: anomaly.CheckEvery}, n.checkAnomalies),
+		task.Periodic("checksums", task.Schedule{On: task.EveryNode, Every: time.Second}, n.checksums.Advance), // acts on the leader
 		task.Loop("audit segments", n.auditLog.Run),
 		task.Loop("staff", n.staff.Run),
 		task.Loop("backup", n.archive.Run),

@@ -116,7 +116,6 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			standby, fence := n.archive.StandbyProblem(), n.fences.Problem()
 			n.setAlarm(watch.StandbyLate, standby)
 			n.setAlarm(watch.FenceInvalid, fence)
-			n.setAlarm(watch.RolledBack, n.archive.RollbackProblem())
 			if t, err := n.tier.Status(); err == nil { // the state reports its own errors
 				n.setAlarm(watch.TierFailing, t.Problem)
 			}
@@ -164,6 +163,8 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 		if waits := n.raft.UndecidedFault(); waits != 0 {
 			n.watchdog.SetAlarm(watch.Undecided, true,
 				fmt.Sprintf("applying entry %d has failed here, and too few nodes have reported whether it failed for them", waits))
+		} else if dispute := n.checksums.Dispute(); dispute != "" {
+			n.setAlarm(watch.Undecided, dispute)
 		} else {
 			n.watchdog.SetAlarm(watch.Undecided, v.Outcome == watch.Tie, detail)
 		}

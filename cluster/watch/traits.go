@@ -4,7 +4,7 @@ package watch
 func (k Kind) IsClusterWide() bool {
 	switch k {
 	case ZoneMajority, SlowLink, Copied, ErasureLate, ClockBehind, ClockUnconfirmed,
-		BackupLate, BackupNotDrilled, BackupKeepsKeys, StandbyLate, FenceInvalid,
+		BackupLate, BackupNotDrilled, BackupKeepsKeys, StandbyLate, FenceInvalid, RolledBack,
 		ListStale, ListOutdated, TrustStale, RescreeningStalled, RescreeningPaused,
 		CommandFault, TaskParked, ApproversRelated, EmergencyAccess,
 		CanaryRolledBack, RecomputationStalled:
@@ -17,7 +17,7 @@ func (k Kind) IsClusterWide() bool {
 // the event, usually by its time. Several events are separated by "; ".
 func (k Kind) IsPast() bool {
 	switch k {
-	case Copied, CommandFault, ApproversRelated, EmergencyAccess, CanaryRolledBack:
+	case Copied, CommandFault, ApproversRelated, EmergencyAccess, CanaryRolledBack, StateRepaired:
 		return true
 	}
 	return false
@@ -35,7 +35,9 @@ func (k Kind) FollowsFrom(cause Kind) bool {
 	case TenantKeyUnchecked:
 		return cause == HSMFailing
 	case StandbyLate:
-		return cause == BackupLate
+		return cause == BackupLate || cause == RolledBack
+	case BackupLate, BackupNotDrilled:
+		return cause == RolledBack
 	case RecomputationStalled:
 		return cause == PackNotLoaded
 	}

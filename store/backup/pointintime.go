@@ -62,11 +62,18 @@ func (a *Archive) findRestorePoint(ctx context.Context, branch uint64, ns int64)
 	if err != nil {
 		return restorePoint{}, err
 	}
+	// An entry that is dated after both the present and the branch's end had a clock that was ahead. It would mislead the search.
+	horizon := time.Now().UnixNano()
 	var failed error
+	if len(parts) > 0 {
+		var last int64
+		_, err := a.findEntry(ctx, parts[len(parts)-1], func(e int64) bool { last = e; return false })
+		horizon, failed = max(horizon, last)+int64(time.Minute), ignoreError(err, ErrDamaged)
+	}
 	later := func(i int) (is bool) {
-		for ; i < len(parts) && failed == nil; i++ { // skip parts that are damaged or have no commands
+		for ; i < len(parts) && failed == nil; i++ { // skip parts that are damaged or have no other commands
 			found := false
-			_, err := a.findEntry(ctx, parts[i], func(e int64) bool { found, is = true, e > ns; return true })
+			_, err := a.findEntry(ctx, parts[i], func(e int64) bool { found, is = e <= horizon, e > ns; return found })
 			failed = ignoreError(err, ErrDamaged)
 			if found {
 				return is

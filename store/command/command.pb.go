@@ -99,16 +99,18 @@ const (
 	Type_RECORD                  Type = 13 // only writes its events, and a probe if it has one
 	Type_TICK                    Type = 14 // the leader's time, for all that expires. Advances the time and runs `tickStages`
 	Type_ERASE_SUBJECT           Type = 15
-	Type_FINALISE                Type = 16 // raises the active version
-	Type_RENEW_CODE              Type = 17 // another setup code, while none was used
-	Type_BLOCK                   Type = 18 // a face that must not pass
+	Type_RESET_TIME              Type = 270 // two people set the cluster's time to the clocks
+	Type_FINALISE                Type = 16  // raises the active version
+	Type_RENEW_CODE              Type = 17  // another setup code, while none was used
+	Type_BLOCK                   Type = 18  // a face that must not pass
 	Type_UNBLOCK                 Type = 19
-	Type_SEAL_SEGMENT            Type = 20 // leaves that a file holds leave the state
-	Type_COSIGN                  Type = 21 // a witness's signature under a checkpoint
-	Type_SET_AUTHORITY           Type = 22 // who certifies the members
-	Type_SET_RING                Type = 23 // the key-ring that is in force
-	Type_INVITE                  Type = 24 // one node may join
-	Type_JOIN                    Type = 25 // a member, by an invitation or as the first
+	Type_SEAL_SEGMENT            Type = 20  // leaves that a file holds leave the state
+	Type_CHECKSUM_ROWS           Type = 280 // rows of earlier releases are compared, and get checksums
+	Type_COSIGN                  Type = 21  // a witness's signature under a checkpoint
+	Type_SET_AUTHORITY           Type = 22  // who certifies the members
+	Type_SET_RING                Type = 23  // the key-ring that is in force
+	Type_INVITE                  Type = 24  // one node may join
+	Type_JOIN                    Type = 25  // a member, by an invitation or as the first
 	Type_CHANGE_MEMBER           Type = 26
 	Type_REMOVE_MEMBER           Type = 27
 	Type_REASSIGN                Type = 28 // does not count as a failure of the job
@@ -210,6 +212,7 @@ const (
 	Type_ANNOUNCE_DUE            Type = 246 // webhooks learn of reviews and documents that are due
 	Type_SET_API_AUTHORITY       Type = 247 // the CA of the nodes' API certificates is introduced or activated
 	Type_SET_SEAL_POLICY         Type = 248
+	Type_ACKNOWLEDGE_ALARM       Type = 300 // an administrator knows of a past event
 	Type_FILE_SESSIONS           Type = 260 // sessions that an earlier version decided get their marks and findings
 	Type_FOLLOW_UP               Type = 261 // a finding gets its face, or reaches a customer who shares it
 	Type_NOTE_CASE               Type = 141 // a note without a decision
@@ -234,11 +237,13 @@ var (
 		13:  "RECORD",
 		14:  "TICK",
 		15:  "ERASE_SUBJECT",
+		270: "RESET_TIME",
 		16:  "FINALISE",
 		17:  "RENEW_CODE",
 		18:  "BLOCK",
 		19:  "UNBLOCK",
 		20:  "SEAL_SEGMENT",
+		280: "CHECKSUM_ROWS",
 		21:  "COSIGN",
 		22:  "SET_AUTHORITY",
 		23:  "SET_RING",
@@ -345,6 +350,7 @@ var (
 		246: "ANNOUNCE_DUE",
 		247: "SET_API_AUTHORITY",
 		248: "SET_SEAL_POLICY",
+		300: "ACKNOWLEDGE_ALARM",
 		260: "FILE_SESSIONS",
 		261: "FOLLOW_UP",
 		141: "NOTE_CASE",
@@ -366,11 +372,13 @@ var (
 		"RECORD":                  13,
 		"TICK":                    14,
 		"ERASE_SUBJECT":           15,
+		"RESET_TIME":              270,
 		"FINALISE":                16,
 		"RENEW_CODE":              17,
 		"BLOCK":                   18,
 		"UNBLOCK":                 19,
 		"SEAL_SEGMENT":            20,
+		"CHECKSUM_ROWS":           280,
 		"COSIGN":                  21,
 		"SET_AUTHORITY":           22,
 		"SET_RING":                23,
@@ -477,6 +485,7 @@ var (
 		"ANNOUNCE_DUE":            246,
 		"SET_API_AUTHORITY":       247,
 		"SET_SEAL_POLICY":         248,
+		"ACKNOWLEDGE_ALARM":       300,
 		"FILE_SESSIONS":           260,
 		"FOLLOW_UP":               261,
 		"NOTE_CASE":               141,
@@ -4098,6 +4107,7 @@ func (x *RetakeCase) GetNote() []byte {
 type Tick struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Probe         *Probe                 `protobuf:"bytes,95,opt,name=probe,proto3" json:"probe,omitempty"` // of the leader
+	Unconfirmed   *UnconfirmedTime       `protobuf:"bytes,270,opt,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4139,6 +4149,294 @@ func (x *Tick) GetProbe() *Probe {
 	return nil
 }
 
+func (x *Tick) GetUnconfirmed() *UnconfirmedTime {
+	if x != nil {
+		return x.Unconfirmed
+	}
+	return nil
+}
+
+// UnconfirmedTime says that no majority of the clocks supports the cluster's time.
+type UnconfirmedTime struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	SkewNs        int64                  `protobuf:"varint,1,opt,name=skew_ns,json=skewNs,proto3" json:"skew_ns,omitempty"` // how far the proposer's clock is ahead of it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnconfirmedTime) Reset() {
+	*x = UnconfirmedTime{}
+	mi := &file_command_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnconfirmedTime) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnconfirmedTime) ProtoMessage() {}
+
+func (x *UnconfirmedTime) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnconfirmedTime.ProtoReflect.Descriptor instead.
+func (*UnconfirmedTime) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *UnconfirmedTime) GetSkewNs() int64 {
+	if x != nil {
+		return x.SkewNs
+	}
+	return 0
+}
+
+// ResetTime proposes to set the cluster's time, or approves another person's proposal.
+type ResetTime struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ToNs          int64                  `protobuf:"varint,1,opt,name=to_ns,json=toNs,proto3" json:"to_ns,omitempty"`
+	Home          string                 `protobuf:"bytes,2,opt,name=home,proto3" json:"home,omitempty"` // the actor's tenant
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetTime) Reset() {
+	*x = ResetTime{}
+	mi := &file_command_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetTime) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetTime) ProtoMessage() {}
+
+func (x *ResetTime) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetTime.ProtoReflect.Descriptor instead.
+func (*ResetTime) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *ResetTime) GetToNs() int64 {
+	if x != nil {
+		return x.ToNs
+	}
+	return 0
+}
+
+func (x *ResetTime) GetHome() string {
+	if x != nil {
+		return x.Home
+	}
+	return ""
+}
+
+// Clock is the state's record of doubts about its time, and of their end.
+type Clock struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Unconfirmed   *UnconfirmedTime       `protobuf:"bytes,1,opt,name=unconfirmed,proto3" json:"unconfirmed,omitempty"` // as of the last TICK
+	Proposal      *Proposal              `protobuf:"bytes,2,opt,name=proposal,proto3" json:"proposal,omitempty"`       // of a reset
+	Proposed      *ResetTime             `protobuf:"bytes,3,opt,name=proposed,proto3" json:"proposed,omitempty"`
+	ResetFromNs   int64                  `protobuf:"varint,4,opt,name=reset_from_ns,json=resetFromNs,proto3" json:"reset_from_ns,omitempty"` // of the last reset that went back
+	ResetToNs     int64                  `protobuf:"varint,5,opt,name=reset_to_ns,json=resetToNs,proto3" json:"reset_to_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Clock) Reset() {
+	*x = Clock{}
+	mi := &file_command_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Clock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Clock) ProtoMessage() {}
+
+func (x *Clock) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Clock.ProtoReflect.Descriptor instead.
+func (*Clock) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *Clock) GetUnconfirmed() *UnconfirmedTime {
+	if x != nil {
+		return x.Unconfirmed
+	}
+	return nil
+}
+
+func (x *Clock) GetProposal() *Proposal {
+	if x != nil {
+		return x.Proposal
+	}
+	return nil
+}
+
+func (x *Clock) GetProposed() *ResetTime {
+	if x != nil {
+		return x.Proposed
+	}
+	return nil
+}
+
+func (x *Clock) GetResetFromNs() int64 {
+	if x != nil {
+		return x.ResetFromNs
+	}
+	return 0
+}
+
+func (x *Clock) GetResetToNs() int64 {
+	if x != nil {
+		return x.ResetToNs
+	}
+	return 0
+}
+
+// ChecksumRows confirms the rows that the previous step has given checksums, and takes the next step.
+type ChecksumRows struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Step          uint64                 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`    // the number of earlier steps
+	Digest        []byte                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"` // of the previous step's rows, on a majority of the voters
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChecksumRows) Reset() {
+	*x = ChecksumRows{}
+	mi := &file_command_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChecksumRows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChecksumRows) ProtoMessage() {}
+
+func (x *ChecksumRows) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChecksumRows.ProtoReflect.Descriptor instead.
+func (*ChecksumRows) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *ChecksumRows) GetStep() uint64 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *ChecksumRows) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
+// ChecksumProgress says how far one node's rows have checksums.
+type ChecksumProgress struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Next          *ChecksumRows          `protobuf:"bytes,1,opt,name=next,proto3" json:"next,omitempty"`         // with this node's digest
+	Boundary      []byte                 `protobuf:"bytes,2,opt,name=boundary,proto3" json:"boundary,omitempty"` // the first key without a checksum, in the table that has some
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChecksumProgress) Reset() {
+	*x = ChecksumProgress{}
+	mi := &file_command_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChecksumProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChecksumProgress) ProtoMessage() {}
+
+func (x *ChecksumProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChecksumProgress.ProtoReflect.Descriptor instead.
+func (*ChecksumProgress) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *ChecksumProgress) GetNext() *ChecksumRows {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+func (x *ChecksumProgress) GetBoundary() []byte {
+	if x != nil {
+		return x.Boundary
+	}
+	return nil
+}
+
 // Probe says when a node saw that the cluster could take verifications.
 type Probe struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4149,7 +4447,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4161,7 +4459,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4174,7 +4472,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{51}
+	return file_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Probe) GetChangesNs() []int64 {
@@ -4196,7 +4494,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4208,7 +4506,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4221,7 +4519,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{52}
+	return file_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Probed) GetFromNs() int64 {
@@ -4255,7 +4553,7 @@ type EraseSubject struct {
 
 func (x *EraseSubject) Reset() {
 	*x = EraseSubject{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4267,7 +4565,7 @@ func (x *EraseSubject) String() string {
 func (*EraseSubject) ProtoMessage() {}
 
 func (x *EraseSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4280,7 +4578,7 @@ func (x *EraseSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseSubject.ProtoReflect.Descriptor instead.
 func (*EraseSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{53}
+	return file_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *EraseSubject) GetSubject() string {
@@ -4306,7 +4604,7 @@ type Finalise struct {
 
 func (x *Finalise) Reset() {
 	*x = Finalise{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4318,7 +4616,7 @@ func (x *Finalise) String() string {
 func (*Finalise) ProtoMessage() {}
 
 func (x *Finalise) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4331,7 +4629,7 @@ func (x *Finalise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finalise.ProtoReflect.Descriptor instead.
 func (*Finalise) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{54}
+	return file_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Finalise) GetVersion() uint32 {
@@ -4350,7 +4648,7 @@ type RenewCode struct {
 
 func (x *RenewCode) Reset() {
 	*x = RenewCode{}
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4362,7 +4660,7 @@ func (x *RenewCode) String() string {
 func (*RenewCode) ProtoMessage() {}
 
 func (x *RenewCode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4375,7 +4673,7 @@ func (x *RenewCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCode.ProtoReflect.Descriptor instead.
 func (*RenewCode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{55}
+	return file_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RenewCode) GetSetupCode() []byte {
@@ -4396,7 +4694,7 @@ type Block struct {
 
 func (x *Block) Reset() {
 	*x = Block{}
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4408,7 +4706,7 @@ func (x *Block) String() string {
 func (*Block) ProtoMessage() {}
 
 func (x *Block) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4421,7 +4719,7 @@ func (x *Block) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Block.ProtoReflect.Descriptor instead.
 func (*Block) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{56}
+	return file_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Block) GetBlocked() *Blocked {
@@ -4454,7 +4752,7 @@ type Unblock struct {
 
 func (x *Unblock) Reset() {
 	*x = Unblock{}
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4466,7 +4764,7 @@ func (x *Unblock) String() string {
 func (*Unblock) ProtoMessage() {}
 
 func (x *Unblock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4479,7 +4777,7 @@ func (x *Unblock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unblock.ProtoReflect.Descriptor instead.
 func (*Unblock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{57}
+	return file_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Unblock) GetBlocked() string {
@@ -4499,7 +4797,7 @@ type SealSegment struct {
 
 func (x *SealSegment) Reset() {
 	*x = SealSegment{}
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4511,7 +4809,7 @@ func (x *SealSegment) String() string {
 func (*SealSegment) ProtoMessage() {}
 
 func (x *SealSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4524,7 +4822,7 @@ func (x *SealSegment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealSegment.ProtoReflect.Descriptor instead.
 func (*SealSegment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{58}
+	return file_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SealSegment) GetLog() string {
@@ -4550,7 +4848,7 @@ type Cosign struct {
 
 func (x *Cosign) Reset() {
 	*x = Cosign{}
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4562,7 +4860,7 @@ func (x *Cosign) String() string {
 func (*Cosign) ProtoMessage() {}
 
 func (x *Cosign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4575,7 +4873,7 @@ func (x *Cosign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosign.ProtoReflect.Descriptor instead.
 func (*Cosign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{59}
+	return file_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Cosign) GetCosignature() *Cosignature {
@@ -4594,7 +4892,7 @@ type SetAuthority struct {
 
 func (x *SetAuthority) Reset() {
 	*x = SetAuthority{}
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4606,7 +4904,7 @@ func (x *SetAuthority) String() string {
 func (*SetAuthority) ProtoMessage() {}
 
 func (x *SetAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4619,7 +4917,7 @@ func (x *SetAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAuthority.ProtoReflect.Descriptor instead.
 func (*SetAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{60}
+	return file_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SetAuthority) GetAuthority() *Authority {
@@ -4640,7 +4938,7 @@ type SetAPIAuthority struct {
 
 func (x *SetAPIAuthority) Reset() {
 	*x = SetAPIAuthority{}
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4652,7 +4950,7 @@ func (x *SetAPIAuthority) String() string {
 func (*SetAPIAuthority) ProtoMessage() {}
 
 func (x *SetAPIAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4665,7 +4963,7 @@ func (x *SetAPIAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAPIAuthority.ProtoReflect.Descriptor instead.
 func (*SetAPIAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{61}
+	return file_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SetAPIAuthority) GetNext() *Authority {
@@ -4692,7 +4990,7 @@ type SealPolicy struct {
 
 func (x *SealPolicy) Reset() {
 	*x = SealPolicy{}
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4704,7 +5002,7 @@ func (x *SealPolicy) String() string {
 func (*SealPolicy) ProtoMessage() {}
 
 func (x *SealPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4717,7 +5015,7 @@ func (x *SealPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPolicy.ProtoReflect.Descriptor instead.
 func (*SealPolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{62}
+	return file_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SealPolicy) GetRequireHsm() bool {
@@ -4725,6 +5023,104 @@ func (x *SealPolicy) GetRequireHsm() bool {
 		return x.RequireHsm
 	}
 	return false
+}
+
+// AcknowledgeAlarm ends an alarm about past events.
+type AcknowledgeAlarm struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Home          string                 `protobuf:"bytes,1,opt,name=home,proto3" json:"home,omitempty"`               // the actor's tenant
+	Occurrences   []string               `protobuf:"bytes,2,rep,name=occurrences,proto3" json:"occurrences,omitempty"` // the fingerprint of each event
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcknowledgeAlarm) Reset() {
+	*x = AcknowledgeAlarm{}
+	mi := &file_command_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcknowledgeAlarm) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcknowledgeAlarm) ProtoMessage() {}
+
+func (x *AcknowledgeAlarm) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcknowledgeAlarm.ProtoReflect.Descriptor instead.
+func (*AcknowledgeAlarm) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *AcknowledgeAlarm) GetHome() string {
+	if x != nil {
+		return x.Home
+	}
+	return ""
+}
+
+func (x *AcknowledgeAlarm) GetOccurrences() []string {
+	if x != nil {
+		return x.Occurrences
+	}
+	return nil
+}
+
+// Acknowledgements holds the fingerprints of the latest acknowledged events, the oldest first.
+type Acknowledgements struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Occurrences   []string               `protobuf:"bytes,1,rep,name=occurrences,proto3" json:"occurrences,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Acknowledgements) Reset() {
+	*x = Acknowledgements{}
+	mi := &file_command_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Acknowledgements) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Acknowledgements) ProtoMessage() {}
+
+func (x *Acknowledgements) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Acknowledgements.ProtoReflect.Descriptor instead.
+func (*Acknowledgements) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *Acknowledgements) GetOccurrences() []string {
+	if x != nil {
+		return x.Occurrences
+	}
+	return nil
 }
 
 // StartEpoch closes every audit log where it stands and lets it go on under the
@@ -4741,7 +5137,7 @@ type StartEpoch struct {
 
 func (x *StartEpoch) Reset() {
 	*x = StartEpoch{}
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4753,7 +5149,7 @@ func (x *StartEpoch) String() string {
 func (*StartEpoch) ProtoMessage() {}
 
 func (x *StartEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4766,7 +5162,7 @@ func (x *StartEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEpoch.ProtoReflect.Descriptor instead.
 func (*StartEpoch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{63}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StartEpoch) GetEpoch() uint64 {
@@ -4802,7 +5198,7 @@ type Signed struct {
 
 func (x *Signed) Reset() {
 	*x = Signed{}
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4814,7 +5210,7 @@ func (x *Signed) String() string {
 func (*Signed) ProtoMessage() {}
 
 func (x *Signed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4827,7 +5223,7 @@ func (x *Signed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signed.ProtoReflect.Descriptor instead.
 func (*Signed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{64}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Signed) GetLog() string {
@@ -4867,7 +5263,7 @@ type ChangeAuthority struct {
 
 func (x *ChangeAuthority) Reset() {
 	*x = ChangeAuthority{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4879,7 +5275,7 @@ func (x *ChangeAuthority) String() string {
 func (*ChangeAuthority) ProtoMessage() {}
 
 func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4892,7 +5288,7 @@ func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAuthority.ProtoReflect.Descriptor instead.
 func (*ChangeAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ChangeAuthority) GetBefore() []byte {
@@ -4940,7 +5336,7 @@ type SetRing struct {
 
 func (x *SetRing) Reset() {
 	*x = SetRing{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4952,7 +5348,7 @@ func (x *SetRing) String() string {
 func (*SetRing) ProtoMessage() {}
 
 func (x *SetRing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4965,7 +5361,7 @@ func (x *SetRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRing.ProtoReflect.Descriptor instead.
 func (*SetRing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SetRing) GetRing() *Ring {
@@ -4991,7 +5387,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5003,7 +5399,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5016,7 +5412,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Invite) GetInvitation() *Invitation {
@@ -5036,7 +5432,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5048,7 +5444,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5061,7 +5457,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Join) GetInvitation() string {
@@ -5096,7 +5492,7 @@ type ChangeMember struct {
 
 func (x *ChangeMember) Reset() {
 	*x = ChangeMember{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5108,7 +5504,7 @@ func (x *ChangeMember) String() string {
 func (*ChangeMember) ProtoMessage() {}
 
 func (x *ChangeMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5121,7 +5517,7 @@ func (x *ChangeMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMember.ProtoReflect.Descriptor instead.
 func (*ChangeMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ChangeMember) GetNode() string {
@@ -5196,7 +5592,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5208,7 +5604,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5221,7 +5617,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RemoveMember) GetNode() string {
@@ -5242,7 +5638,7 @@ type Reassign struct {
 
 func (x *Reassign) Reset() {
 	*x = Reassign{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5254,7 +5650,7 @@ func (x *Reassign) String() string {
 func (*Reassign) ProtoMessage() {}
 
 func (x *Reassign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5267,7 +5663,7 @@ func (x *Reassign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassign.ProtoReflect.Descriptor instead.
 func (*Reassign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Reassign) GetSession() string {
@@ -5300,7 +5696,7 @@ type AddWebhook struct {
 
 func (x *AddWebhook) Reset() {
 	*x = AddWebhook{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5312,7 +5708,7 @@ func (x *AddWebhook) String() string {
 func (*AddWebhook) ProtoMessage() {}
 
 func (x *AddWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5325,7 +5721,7 @@ func (x *AddWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddWebhook.ProtoReflect.Descriptor instead.
 func (*AddWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *AddWebhook) GetWebhook() *Webhook {
@@ -5352,7 +5748,7 @@ type ChangeWebhook struct {
 
 func (x *ChangeWebhook) Reset() {
 	*x = ChangeWebhook{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5364,7 +5760,7 @@ func (x *ChangeWebhook) String() string {
 func (*ChangeWebhook) ProtoMessage() {}
 
 func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5377,7 +5773,7 @@ func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWebhook.ProtoReflect.Descriptor instead.
 func (*ChangeWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ChangeWebhook) GetWebhook() string {
@@ -5438,7 +5834,7 @@ type RemoveWebhook struct {
 
 func (x *RemoveWebhook) Reset() {
 	*x = RemoveWebhook{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5450,7 +5846,7 @@ func (x *RemoveWebhook) String() string {
 func (*RemoveWebhook) ProtoMessage() {}
 
 func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5463,7 +5859,7 @@ func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
 func (*RemoveWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *RemoveWebhook) GetWebhook() string {
@@ -5482,7 +5878,7 @@ type SettleNotices struct {
 
 func (x *SettleNotices) Reset() {
 	*x = SettleNotices{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5494,7 +5890,7 @@ func (x *SettleNotices) String() string {
 func (*SettleNotices) ProtoMessage() {}
 
 func (x *SettleNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5507,7 +5903,7 @@ func (x *SettleNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleNotices.ProtoReflect.Descriptor instead.
 func (*SettleNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *SettleNotices) GetSettled() []*Settled {
@@ -5531,7 +5927,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5543,7 +5939,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5556,7 +5952,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Settled) GetTenant() string {
@@ -5604,7 +6000,7 @@ type ResendNotices struct {
 
 func (x *ResendNotices) Reset() {
 	*x = ResendNotices{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5616,7 +6012,7 @@ func (x *ResendNotices) String() string {
 func (*ResendNotices) ProtoMessage() {}
 
 func (x *ResendNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5629,7 +6025,7 @@ func (x *ResendNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResendNotices.ProtoReflect.Descriptor instead.
 func (*ResendNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ResendNotices) GetWebhook() string {
@@ -5662,7 +6058,7 @@ type SaveUser struct {
 
 func (x *SaveUser) Reset() {
 	*x = SaveUser{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5674,7 +6070,7 @@ func (x *SaveUser) String() string {
 func (*SaveUser) ProtoMessage() {}
 
 func (x *SaveUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5687,7 +6083,7 @@ func (x *SaveUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveUser.ProtoReflect.Descriptor instead.
 func (*SaveUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SaveUser) GetUser() *User {
@@ -5749,7 +6145,7 @@ type EndLogins struct {
 
 func (x *EndLogins) Reset() {
 	*x = EndLogins{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5761,7 +6157,7 @@ func (x *EndLogins) String() string {
 func (*EndLogins) ProtoMessage() {}
 
 func (x *EndLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5774,7 +6170,7 @@ func (x *EndLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLogins.ProtoReflect.Descriptor instead.
 func (*EndLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *EndLogins) GetUser() string {
@@ -5800,7 +6196,7 @@ type NoteLogins struct {
 
 func (x *NoteLogins) Reset() {
 	*x = NoteLogins{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5812,7 +6208,7 @@ func (x *NoteLogins) String() string {
 func (*NoteLogins) ProtoMessage() {}
 
 func (x *NoteLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5825,7 +6221,7 @@ func (x *NoteLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogins.ProtoReflect.Descriptor instead.
 func (*NoteLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *NoteLogins) GetSeen() []*Seen {
@@ -5848,7 +6244,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5860,7 +6256,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5873,7 +6269,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Seen) GetTenant() string {
@@ -5914,7 +6310,7 @@ type SlowSignin struct {
 
 func (x *SlowSignin) Reset() {
 	*x = SlowSignin{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5926,7 +6322,7 @@ func (x *SlowSignin) String() string {
 func (*SlowSignin) ProtoMessage() {}
 
 func (x *SlowSignin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5939,7 +6335,7 @@ func (x *SlowSignin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowSignin.ProtoReflect.Descriptor instead.
 func (*SlowSignin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SlowSignin) GetName() []byte {
@@ -5965,7 +6361,7 @@ type SetProvider struct {
 
 func (x *SetProvider) Reset() {
 	*x = SetProvider{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5977,7 +6373,7 @@ func (x *SetProvider) String() string {
 func (*SetProvider) ProtoMessage() {}
 
 func (x *SetProvider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5990,7 +6386,7 @@ func (x *SetProvider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProvider.ProtoReflect.Descriptor instead.
 func (*SetProvider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SetProvider) GetProvider() *Provider {
@@ -6015,7 +6411,7 @@ type ChangePolicy struct {
 
 func (x *ChangePolicy) Reset() {
 	*x = ChangePolicy{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6027,7 +6423,7 @@ func (x *ChangePolicy) String() string {
 func (*ChangePolicy) ProtoMessage() {}
 
 func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6040,7 +6436,7 @@ func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePolicy.ProtoReflect.Descriptor instead.
 func (*ChangePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ChangePolicy) GetKind() string {
@@ -6089,7 +6485,7 @@ type SettlePolicy struct {
 
 func (x *SettlePolicy) Reset() {
 	*x = SettlePolicy{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6101,7 +6497,7 @@ func (x *SettlePolicy) String() string {
 func (*SettlePolicy) ProtoMessage() {}
 
 func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6114,7 +6510,7 @@ func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePolicy.ProtoReflect.Descriptor instead.
 func (*SettlePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *SettlePolicy) GetKind() string {
@@ -6147,7 +6543,7 @@ type SetQuota struct {
 
 func (x *SetQuota) Reset() {
 	*x = SetQuota{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6159,7 +6555,7 @@ func (x *SetQuota) String() string {
 func (*SetQuota) ProtoMessage() {}
 
 func (x *SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6172,7 +6568,7 @@ func (x *SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
 func (*SetQuota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SetQuota) GetQuota() *Quota {
@@ -6193,7 +6589,7 @@ type ProposeTrust struct {
 
 func (x *ProposeTrust) Reset() {
 	*x = ProposeTrust{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6205,7 +6601,7 @@ func (x *ProposeTrust) String() string {
 func (*ProposeTrust) ProtoMessage() {}
 
 func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6218,7 +6614,7 @@ func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeTrust.ProtoReflect.Descriptor instead.
 func (*ProposeTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ProposeTrust) GetVersion() *TrustVersion {
@@ -6252,7 +6648,7 @@ type SettleTrust struct {
 
 func (x *SettleTrust) Reset() {
 	*x = SettleTrust{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6264,7 +6660,7 @@ func (x *SettleTrust) String() string {
 func (*SettleTrust) ProtoMessage() {}
 
 func (x *SettleTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6277,7 +6673,7 @@ func (x *SettleTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
 func (*SettleTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *SettleTrust) GetVersion() string {
@@ -6312,7 +6708,7 @@ type TrustVersion struct {
 
 func (x *TrustVersion) Reset() {
 	*x = TrustVersion{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6324,7 +6720,7 @@ func (x *TrustVersion) String() string {
 func (*TrustVersion) ProtoMessage() {}
 
 func (x *TrustVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6337,7 +6733,7 @@ func (x *TrustVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
 func (*TrustVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *TrustVersion) GetId() string {
@@ -6416,7 +6812,7 @@ type HSMKey struct {
 
 func (x *HSMKey) Reset() {
 	*x = HSMKey{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6428,7 +6824,7 @@ func (x *HSMKey) String() string {
 func (*HSMKey) ProtoMessage() {}
 
 func (x *HSMKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6441,7 +6837,7 @@ func (x *HSMKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKey.ProtoReflect.Descriptor instead.
 func (*HSMKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *HSMKey) GetLabel() string {
@@ -6484,7 +6880,7 @@ type SetTenantKey struct {
 
 func (x *SetTenantKey) Reset() {
 	*x = SetTenantKey{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6496,7 +6892,7 @@ func (x *SetTenantKey) String() string {
 func (*SetTenantKey) ProtoMessage() {}
 
 func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6509,7 +6905,7 @@ func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantKey.ProtoReflect.Descriptor instead.
 func (*SetTenantKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *SetTenantKey) GetHsmKey() *HSMKey {
@@ -6549,7 +6945,7 @@ type NoteProtected struct {
 
 func (x *NoteProtected) Reset() {
 	*x = NoteProtected{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6561,7 +6957,7 @@ func (x *NoteProtected) String() string {
 func (*NoteProtected) ProtoMessage() {}
 
 func (x *NoteProtected) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6574,7 +6970,7 @@ func (x *NoteProtected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteProtected.ProtoReflect.Descriptor instead.
 func (*NoteProtected) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *NoteProtected) GetSinceNs() int64 {
@@ -6593,7 +6989,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6605,7 +7001,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6618,7 +7014,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -6638,7 +7034,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6650,7 +7046,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6663,7 +7059,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -6690,7 +7086,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6702,7 +7098,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6715,7 +7111,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -6743,7 +7139,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6755,7 +7151,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6768,7 +7164,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -6811,7 +7207,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6823,7 +7219,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6836,7 +7232,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -6923,7 +7319,7 @@ type RecordExport struct {
 
 func (x *RecordExport) Reset() {
 	*x = RecordExport{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6935,7 +7331,7 @@ func (x *RecordExport) String() string {
 func (*RecordExport) ProtoMessage() {}
 
 func (x *RecordExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6948,7 +7344,7 @@ func (x *RecordExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
 func (*RecordExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *RecordExport) GetTenant() string {
@@ -6999,7 +7395,7 @@ type ExportPoint struct {
 
 func (x *ExportPoint) Reset() {
 	*x = ExportPoint{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7011,7 +7407,7 @@ func (x *ExportPoint) String() string {
 func (*ExportPoint) ProtoMessage() {}
 
 func (x *ExportPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7024,7 +7420,7 @@ func (x *ExportPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
 func (*ExportPoint) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ExportPoint) GetIndex() uint64 {
@@ -7070,7 +7466,7 @@ type TenantExport struct {
 
 func (x *TenantExport) Reset() {
 	*x = TenantExport{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7082,7 +7478,7 @@ func (x *TenantExport) String() string {
 func (*TenantExport) ProtoMessage() {}
 
 func (x *TenantExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7095,7 +7491,7 @@ func (x *TenantExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
 func (*TenantExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *TenantExport) GetId() string {
@@ -7157,7 +7553,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7169,7 +7565,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7182,7 +7578,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -7256,7 +7652,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7268,7 +7664,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7281,7 +7677,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -7338,7 +7734,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7350,7 +7746,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7363,7 +7759,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *ImportList) GetList() string {
@@ -7404,7 +7800,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7416,7 +7812,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7429,7 +7825,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ActivateList) GetList() string {
@@ -7458,7 +7854,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7470,7 +7866,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7483,7 +7879,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *UndoList) GetList() string {
@@ -7523,7 +7919,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7535,7 +7931,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7548,7 +7944,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RemoveList) GetList() string {
@@ -7582,7 +7978,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7594,7 +7990,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7607,7 +8003,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -7728,7 +8124,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7740,7 +8136,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7753,7 +8149,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -7802,7 +8198,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7814,7 +8210,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7827,7 +8223,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *EntryRef) GetList() string {
@@ -7856,7 +8252,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7868,7 +8264,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7881,7 +8277,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -7932,7 +8328,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7944,7 +8340,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7957,7 +8353,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -8058,7 +8454,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8070,7 +8466,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8083,7 +8479,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -8184,7 +8580,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8196,7 +8592,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8209,7 +8605,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -8259,7 +8655,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8271,7 +8667,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8284,7 +8680,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *AlertCount) GetList() string {
@@ -8327,7 +8723,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8339,7 +8735,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8352,7 +8748,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -8402,7 +8798,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8414,7 +8810,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8427,7 +8823,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -8513,7 +8909,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8525,7 +8921,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8538,7 +8934,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -8581,7 +8977,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8593,7 +8989,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8606,7 +9002,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -8646,7 +9042,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8658,7 +9054,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8671,7 +9067,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -8690,7 +9086,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8702,7 +9098,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8715,7 +9111,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -8736,7 +9132,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8748,7 +9144,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8761,7 +9157,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -8795,7 +9191,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8807,7 +9203,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8820,7 +9216,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -8846,7 +9242,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8858,7 +9254,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8871,7 +9267,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -8893,7 +9289,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8905,7 +9301,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8918,7 +9314,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -8962,7 +9358,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8974,7 +9370,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8987,7 +9383,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -9026,7 +9422,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9038,7 +9434,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9051,7 +9447,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -9064,7 +9460,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9076,7 +9472,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9089,7 +9485,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -9112,7 +9508,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9124,7 +9520,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9137,7 +9533,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -9185,7 +9581,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9197,7 +9593,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9210,7 +9606,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -9235,7 +9631,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9247,7 +9643,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9260,7 +9656,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 type Reseal struct {
@@ -9272,7 +9668,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9284,7 +9680,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9297,7 +9693,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -9320,7 +9716,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9332,7 +9728,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9345,7 +9741,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Resealed) GetTable() string {
@@ -9394,7 +9790,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9406,7 +9802,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9419,7 +9815,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -9514,7 +9910,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9526,7 +9922,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9539,7 +9935,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Tenant) GetId() string {
@@ -9715,7 +10111,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9727,7 +10123,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9740,7 +10136,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Client) GetId() string {
@@ -9873,7 +10269,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9885,7 +10281,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9898,7 +10294,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Issuer) GetId() string {
@@ -9942,7 +10338,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9954,7 +10350,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9967,7 +10363,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Subject) GetId() string {
@@ -10111,7 +10507,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10123,7 +10519,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10136,7 +10532,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Note) GetBy() *Actor {
@@ -10193,7 +10589,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10205,7 +10601,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10218,7 +10614,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -10289,7 +10685,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10301,7 +10697,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10314,7 +10710,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Shards) GetTenant() string {
@@ -10349,7 +10745,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10361,7 +10757,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10374,7 +10770,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Wiped) GetNode() string {
@@ -10402,7 +10798,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10414,7 +10810,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10427,7 +10823,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -10472,7 +10868,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10484,7 +10880,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10497,7 +10893,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Ticket) GetLink() string {
@@ -10589,7 +10985,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10601,7 +10997,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10614,7 +11010,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -10656,7 +11052,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10668,7 +11064,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10681,7 +11077,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -10718,7 +11114,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10730,7 +11126,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10743,7 +11139,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -10790,7 +11186,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10802,7 +11198,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10815,7 +11211,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -10880,7 +11276,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10892,7 +11288,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10905,7 +11301,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Session) GetId() string {
@@ -11261,7 +11657,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11273,7 +11669,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11286,7 +11682,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Evidence) GetId() string {
@@ -11413,7 +11809,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11425,7 +11821,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11438,7 +11834,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Result) GetSession() string {
@@ -11485,7 +11881,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11497,7 +11893,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11510,7 +11906,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Template) GetSession() string {
@@ -11582,7 +11978,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11594,7 +11990,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11607,7 +12003,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -11648,7 +12044,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11660,7 +12056,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11673,7 +12069,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -11711,7 +12107,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11723,7 +12119,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11736,7 +12132,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -11815,7 +12211,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11827,7 +12223,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11840,7 +12236,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -11884,7 +12280,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11896,7 +12292,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11909,7 +12305,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -11958,7 +12354,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11970,7 +12366,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11983,7 +12379,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Embedding) GetModel() string {
@@ -12016,7 +12412,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12028,7 +12424,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12041,7 +12437,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *ModelPack) GetName() string {
@@ -12104,7 +12500,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12116,7 +12512,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12129,7 +12525,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -12165,7 +12561,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12177,7 +12573,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12190,7 +12586,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -12271,7 +12667,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12283,7 +12679,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12296,7 +12692,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -12354,7 +12750,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12366,7 +12762,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12379,7 +12775,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -12430,7 +12826,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12442,7 +12838,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12455,7 +12851,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -12549,7 +12945,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12561,7 +12957,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12574,7 +12970,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -12622,7 +13018,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12634,7 +13030,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12647,7 +13043,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *TrialCount) GetName() string {
@@ -12679,7 +13075,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12691,7 +13087,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12704,7 +13100,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Trial) GetPair() string {
@@ -12764,7 +13160,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12776,7 +13172,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12789,7 +13185,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Enrolment) GetList() string {
@@ -12851,7 +13247,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12863,7 +13259,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12876,7 +13272,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Blocked) GetId() string {
@@ -12949,7 +13345,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12961,7 +13357,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12974,7 +13370,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -13028,15 +13424,16 @@ type Head struct {
 	Sealed   uint64                 `protobuf:"varint,4,opt,name=sealed,proto3" json:"sealed,omitempty"`     // leaves below it are in segment files alone
 	// Of a closed log whose last anchor stands in the system log of a later epoch: that
 	// epoch, and the anchor's place there.
-	AnchorEpoch   uint64 `protobuf:"varint,5,opt,name=anchor_epoch,json=anchorEpoch,proto3" json:"anchor_epoch,omitempty"`
-	AnchorSeq     uint64 `protobuf:"varint,6,opt,name=anchor_seq,json=anchorSeq,proto3" json:"anchor_seq,omitempty"`
+	AnchorEpoch   uint64  `protobuf:"varint,5,opt,name=anchor_epoch,json=anchorEpoch,proto3" json:"anchor_epoch,omitempty"`
+	AnchorSeq     uint64  `protobuf:"varint,6,opt,name=anchor_seq,json=anchorSeq,proto3" json:"anchor_seq,omitempty"`
+	TimeResets    []int64 `protobuf:"varint,270,rep,packed,name=time_resets,json=timeResets,proto3" json:"time_resets,omitempty"` // the leaves at which ts_mono begins anew
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13048,7 +13445,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13061,7 +13458,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -13106,6 +13503,13 @@ func (x *Head) GetAnchorSeq() uint64 {
 	return 0
 }
 
+func (x *Head) GetTimeResets() []int64 {
+	if x != nil {
+		return x.TimeResets
+	}
+	return nil
+}
+
 // Cosignature of a checkpoint of a log.
 type Cosignature struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -13118,7 +13522,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13130,7 +13534,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13143,7 +13547,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -13182,7 +13586,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13194,7 +13598,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13207,7 +13611,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -13257,7 +13661,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13269,7 +13673,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13282,7 +13686,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -13313,7 +13717,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13325,7 +13729,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13338,7 +13742,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Invitation) GetId() string {
@@ -13398,7 +13802,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13410,7 +13814,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13423,7 +13827,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Member) GetId() string {
@@ -13530,7 +13934,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13542,7 +13946,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13555,7 +13959,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Location) GetNode() string {
@@ -13610,7 +14014,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13622,7 +14026,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13635,7 +14039,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Webhook) GetId() string {
@@ -13745,7 +14149,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13757,7 +14161,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13770,7 +14174,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -13790,7 +14194,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13802,7 +14206,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13815,7 +14219,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -13861,7 +14265,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13873,7 +14277,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13886,7 +14290,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Notice) GetId() string {
@@ -14037,7 +14441,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14049,7 +14453,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14062,7 +14466,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -14121,7 +14525,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14133,7 +14537,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14146,7 +14550,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -14206,7 +14610,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14218,7 +14622,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14231,7 +14635,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Case) GetTenant() string {
@@ -14391,7 +14795,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14403,7 +14807,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14416,7 +14820,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Step) GetAction() string {
@@ -14528,7 +14932,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14540,7 +14944,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14553,7 +14957,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -14598,7 +15002,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14610,7 +15014,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14623,7 +15027,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *User) GetId() string {
@@ -14774,7 +15178,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14786,7 +15190,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14799,7 +15203,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Login) GetAuthn() string {
@@ -14865,7 +15269,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14877,7 +15281,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14890,7 +15294,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Provider) GetTenant() string {
@@ -14986,7 +15390,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14998,7 +15402,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15011,7 +15415,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -15030,7 +15434,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15042,7 +15446,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15055,7 +15459,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -15084,7 +15488,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15096,7 +15500,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15109,7 +15513,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -15193,7 +15597,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15205,7 +15609,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15218,7 +15622,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Group) GetName() string {
@@ -15248,7 +15652,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15260,7 +15664,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15273,7 +15677,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -15319,7 +15723,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15331,7 +15735,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15344,7 +15748,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -15400,7 +15804,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15412,7 +15816,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15425,7 +15829,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -15456,7 +15860,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15468,7 +15872,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15481,7 +15885,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -15530,7 +15934,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15542,7 +15946,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15555,7 +15959,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -15583,7 +15987,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15595,7 +15999,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15608,7 +16012,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -15638,7 +16042,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15650,7 +16054,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15663,7 +16067,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -15707,7 +16111,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15719,7 +16123,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15732,7 +16136,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -15779,7 +16183,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15791,7 +16195,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15804,7 +16208,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Standby) GetId() string {
@@ -15865,7 +16269,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15877,7 +16281,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15890,7 +16294,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -15911,7 +16315,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15923,7 +16327,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15936,7 +16340,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -15971,7 +16375,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15983,7 +16387,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15996,7 +16400,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -16030,7 +16434,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16042,7 +16446,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16055,7 +16459,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -16085,7 +16489,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16097,7 +16501,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16110,7 +16514,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Rollback) GetTarget() string {
@@ -16159,13 +16563,15 @@ type Reapply struct {
 	Hold            *Hold                  `protobuf:"bytes,13,opt,name=hold,proto3" json:"hold,omitempty"`
 	Relationship    *SetRelationship       `protobuf:"bytes,14,opt,name=relationship,proto3" json:"relationship,omitempty"`
 	WithdrawConsent string                 `protobuf:"bytes,15,opt,name=withdraw_consent,json=withdrawConsent,proto3" json:"withdraw_consent,omitempty"`
+	Detach          string                 `protobuf:"bytes,16,opt,name=detach,proto3" json:"detach,omitempty"`
+	Reopen          string                 `protobuf:"bytes,17,opt,name=reopen,proto3" json:"reopen,omitempty"` // a session whose approval was taken back
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Reapply) Reset() {
 	*x = Reapply{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16177,7 +16583,7 @@ func (x *Reapply) String() string {
 func (*Reapply) ProtoMessage() {}
 
 func (x *Reapply) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16190,7 +16596,7 @@ func (x *Reapply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
 func (*Reapply) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Reapply) GetRotateKeys() bool {
@@ -16298,6 +16704,20 @@ func (x *Reapply) GetWithdrawConsent() string {
 	return ""
 }
 
+func (x *Reapply) GetDetach() string {
+	if x != nil {
+		return x.Detach
+	}
+	return ""
+}
+
+func (x *Reapply) GetReopen() string {
+	if x != nil {
+		return x.Reopen
+	}
+	return ""
+}
+
 // SetBackup replaces or disables one of the cluster's two backups.
 type SetBackup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -16311,7 +16731,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16323,7 +16743,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16336,7 +16756,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -16379,7 +16799,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16391,7 +16811,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16404,7 +16824,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -16445,7 +16865,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16457,7 +16877,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16470,7 +16890,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -16546,7 +16966,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16558,7 +16978,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16571,7 +16991,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Backup) GetTarget() string {
@@ -16642,7 +17062,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16654,7 +17074,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16667,7 +17087,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -16693,7 +17113,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16705,7 +17125,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16718,7 +17138,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -16740,7 +17160,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16752,7 +17172,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16765,7 +17185,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -16802,7 +17222,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16814,7 +17234,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16827,7 +17247,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -16861,7 +17281,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16873,7 +17293,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16886,7 +17306,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -16914,7 +17334,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16926,7 +17346,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16939,7 +17359,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -17021,7 +17441,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17033,7 +17453,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17046,7 +17466,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -17107,7 +17527,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17119,7 +17539,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17132,7 +17552,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -17151,7 +17571,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17163,7 +17583,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17176,7 +17596,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -17202,7 +17622,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17214,7 +17634,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17227,7 +17647,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Hold) GetTenant() string {
@@ -17290,7 +17710,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17302,7 +17722,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17315,7 +17735,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -17365,7 +17785,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17377,7 +17797,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17390,7 +17810,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Policy) GetTenant() string {
@@ -17518,7 +17938,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17530,7 +17950,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17543,7 +17963,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Connector) GetName() string {
@@ -17585,7 +18005,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17597,7 +18017,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17610,7 +18030,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -17639,7 +18059,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17651,7 +18071,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17664,7 +18084,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -17707,7 +18127,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17719,7 +18139,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17732,7 +18152,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -17817,7 +18237,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17829,7 +18249,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17842,7 +18262,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -17882,7 +18302,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17894,7 +18314,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17907,7 +18327,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -17973,7 +18393,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17985,7 +18405,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17998,7 +18418,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -18050,7 +18470,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18062,7 +18482,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18075,7 +18495,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Quota) GetTenant() string {
@@ -18126,7 +18546,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18138,7 +18558,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18151,7 +18571,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -18202,7 +18622,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18214,7 +18634,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18227,7 +18647,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *List) GetTenant() string {
@@ -18318,7 +18738,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18330,7 +18750,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18343,7 +18763,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -18371,7 +18791,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18383,7 +18803,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18396,7 +18816,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -18430,7 +18850,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18442,7 +18862,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18455,7 +18875,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -18533,7 +18953,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18545,7 +18965,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18558,7 +18978,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *Raised) GetSession() string {
@@ -18641,7 +19061,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18653,7 +19073,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18666,7 +19086,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -18708,7 +19128,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18720,7 +19140,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18733,7 +19153,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *ListVersion) GetId() string {
@@ -18909,7 +19329,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18921,7 +19341,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18934,7 +19354,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *ListFile) GetName() string {
@@ -18985,7 +19405,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18997,7 +19417,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19010,7 +19430,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -19099,7 +19519,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19111,7 +19531,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19124,7 +19544,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -19190,7 +19610,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19202,7 +19622,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19215,7 +19635,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *Past) GetApproved() bool {
@@ -19270,7 +19690,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19282,7 +19702,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19295,7 +19715,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *Finding) GetSession() string {
@@ -19366,7 +19786,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19378,7 +19798,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19391,7 +19811,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -19431,7 +19851,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19443,7 +19863,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19456,7 +19876,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *Filing) GetSession() string {
@@ -19520,7 +19940,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19532,7 +19952,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19545,7 +19965,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -19585,7 +20005,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19597,7 +20017,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19610,7 +20030,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -20041,9 +20461,27 @@ const file_command_proto_rawDesc = "" +
 	"\x04note\x18\x04 \x01(\fR\x04note\x1a:\n" +
 	"\fRetakesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"6\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"}\n" +
 	"\x04Tick\x12.\n" +
-	"\x05probe\x18_ \x01(\v2\x18.gatehouse.command.ProbeR\x05probe\"&\n" +
+	"\x05probe\x18_ \x01(\v2\x18.gatehouse.command.ProbeR\x05probe\x12E\n" +
+	"\vunconfirmed\x18\x8e\x02 \x01(\v2\".gatehouse.command.UnconfirmedTimeR\vunconfirmed\"*\n" +
+	"\x0fUnconfirmedTime\x12\x17\n" +
+	"\askew_ns\x18\x01 \x01(\x03R\x06skewNs\"4\n" +
+	"\tResetTime\x12\x13\n" +
+	"\x05to_ns\x18\x01 \x01(\x03R\x04toNs\x12\x12\n" +
+	"\x04home\x18\x02 \x01(\tR\x04home\"\x84\x02\n" +
+	"\x05Clock\x12D\n" +
+	"\vunconfirmed\x18\x01 \x01(\v2\".gatehouse.command.UnconfirmedTimeR\vunconfirmed\x127\n" +
+	"\bproposal\x18\x02 \x01(\v2\x1b.gatehouse.command.ProposalR\bproposal\x128\n" +
+	"\bproposed\x18\x03 \x01(\v2\x1c.gatehouse.command.ResetTimeR\bproposed\x12\"\n" +
+	"\rreset_from_ns\x18\x04 \x01(\x03R\vresetFromNs\x12\x1e\n" +
+	"\vreset_to_ns\x18\x05 \x01(\x03R\tresetToNs\":\n" +
+	"\fChecksumRows\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\fR\x06digest\"c\n" +
+	"\x10ChecksumProgress\x123\n" +
+	"\x04next\x18\x01 \x01(\v2\x1f.gatehouse.command.ChecksumRowsR\x04next\x12\x1a\n" +
+	"\bboundary\x18\x02 \x01(\fR\bboundary\"&\n" +
 	"\x05Probe\x12\x1d\n" +
 	"\n" +
 	"changes_ns\x18\x01 \x03(\x03R\tchangesNs\"\\\n" +
@@ -20078,7 +20516,12 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"SealPolicy\x12\x1f\n" +
 	"\vrequire_hsm\x18\x01 \x01(\bR\n" +
-	"requireHsm\"m\n" +
+	"requireHsm\"H\n" +
+	"\x10AcknowledgeAlarm\x12\x12\n" +
+	"\x04home\x18\x01 \x01(\tR\x04home\x12 \n" +
+	"\voccurrences\x18\x02 \x03(\tR\voccurrences\"4\n" +
+	"\x10Acknowledgements\x12 \n" +
+	"\voccurrences\x18\x01 \x03(\tR\voccurrences\"m\n" +
 	"\n" +
 	"StartEpoch\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x16\n" +
@@ -20811,7 +21254,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06answer\x18\x03 \x01(\fR\x06answer\x12\x13\n" +
 	"\x05at_ns\x18\x04 \x01(\x03R\x04atNs\x12+\n" +
 	"\x04type\x18\x05 \x01(\x0e2\x17.gatehouse.command.TypeR\x04type\x12\x14\n" +
-	"\x05index\x18\x06 \x01(\x04R\x05index\"\xae\x01\n" +
+	"\x05index\x18\x06 \x01(\x04R\x05index\"\xd0\x01\n" +
 	"\x04Head\x12\x12\n" +
 	"\x04size\x18\x01 \x01(\x04R\x04size\x12\x1c\n" +
 	"\n" +
@@ -20820,7 +21263,9 @@ const file_command_proto_rawDesc = "" +
 	"\x06sealed\x18\x04 \x01(\x04R\x06sealed\x12!\n" +
 	"\fanchor_epoch\x18\x05 \x01(\x04R\vanchorEpoch\x12\x1d\n" +
 	"\n" +
-	"anchor_seq\x18\x06 \x01(\x04R\tanchorSeq\"O\n" +
+	"anchor_seq\x18\x06 \x01(\x04R\tanchorSeq\x12 \n" +
+	"\vtime_resets\x18\x8e\x02 \x03(\x03R\n" +
+	"timeResets\"O\n" +
 	"\vCosignature\x12\x12\n" +
 	"\x04size\x18\x01 \x01(\x04R\x04size\x12\x18\n" +
 	"\awitness\x18\x02 \x01(\tR\awitness\x12\x12\n" +
@@ -21102,7 +21547,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06target\x18\x01 \x01(\tR\x06target\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x14\n" +
 	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x19\n" +
-	"\bfound_ns\x18\x04 \x01(\x03R\afoundNs\"\x9e\x05\n" +
+	"\bfound_ns\x18\x04 \x01(\x03R\afoundNs\"\xce\x05\n" +
 	"\aReapply\x12\x1f\n" +
 	"\vrotate_keys\x18\x01 \x01(\bR\n" +
 	"rotateKeys\x12B\n" +
@@ -21120,7 +21565,9 @@ const file_command_proto_rawDesc = "" +
 	"\boutlived\x18\f \x01(\bR\boutlived\x12+\n" +
 	"\x04hold\x18\r \x01(\v2\x17.gatehouse.command.HoldR\x04hold\x12F\n" +
 	"\frelationship\x18\x0e \x01(\v2\".gatehouse.command.SetRelationshipR\frelationship\x12)\n" +
-	"\x10withdraw_consent\x18\x0f \x01(\tR\x0fwithdrawConsent\"\x89\x01\n" +
+	"\x10withdraw_consent\x18\x0f \x01(\tR\x0fwithdrawConsent\x12\x16\n" +
+	"\x06detach\x18\x10 \x01(\tR\x06detach\x12\x16\n" +
+	"\x06reopen\x18\x11 \x01(\tR\x06reopen\"\x89\x01\n" +
 	"\tSetBackup\x121\n" +
 	"\x06backup\x18\x01 \x01(\v2\x19.gatehouse.command.BackupR\x06backup\x12\x16\n" +
 	"\x06second\x18\x02 \x01(\bR\x06second\x12\x18\n" +
@@ -21425,7 +21872,7 @@ const file_command_proto_rawDesc = "" +
 	"\vROLLED_BACK\x10\x01\x12\n" +
 	"\n" +
 	"\x06NEWEST\x10\x02\x12\f\n" +
-	"\bREPEATED\x10\x03*\xd38\n" +
+	"\bREPEATED\x10\x03*\x8c:\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12,\n" +
 	"\x05FOUND\x10\x01\x1a!\x88\xb5\x18\x01\x92\xb5\x18\x05Found\xa2\xb5\x18\x10bootstrapCluster\x12(\n" +
@@ -21444,13 +21891,16 @@ const file_command_proto_rawDesc = "" +
 	"\x06RECORD\x10\r\x1a\x1a\x88\xb5\x18\x01\x92\xb5\x18\x04Tick\xa2\xb5\x18\n" +
 	"recordOnly\x12#\n" +
 	"\x04TICK\x10\x0e\x1a\x19\x88\xb5\x18\x01\x92\xb5\x18\x04Tick\xa2\xb5\x18\tapplyTick\x127\n" +
-	"\rERASE_SUBJECT\x10\x0f\x1a$\x88\xb5\x18\x01\x92\xb5\x18\fEraseSubject\xa2\xb5\x18\feraseSubject\x121\n" +
+	"\rERASE_SUBJECT\x10\x0f\x1a$\x88\xb5\x18\x01\x92\xb5\x18\fEraseSubject\xa2\xb5\x18\feraseSubject\x123\n" +
+	"\n" +
+	"RESET_TIME\x10\x8e\x02\x1a\"\x88\xb5\x18\a\x92\xb5\x18\tResetTime\x98\xb5\x18\x01\xa2\xb5\x18\tresetTime\x121\n" +
 	"\bFINALISE\x10\x10\x1a#\x88\xb5\x18\x01\x92\xb5\x18\bFinalise\xa2\xb5\x18\x0ffinaliseVersion\x123\n" +
 	"\n" +
 	"RENEW_CODE\x10\x11\x1a#\x88\xb5\x18\x01\x92\xb5\x18\tRenewCode\xa2\xb5\x18\x0erenewSetupCode\x12%\n" +
 	"\x05BLOCK\x10\x12\x1a\x1a\x88\xb5\x18\x01\x92\xb5\x18\x05Block\xa2\xb5\x18\tblockFace\x12+\n" +
 	"\aUNBLOCK\x10\x13\x1a\x1e\x88\xb5\x18\x01\x92\xb5\x18\aUnblock\xa2\xb5\x18\vunblockFace\x124\n" +
-	"\fSEAL_SEGMENT\x10\x14\x1a\"\x88\xb5\x18\x01\x92\xb5\x18\vSealSegment\xa2\xb5\x18\vsealSegment\x12.\n" +
+	"\fSEAL_SEGMENT\x10\x14\x1a\"\x88\xb5\x18\x01\x92\xb5\x18\vSealSegment\xa2\xb5\x18\vsealSegment\x128\n" +
+	"\rCHECKSUM_ROWS\x10\x98\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\fChecksumRows\xa2\xb5\x18\fchecksumRows\x12.\n" +
 	"\x06COSIGN\x10\x15\x1a\"\x88\xb5\x18\x01\x92\xb5\x18\x06Cosign\xa2\xb5\x18\x10storeCosignature\x124\n" +
 	"\rSET_AUTHORITY\x10\x16\x1a!\x88\xb5\x18\x02\x92\xb5\x18\fSetAuthority\x98\xb5\x18\x01\xa2\xb5\x18\x05setCA\x12/\n" +
 	"\bSET_RING\x10\x17\x1a!\x88\xb5\x18\x02\x92\xb5\x18\aSetRing\x98\xb5\x18\x01\xa2\xb5\x18\n" +
@@ -21602,7 +22052,8 @@ const file_command_proto_rawDesc = "" +
 	"\fANNOUNCE_DUE\x10\xf6\x01\x1a\"\x88\xb5\x18\x06\x92\xb5\x18\vAnnounceDue\xa2\xb5\x18\vannounceDue\x12F\n" +
 	"\x11SET_API_AUTHORITY\x10\xf7\x01\x1a.\x88\xb5\x18\x06\x92\xb5\x18\x0fSetAPIAuthority\x98\xb5\x18\x01\xa2\xb5\x18\x0fsetAPIAuthority\x12=\n" +
 	"\x0fSET_SEAL_POLICY\x10\xf8\x01\x1a'\x88\xb5\x18\x06\x92\xb5\x18\n" +
-	"SealPolicy\x98\xb5\x18\x01\xa2\xb5\x18\rsetSealPolicy\x128\n" +
+	"SealPolicy\x98\xb5\x18\x01\xa2\xb5\x18\rsetSealPolicy\x12H\n" +
+	"\x11ACKNOWLEDGE_ALARM\x10\xac\x02\x1a0\x88\xb5\x18\a\x92\xb5\x18\x10AcknowledgeAlarm\x98\xb5\x18\x01\xa2\xb5\x18\x10acknowledgeAlarm\x128\n" +
 	"\rFILE_SESSIONS\x10\x84\x02\x1a$\x88\xb5\x18\a\x92\xb5\x18\fFileSessions\xa2\xb5\x18\ffileSessions\x12,\n" +
 	"\tFOLLOW_UP\x10\x85\x02\x1a\x1c\x88\xb5\x18\a\x92\xb5\x18\bFollowUp\xa2\xb5\x18\bfollowUp\x12,\n" +
 	"\tNOTE_CASE\x10\x8d\x01\x1a\x1c\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase\xa2\xb5\x18\bnoteCase:9\n" +
@@ -21626,7 +22077,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 254)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 261)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -21681,454 +22132,466 @@ var file_command_proto_goTypes = []any{
 	(*ReopenCase)(nil),                    // 50: gatehouse.command.ReopenCase
 	(*RetakeCase)(nil),                    // 51: gatehouse.command.RetakeCase
 	(*Tick)(nil),                          // 52: gatehouse.command.Tick
-	(*Probe)(nil),                         // 53: gatehouse.command.Probe
-	(*Probed)(nil),                        // 54: gatehouse.command.Probed
-	(*EraseSubject)(nil),                  // 55: gatehouse.command.EraseSubject
-	(*Finalise)(nil),                      // 56: gatehouse.command.Finalise
-	(*RenewCode)(nil),                     // 57: gatehouse.command.RenewCode
-	(*Block)(nil),                         // 58: gatehouse.command.Block
-	(*Unblock)(nil),                       // 59: gatehouse.command.Unblock
-	(*SealSegment)(nil),                   // 60: gatehouse.command.SealSegment
-	(*Cosign)(nil),                        // 61: gatehouse.command.Cosign
-	(*SetAuthority)(nil),                  // 62: gatehouse.command.SetAuthority
-	(*SetAPIAuthority)(nil),               // 63: gatehouse.command.SetAPIAuthority
-	(*SealPolicy)(nil),                    // 64: gatehouse.command.SealPolicy
-	(*StartEpoch)(nil),                    // 65: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 66: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 67: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 68: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 69: gatehouse.command.Invite
-	(*Join)(nil),                          // 70: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 71: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 72: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 73: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 74: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 75: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 76: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 77: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 78: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 79: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 80: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 81: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 82: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 83: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 84: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 85: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 86: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 87: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 88: gatehouse.command.SetQuota
-	(*ProposeTrust)(nil),                  // 89: gatehouse.command.ProposeTrust
-	(*SettleTrust)(nil),                   // 90: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 91: gatehouse.command.TrustVersion
-	(*HSMKey)(nil),                        // 92: gatehouse.command.HSMKey
-	(*SetTenantKey)(nil),                  // 93: gatehouse.command.SetTenantKey
-	(*NoteProtected)(nil),                 // 94: gatehouse.command.NoteProtected
-	(*SetTariff)(nil),                     // 95: gatehouse.command.SetTariff
-	(*SuspendTenant)(nil),                 // 96: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 97: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 98: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 99: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 100: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 101: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 102: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 103: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 104: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 105: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 106: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 107: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 108: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 109: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 110: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 111: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 112: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 113: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 114: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 115: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 116: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 117: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 118: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 119: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 120: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 121: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 122: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 123: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 124: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 125: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 126: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 127: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 128: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 129: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 130: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 131: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 132: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 133: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 134: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 135: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 136: gatehouse.command.Tenant
-	(*Client)(nil),                        // 137: gatehouse.command.Client
-	(*Issuer)(nil),                        // 138: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 139: gatehouse.command.Subject
-	(*Note)(nil),                          // 140: gatehouse.command.Note
-	(*Renewal)(nil),                       // 141: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 142: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 143: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 144: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 145: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 146: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 147: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 148: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 149: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 150: gatehouse.command.Session
-	(*Evidence)(nil),                      // 151: gatehouse.command.Evidence
-	(*Result)(nil),                        // 152: gatehouse.command.Result
-	(*Template)(nil),                      // 153: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 154: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 155: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 156: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 157: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 158: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 159: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 160: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 161: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 162: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 163: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 164: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 165: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 166: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 167: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 168: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 169: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 170: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 171: gatehouse.command.Replay
-	(*Head)(nil),                          // 172: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 173: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 174: gatehouse.command.Authority
-	(*Ring)(nil),                          // 175: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 176: gatehouse.command.Invitation
-	(*Member)(nil),                        // 177: gatehouse.command.Member
-	(*Location)(nil),                      // 178: gatehouse.command.Location
-	(*Webhook)(nil),                       // 179: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 180: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 181: gatehouse.command.Secret
-	(*Notice)(nil),                        // 182: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 183: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 184: gatehouse.command.Triage
-	(*Case)(nil),                          // 185: gatehouse.command.Case
-	(*Step)(nil),                          // 186: gatehouse.command.Step
-	(*Desk)(nil),                          // 187: gatehouse.command.Desk
-	(*User)(nil),                          // 188: gatehouse.command.User
-	(*Login)(nil),                         // 189: gatehouse.command.Login
-	(*Provider)(nil),                      // 190: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 191: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 192: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 193: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 194: gatehouse.command.Group
-	(*SetTier)(nil),                       // 195: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 196: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 197: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 198: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 199: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 200: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 201: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 202: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 203: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 204: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 205: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 206: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 207: gatehouse.command.Fence
-	(*Rollback)(nil),                      // 208: gatehouse.command.Rollback
-	(*Reapply)(nil),                       // 209: gatehouse.command.Reapply
-	(*SetBackup)(nil),                     // 210: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 211: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 212: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 213: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 214: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 215: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 216: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 217: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 218: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 219: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 220: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 221: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 222: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 223: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 224: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 225: gatehouse.command.Policy
-	(*Connector)(nil),                     // 226: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 227: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 228: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 229: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 230: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 231: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 232: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 233: gatehouse.command.Quota
-	(*Usage)(nil),                         // 234: gatehouse.command.Usage
-	(*List)(nil),                          // 235: gatehouse.command.List
-	(*ListContent)(nil),                   // 236: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 237: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 238: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 239: gatehouse.command.Raised
-	(*Identity)(nil),                      // 240: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 241: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 242: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 243: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 244: gatehouse.command.Marks
-	(*Past)(nil),                          // 245: gatehouse.command.Past
-	(*Finding)(nil),                       // 246: gatehouse.command.Finding
-	(*Basis)(nil),                         // 247: gatehouse.command.Basis
-	(*Filing)(nil),                        // 248: gatehouse.command.Filing
-	(*FileSessions)(nil),                  // 249: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 250: gatehouse.command.FollowUp
-	nil,                                   // 251: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 252: gatehouse.command.Event.FactsEntry
-	nil,                                   // 253: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 254: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 255: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 256: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 257: google.protobuf.FieldOptions
+	(*UnconfirmedTime)(nil),               // 53: gatehouse.command.UnconfirmedTime
+	(*ResetTime)(nil),                     // 54: gatehouse.command.ResetTime
+	(*Clock)(nil),                         // 55: gatehouse.command.Clock
+	(*ChecksumRows)(nil),                  // 56: gatehouse.command.ChecksumRows
+	(*ChecksumProgress)(nil),              // 57: gatehouse.command.ChecksumProgress
+	(*Probe)(nil),                         // 58: gatehouse.command.Probe
+	(*Probed)(nil),                        // 59: gatehouse.command.Probed
+	(*EraseSubject)(nil),                  // 60: gatehouse.command.EraseSubject
+	(*Finalise)(nil),                      // 61: gatehouse.command.Finalise
+	(*RenewCode)(nil),                     // 62: gatehouse.command.RenewCode
+	(*Block)(nil),                         // 63: gatehouse.command.Block
+	(*Unblock)(nil),                       // 64: gatehouse.command.Unblock
+	(*SealSegment)(nil),                   // 65: gatehouse.command.SealSegment
+	(*Cosign)(nil),                        // 66: gatehouse.command.Cosign
+	(*SetAuthority)(nil),                  // 67: gatehouse.command.SetAuthority
+	(*SetAPIAuthority)(nil),               // 68: gatehouse.command.SetAPIAuthority
+	(*SealPolicy)(nil),                    // 69: gatehouse.command.SealPolicy
+	(*AcknowledgeAlarm)(nil),              // 70: gatehouse.command.AcknowledgeAlarm
+	(*Acknowledgements)(nil),              // 71: gatehouse.command.Acknowledgements
+	(*StartEpoch)(nil),                    // 72: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 73: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 74: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 75: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 76: gatehouse.command.Invite
+	(*Join)(nil),                          // 77: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 78: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 79: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 80: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 81: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 82: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 83: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 84: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 85: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 86: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 87: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 88: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 89: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 90: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 91: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 92: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 93: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 94: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 95: gatehouse.command.SetQuota
+	(*ProposeTrust)(nil),                  // 96: gatehouse.command.ProposeTrust
+	(*SettleTrust)(nil),                   // 97: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 98: gatehouse.command.TrustVersion
+	(*HSMKey)(nil),                        // 99: gatehouse.command.HSMKey
+	(*SetTenantKey)(nil),                  // 100: gatehouse.command.SetTenantKey
+	(*NoteProtected)(nil),                 // 101: gatehouse.command.NoteProtected
+	(*SetTariff)(nil),                     // 102: gatehouse.command.SetTariff
+	(*SuspendTenant)(nil),                 // 103: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 104: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 105: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 106: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 107: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 108: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 109: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 110: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 111: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 112: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 113: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 114: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 115: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 116: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 117: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 118: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 119: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 120: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 121: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 122: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 123: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 124: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 125: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 126: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 127: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 128: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 129: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 130: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 131: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 132: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 133: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 134: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 135: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 136: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 137: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 138: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 139: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 140: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 141: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 142: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 143: gatehouse.command.Tenant
+	(*Client)(nil),                        // 144: gatehouse.command.Client
+	(*Issuer)(nil),                        // 145: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 146: gatehouse.command.Subject
+	(*Note)(nil),                          // 147: gatehouse.command.Note
+	(*Renewal)(nil),                       // 148: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 149: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 150: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 151: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 152: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 153: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 154: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 155: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 156: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 157: gatehouse.command.Session
+	(*Evidence)(nil),                      // 158: gatehouse.command.Evidence
+	(*Result)(nil),                        // 159: gatehouse.command.Result
+	(*Template)(nil),                      // 160: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 161: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 162: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 163: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 164: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 165: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 166: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 167: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 168: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 169: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 170: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 171: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 172: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 173: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 174: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 175: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 176: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 177: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 178: gatehouse.command.Replay
+	(*Head)(nil),                          // 179: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 180: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 181: gatehouse.command.Authority
+	(*Ring)(nil),                          // 182: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 183: gatehouse.command.Invitation
+	(*Member)(nil),                        // 184: gatehouse.command.Member
+	(*Location)(nil),                      // 185: gatehouse.command.Location
+	(*Webhook)(nil),                       // 186: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 187: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 188: gatehouse.command.Secret
+	(*Notice)(nil),                        // 189: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 190: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 191: gatehouse.command.Triage
+	(*Case)(nil),                          // 192: gatehouse.command.Case
+	(*Step)(nil),                          // 193: gatehouse.command.Step
+	(*Desk)(nil),                          // 194: gatehouse.command.Desk
+	(*User)(nil),                          // 195: gatehouse.command.User
+	(*Login)(nil),                         // 196: gatehouse.command.Login
+	(*Provider)(nil),                      // 197: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 198: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 199: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 200: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 201: gatehouse.command.Group
+	(*SetTier)(nil),                       // 202: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 203: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 204: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 205: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 206: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 207: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 208: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 209: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 210: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 211: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 212: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 213: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 214: gatehouse.command.Fence
+	(*Rollback)(nil),                      // 215: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 216: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 217: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 218: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 219: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 220: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 221: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 222: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 223: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 224: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 225: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 226: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 227: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 228: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 229: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 230: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 231: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 232: gatehouse.command.Policy
+	(*Connector)(nil),                     // 233: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 234: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 235: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 236: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 237: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 238: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 239: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 240: gatehouse.command.Quota
+	(*Usage)(nil),                         // 241: gatehouse.command.Usage
+	(*List)(nil),                          // 242: gatehouse.command.List
+	(*ListContent)(nil),                   // 243: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 244: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 245: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 246: gatehouse.command.Raised
+	(*Identity)(nil),                      // 247: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 248: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 249: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 250: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 251: gatehouse.command.Marks
+	(*Past)(nil),                          // 252: gatehouse.command.Past
+	(*Finding)(nil),                       // 253: gatehouse.command.Finding
+	(*Basis)(nil),                         // 254: gatehouse.command.Basis
+	(*Filing)(nil),                        // 255: gatehouse.command.Filing
+	(*FileSessions)(nil),                  // 256: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 257: gatehouse.command.FollowUp
+	nil,                                   // 258: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 259: gatehouse.command.Event.FactsEntry
+	nil,                                   // 260: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 261: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 262: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 263: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 264: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	251, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	252, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	160, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	174, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
-	136, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	137, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	136, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	137, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	160, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	258, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	259, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	167, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	181, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	143, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	144, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	143, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	144, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	167, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	11,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	136, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	143, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	3,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	160, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	167, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	16,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	137, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	150, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	139, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	151, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	144, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	157, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	146, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	158, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	25,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	151, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	120, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
-	109, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	247, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
-	153, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
-	151, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	232, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	139, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	253, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	152, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	153, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	184, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	158, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	127, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
+	116, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
+	254, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	160, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	158, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	239, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	146, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	260, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	159, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	160, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	191, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	40,  // 35: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	38,  // 36: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	109, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	111, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	247, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	244, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	246, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	254, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	116, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	118, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	254, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	251, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	253, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	261, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	40,  // 43: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	178, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	111, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	247, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	185, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	118, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	254, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
 	40,  // 47: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	184, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	109, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	255, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	53,  // 51: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	170, // 52: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	139, // 53: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	153, // 54: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	173, // 55: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	174, // 56: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	174, // 57: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
-	66,  // 58: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	175, // 59: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	176, // 60: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	177, // 61: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	178, // 62: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	179, // 63: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	78,  // 64: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	188, // 65: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	189, // 66: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	83,  // 67: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	190, // 68: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	225, // 69: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	233, // 70: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	91,  // 71: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	139, // 72: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	3,   // 73: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 74: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	92,  // 75: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	104, // 76: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	99,  // 77: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	3,   // 78: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	3,   // 79: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	101, // 80: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	101, // 81: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	101, // 82: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	3,   // 83: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	3,   // 84: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	241, // 85: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	139, // 86: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	237, // 87: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 88: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	109, // 89: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	243, // 90: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	239, // 91: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	239, // 92: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	184, // 93: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	115, // 94: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	116, // 95: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	115, // 96: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	239, // 97: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	40,  // 98: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	184, // 99: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	120, // 100: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	40,  // 101: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	184, // 102: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	139, // 103: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	239, // 104: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	141, // 105: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	124, // 106: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	130, // 107: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	134, // 108: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	171, // 109: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	15,  // 110: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	92,  // 111: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	227, // 112: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	104, // 113: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	99,  // 114: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	102, // 115: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	103, // 116: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	193, // 117: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	138, // 118: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	91,  // 119: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	91,  // 120: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	34,  // 121: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	21,  // 122: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	138, // 123: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	138, // 124: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	140, // 125: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 126: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	142, // 127: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	143, // 128: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	144, // 129: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	144, // 130: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	151, // 131: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	145, // 132: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 133: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	244, // 134: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	245, // 135: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	3,   // 136: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	159, // 137: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	155, // 138: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	159, // 139: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	158, // 140: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	158, // 141: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	160, // 142: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	160, // 143: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 144: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	160, // 145: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	160, // 146: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	163, // 147: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	164, // 148: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	167, // 149: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	167, // 150: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	167, // 151: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	151, // 152: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 153: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	178, // 154: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	181, // 155: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	179, // 156: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	184, // 157: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 158: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	186, // 159: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	151, // 160: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	186, // 161: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 162: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	178, // 163: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	138, // 164: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	194, // 165: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	193, // 166: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	137, // 167: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	194, // 168: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	198, // 169: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	198, // 170: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	197, // 171: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	203, // 172: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	213, // 173: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	136, // 174: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	137, // 175: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	188, // 176: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	85,  // 177: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	216, // 178: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	223, // 179: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	224, // 180: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	213, // 181: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	212, // 182: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 183: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 184: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	214, // 185: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	216, // 186: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	216, // 187: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	216, // 188: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 189: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 190: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	220, // 191: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	218, // 192: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	216, // 193: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 194: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 195: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	223, // 196: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 197: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 198: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	180, // 199: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	226, // 200: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	181, // 201: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 202: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 203: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	232, // 204: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	231, // 205: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	230, // 206: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 207: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	241, // 208: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	241, // 209: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	241, // 210: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	238, // 211: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	237, // 212: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	232, // 213: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	236, // 214: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	184, // 215: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	242, // 216: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 217: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 218: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	237, // 219: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 220: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	232, // 221: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	244, // 222: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	245, // 223: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	246, // 224: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	109, // 225: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	239, // 226: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	248, // 227: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	153, // 228: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	184, // 229: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	256, // 230: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	256, // 231: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	256, // 232: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	256, // 233: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	257, // 234: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 235: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	236, // [236:236] is the sub-list for method output_type
-	236, // [236:236] is the sub-list for method input_type
-	235, // [235:236] is the sub-list for extension type_name
-	230, // [230:235] is the sub-list for extension extendee
-	0,   // [0:230] is the sub-list for field type_name
+	191, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	116, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	262, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	58,  // 51: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	53,  // 52: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	53,  // 53: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
+	239, // 54: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	54,  // 55: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
+	56,  // 56: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
+	177, // 57: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	146, // 58: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	160, // 59: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	180, // 60: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	181, // 61: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	181, // 62: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	73,  // 63: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	182, // 64: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	183, // 65: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	184, // 66: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	185, // 67: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	186, // 68: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	85,  // 69: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	195, // 70: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	196, // 71: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	90,  // 72: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	197, // 73: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	232, // 74: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	240, // 75: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	98,  // 76: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	146, // 77: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	3,   // 78: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 79: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	99,  // 80: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	111, // 81: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	106, // 82: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	3,   // 83: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	3,   // 84: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	108, // 85: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	108, // 86: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	108, // 87: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	3,   // 88: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	3,   // 89: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	248, // 90: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	146, // 91: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	244, // 92: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 93: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	116, // 94: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	250, // 95: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	246, // 96: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	246, // 97: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	191, // 98: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	122, // 99: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	123, // 100: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	122, // 101: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	246, // 102: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	40,  // 103: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	191, // 104: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	127, // 105: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	40,  // 106: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	191, // 107: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	146, // 108: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	246, // 109: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	148, // 110: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	131, // 111: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	137, // 112: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	141, // 113: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	178, // 114: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	15,  // 115: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	99,  // 116: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	234, // 117: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	111, // 118: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	106, // 119: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	109, // 120: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	110, // 121: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	200, // 122: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	145, // 123: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	98,  // 124: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	98,  // 125: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	34,  // 126: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
+	21,  // 127: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	145, // 128: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	145, // 129: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	147, // 130: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 131: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	149, // 132: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	150, // 133: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	151, // 134: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	151, // 135: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	158, // 136: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	152, // 137: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 138: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	251, // 139: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	252, // 140: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	3,   // 141: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	166, // 142: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	162, // 143: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	166, // 144: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	165, // 145: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	165, // 146: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	167, // 147: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	167, // 148: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 149: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	167, // 150: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	167, // 151: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	170, // 152: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	171, // 153: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	174, // 154: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	174, // 155: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	174, // 156: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	158, // 157: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 158: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	185, // 159: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	188, // 160: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	186, // 161: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	191, // 162: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 163: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	193, // 164: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	158, // 165: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	193, // 166: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 167: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	185, // 168: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	145, // 169: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	201, // 170: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	200, // 171: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	144, // 172: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	201, // 173: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	205, // 174: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	205, // 175: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	204, // 176: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	210, // 177: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	220, // 178: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	143, // 179: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	144, // 180: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	195, // 181: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	92,  // 182: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	223, // 183: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	230, // 184: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	231, // 185: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	220, // 186: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	219, // 187: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 188: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 189: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	221, // 190: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	223, // 191: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	223, // 192: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	223, // 193: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 194: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 195: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	227, // 196: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	225, // 197: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	223, // 198: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 199: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 200: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	230, // 201: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 202: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 203: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	187, // 204: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	233, // 205: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	188, // 206: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 207: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 208: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	239, // 209: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	238, // 210: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	237, // 211: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 212: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	248, // 213: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	248, // 214: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	248, // 215: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	245, // 216: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	244, // 217: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	239, // 218: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	243, // 219: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	191, // 220: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	249, // 221: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 222: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 223: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	244, // 224: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 225: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	239, // 226: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	251, // 227: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	252, // 228: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	253, // 229: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	116, // 230: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	246, // 231: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	255, // 232: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	160, // 233: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	191, // 234: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	263, // 235: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	263, // 236: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	263, // 237: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	263, // 238: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	264, // 239: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 240: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	241, // [241:241] is the sub-list for method output_type
+	241, // [241:241] is the sub-list for method input_type
+	240, // [240:241] is the sub-list for extension type_name
+	235, // [235:240] is the sub-list for extension extendee
+	0,   // [0:235] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -22137,14 +22600,14 @@ func file_command_proto_init() {
 		return
 	}
 	file_command_proto_msgTypes[16].OneofWrappers = []any{}
-	file_command_proto_msgTypes[69].OneofWrappers = []any{}
+	file_command_proto_msgTypes[76].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   254,
+			NumMessages:   261,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

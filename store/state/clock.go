@@ -93,3 +93,11 @@ func pausedDeadlines(r reader, now int64) []string {
 	}
 	return nil
 }
+
+// lastTrustedTime returns the time of the last TICK, or 0 if the clock had not been steady by then.
+func lastTrustedTime(r reader) int64 {
+	if last, _ := loadTicks(r); isClockSteady(r, last) {
+		return last
+	}
+	return 0
+}

@@ -122,3 +122,16 @@ func TestConsentCanBeWithdrawnAfterAReset(t *testing.T) {
 	require.NoError(t, err)
 	assert.False(t, stands, "consent of a session that is dated ahead")
 }
+
+func TestARestoreEndsNoHoldByATimeThatIsAhead(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	w.decidedAs("ses_1", state.Approved)
+	w.ok(w.hold("sub_ses_1", w.now+100*day))
+	then := replayed(t, w.log)
+	w.ok(w.lift("sub_ses_1"))
+	w.ok(w.tick(w.now + 365*day))
+	_, err := then.MergeNewest(w.s)
+	require.NoError(t, err)
+	_, err = state.Read(then, func(v *state.View) (*command.Hold, error) { return v.Hold("ten_a", "sub_ses_1") })
+	assert.NoError(t, err, "the hold after the restore")
+}

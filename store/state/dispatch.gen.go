@@ -265,12 +265,18 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.fileSessions(payload.(*command.FileSessions))
 	case command.Type_FOLLOW_UP:
 		return a.followUp(payload.(*command.FollowUp))
+	case command.Type_RESET_TIME:
+		return a.resetTime(payload.(*command.ResetTime))
+	case command.Type_CHECKSUM_ROWS:
+		return a.checksumRows(payload.(*command.ChecksumRows))
 	case command.Type_NOTE_ROLLBACK:
 		return a.noteRollback(payload.(*command.Rollback))
 	case command.Type_REAPPLY:
 		return a.reapply(payload.(*command.Reapply))
 	case command.Type_END_ROLLBACK:
 		return a.endRollback(payload.(*command.StartEpoch))
+	case command.Type_ACKNOWLEDGE_ALARM:
+		return a.acknowledgeAlarm(payload.(*command.AcknowledgeAlarm))
 	}
 	return fmt.Errorf("%w: %v", command.ErrUnknown, a.Type)
 }

@@ -11,6 +11,9 @@ import (
 // OpenSoonOver is OpenLazy with another size of what is large.
 func OpenSoonOver(path string, size int64) (*State, error) { return open(path, false, size) }
 
+// IsInspectionDeferred reports whether the file is in use although its pages have not been read.
+func (s *State) IsInspectionDeferred() bool { return s.deferred != nil }
+
 // List limits the number of free pages that are listed at each commit.
 func (s *State) List(most int) { s.freelistLimit = most }
 
@@ -81,4 +84,43 @@ func (v *View) RetentionStart(tenant, subject string) (int64, error) {
 	}
 	g, err := deletionDates(v, u, &command.Periods{}, v.Time())
 	return g.EndedNs, err
+}
+
+// Question is one read of the state.
+type Question func(*View) string
+
+// Ask returns the answer, or reports damage without failing the state.
+func (q Question) Ask(v *View) (answer string, damaged bool) {
+	defer func() {
+		if p := recover(); p != nil {
+			damaged = isDamagePanic(p)
+		}
+	}()
+	return q(v), false
+}
+
+// Questions returns a lookup of each row, and short scans in both directions from the gap after it.
+func (v *View) Questions() (all []Question) {
+	for t := meta + 1; t < tableCount; t++ {
+		for _, k := range append(v.Keys(t.name()), "") {
+			all = append(all, func(v *View) string {
+				if row := v.get(t, key(k)); row != nil {
+					return string(row)
+				}
+				return "missing"
+			})
+			for _, scan := range []func(*View, table, []byte, []byte, func(k, v []byte) bool){(*View).scan, (*View).scanReverse} {
+				all = append(all, func(v *View) (rows string) {
+					n := 0
+					scan(v, t, nil, key(k, ""), func(k, row []byte) bool {
+						rows += string(k) + string(row)
+						n++
+						return n < 2
+					})
+					return rows
+				})
+			}
+		}
+	}
+	return all
 }

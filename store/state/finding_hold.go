@@ -150,7 +150,12 @@ func (a *applier) holdLaterApprovals(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return a.holdApproved(later, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime)}})
+	return a.holdForFinding(later...)
+}
+
+// holdForFinding returns approved sessions of one person to review, with the usual urgency.
+func (a *applier) holdForFinding(all ...*command.Session) error {
+	return a.holdApproved(all, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime)}})
 }
 
 // standsAlone reports whether the case of a session must neither lead nor follow others. A re-authentication has no alerts of

@@ -120,7 +120,7 @@ func (m *restoreMerger) reportCluster() error {
 func (m *restoreMerger) reportMeta(k []byte) error {
 	name, _, _ := strings.Cut(string(k), "\x00")
 	switch name {
-	case string(metaTime), string(metaTicks), string(metaErasureBackfill), "parked", "fault", "removals_gone",
+	case string(metaTime), string(metaTicks), string(metaClock), string(metaErasureBackfill), "parked", "fault", "removals_gone",
 		metaProbed, metaOutage, metaDecided: // internal bookkeeping
 	case string(metaStatisticsSince): // reported with the version
 	case string(metaRing), string(metaRotate), string(metaRenewal), string(metaFinal), string(metaAuthority), APIAuthorityRow:

@@ -30,11 +30,16 @@ func (m *restoreMerger) mergeDetachments() error {
 		}
 		m.report.add(sessionDetached, s.Tenant, s.Id, "The session stays detached, and its alerts stay in their own record.")
 		a := m.newApplier(s.Tenant)
-		records, err1 := a.takeRecords(s)
-		_, err2 := a.takeJudgements(s.Subject, records, nil)
-		err = errors.Join(err1, err2, a.detach(s), m.keepSuccessor(a, successors[s.Id]), m.flushWrites(&a.tx))
+		err = errors.Join(a.repeatDetachment(s), m.keepSuccessor(a, successors[s.Id]), m.flushWrites(&a.tx))
 	}
 	return err
+}
+
+// repeatDetachment detaches a session that two people have detached in another history.
+func (a *applier) repeatDetachment(s *command.Session) error {
+	records, err1 := a.takeRecords(s)
+	_, err2 := a.takeJudgements(s.Subject, records, nil)
+	return errors.Join(err1, err2, a.detach(s))
 }
 
 // keepSuccessor copies the monitoring record that has taken over a detached session's alerts, if there is one. The alerts

@@ -99,7 +99,7 @@ func (m *restoreMerger) mergeRestoredHold(k, v []byte) error {
 	switch {
 	case err != nil || now != nil && !holdEndsLater(then, now):
 		return err
-	case then.UntilNs != 0 && then.UntilNs <= a.monotonicTime():
+	case then.UntilNs != 0 && then.UntilNs <= lastTrustedTime(m.newestRows):
 		m.report.add(holdExpired, then.Tenant, then.Object, "The legal hold stays ended: it was set "+describeHoldEnd(then)+".")
 		a.cancelHoldDeadline(then)
 		return errors.Join(a.liftHold(u, then), m.flushWrites(&a.tx))

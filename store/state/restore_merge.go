@@ -14,7 +14,7 @@ import (
 
 // rolledBackMetaKeys lists the meta rows that a restore rolls back along with the tables they describe.
 var rolledBackMetaKeys = [][]byte{
-	metaFormat, metaApplied, metaFacesMigrated, metaCasesMigrated, metaUsage, metaRepaired, metaModels, metaMigration,
+	metaFormat, metaApplied, metaChecksums, metaFacesMigrated, metaCasesMigrated, metaUsage, metaRepaired, metaModels, metaMigration,
 	metaRollback, // the restore's new epoch removes it
 }
 
@@ -73,6 +73,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 	if err := h.checkSameHistory(); err != nil {
 		return err
 	}
+	restoredTime := int64(metaUint64(s.rows, metaTime))
 	s.index, s.term = newest.index, newest.term
 	s.version.Store(0) // mergeMeta may raise it
 	for _, do := range []func() error{
@@ -80,7 +81,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 		h.mergeTrust, h.mergeClients, h.mergeTokenClients, h.dropTrustProposals, h.dropInvitations, h.mergeMeta, h.mergeTier,
 		h.takeNewestTables, h.mergeUsers, h.mergeWebhooks, h.mergeProviders, h.keepTenantAdmins,
 		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeUnlinks, h.mergeDetachments, h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,
-		h.reportPictures, h.reportLostRows,
+		h.reportPictures, h.reportLostRows, func() error { return h.repeatTimeReset(restoredTime) },
 	} {
 		if err := do(); err != nil {
 			return s.fail(err)

@@ -80,6 +80,8 @@ func (a *applier) reapply(p *command.Reapply) error {
 		return a.unblockFace(&command.Unblock{Blocked: p.Unblock})
 	case p.Erase != "":
 		return a.reapplyErasure(p.Erase, p.Outlived)
+	case p.Detach != "", p.Reopen != "":
+		return a.reapplyCorrection(p)
 	case p.Hold != nil:
 		return a.reapplyHold(p.Hold)
 	case p.Relationship != nil:
@@ -171,6 +173,20 @@ func (a *applier) reapplyErasure(subject string, outlived bool) error {
 	}
 	a.answer.Id, u.Outlived = u.Id, outlived
 	return a.erasePerson(u, a.Events[0])
+}
+
+// reapplyCorrection keeps a stranger's face from being on file again. The lost decision is not copied: people repeat it.
+func (a *applier) reapplyCorrection(p *command.Reapply) error {
+	s, err := a.loadLiveSession(cmp.Or(p.Detach, p.Reopen))
+	switch {
+	case s == nil:
+		return cmp.Or(err, refuse(NoSession))
+	case p.Detach != "":
+		return a.repeatDetachment(s)
+	case !IsCleared(s):
+		return refuse(SessionClosed)
+	}
+	return a.holdForFinding(s)
 }
 
 func (a *applier) reapplyHold(h *command.Hold) error {

@@ -33,7 +33,7 @@ func (s *State) ForEachLostChange(lost *State, r *command.Rollback, apply func(L
 	// Each step sees the result of those before. Links are undone before erasures, which would otherwise take both people.
 	for _, find := range []func() error{
 		f.findKeys, f.findTenants, f.findClients, f.findUsers, f.findProviders, f.findWebhooks, f.findPeriods,
-		f.findUnlinks, f.findErasures, f.findHolds, f.findDeclarations,
+		f.findUnlinks, f.findErasures, f.findDetachments, f.findRevokedApprovals, f.findHolds, f.findDeclarations,
 	} {
 		if err := s.Commit(); err != nil {
 			return err
@@ -163,6 +163,36 @@ func (f *lossFinder) findErasures() error {
 			f.add(own.Tenant, audit.SubjectEraseRequest, "subject", own.Id, &command.Reapply{Erase: own.Id})
 		}
 		return nil
+	})
+}
+
+func (f *lossFinder) findDetachments() error {
+	return f.eachLiveSession(func(own, lost *command.Session) {
+		if lost.DetachedNs != 0 {
+			f.add(own.Tenant, audit.SessionDetach, "session", own.Id, &command.Reapply{Detach: own.Id}).Subject = own.Subject
+		}
+	})
+}
+
+func (f *lossFinder) findRevokedApprovals() error {
+	return f.eachLiveSession(func(own, lost *command.Session) {
+		if IsCleared(own) && !IsReauthentication(own) && (lost.State == Rejected || hasUndecidedCase(lost)) {
+			f.add(own.Tenant, audit.ReviewEscalate, "case", CaseID(own.Id), &command.Reapply{Reopen: own.Id}).Subject = own.Subject
+		}
+	})
+}
+
+// eachLiveSession calls do for the sessions that both states have, unless they are being erased.
+func (f *lossFinder) eachLiveSession(do func(own, lost *command.Session)) error {
+	return eachPair(f.own, f.lost, sessions, func(own, lost *command.Session) error {
+		if lost == nil || own.State == Erased {
+			return nil
+		}
+		u, err := f.own.Subject(own.Tenant, own.Subject)
+		if err == nil && isLivePerson(f.own, u) {
+			do(own, lost)
+		}
+		return err
 	})
 }
 

@@ -85,7 +85,7 @@ func (f *lossFinder) findUsers() error {
 	return errors.Join(changed, eachPair(f.lost, f.own, users, func(lost, own *command.User) error {
 		unknown := own == nil && len(lost.External) > 0 && f.own.get(userNames, key(lost.Tenant, string(lost.External))) == nil
 		if unknown && lost.DisabledNs != 0 && f.sharesKey(lost.Tenant) {
-			lost.Login = nil // somebody else may have the name
+			lost.Login = nil // another user may have the name
 			f.add(lost.Tenant, audit.UserDisable, "user", lost.Id, &command.Reapply{User: lost})
 		}
 		return nil

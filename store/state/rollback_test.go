@@ -173,3 +173,21 @@ func TestRollbackOfRandomHistories(t *testing.T) {
 		back.reapplyFrom(lost)
 	}
 }
+
+func TestRollbackKeepsCorrections(t *testing.T) {
+	lost := foundedAt(t, command.Version)
+	for _, id := range []string{"ses_kept", "ses_detached", "ses_revoked"} {
+		lost.decidedAs(id, state.Approved)
+	}
+	snapshot := len(lost.log)
+	lost.ok(by("cli_1", lost.command(command.Type_DETACH_SESSION, "ten_a", &command.DetachSession{Session: "ses_detached", Step: state.StepPropose})))
+	lost.ok(by("cli_2", lost.command(command.Type_DETACH_SESSION, "ten_a", &command.DetachSession{Session: "ses_detached", Step: state.StepApprove})))
+	lost.ok(lost.reopenCase("ses_revoked", "cli_1"))
+
+	w := rolledBack(t, lost, snapshot)
+	w.reapplyFrom(lost)
+	assert.Zero(t, w.reapplyFrom(lost), "changes of a second run")
+	for id, want := range map[string]string{"ses_kept": state.Approved, "ses_detached": state.Erased, "ses_revoked": state.InReview} {
+		assert.Equal(t, want, w.session(id).State, "state of %s", id)
+	}
+}

@@ -83,6 +83,9 @@ func (c *Clock) Now() time.Time {
 // System returns the time of this server's own clock, which may be wrong.
 func (c *Clock) System() time.Time { return c.system().Round(0) }
 
+// Source returns the function that New was given.
+func (c *Clock) Source() func() time.Time { return c.system }
+
 // Agrees reports whether the time is known, and this server's clock shows it.
 func (c *Clock) Agrees() bool {
 	c.mu.Lock()

@@ -145,6 +145,7 @@ func (g *GoLive) checkNodes(l *checklist, d *Diagnosis) {
 	unknown := slices.ContainsFunc(o.Members, func(m membership.MemberStatus) bool { return m.Report.Setup == nil })
 	l.add("nodes", "Three nodes vote",
 		d.listed(membership.NoMajority, membership.NoLeader, membership.NoCommit, membership.NodeDown, membership.NodeRejected, membership.NodeSealed),
+		d.listed(watch.RolledBack),
 		failIf(unknown, "a node runs an earlier release", "gatehouse upgrade apply"),
 		few,
 		d.listed(membership.NotFinalised))

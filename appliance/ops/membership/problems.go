@@ -34,7 +34,7 @@ const warnExpiry = 7 * 24 * time.Hour
 
 // IsOutage reports whether a problem means that nothing can be written.
 func IsOutage(p Problem) bool {
-	return p.Kind == NoMajority || p.Kind == NoLeader || p.Kind == NoCommit
+	return p.Kind == NoMajority || p.Kind == NoLeader || p.Kind == NoCommit || p.Kind == string(alarm.RolledBack)
 }
 
 // NewProblem returns a problem of some nodes or, without any, of the cluster. It puts their names in place of NODE: in

@@ -171,6 +171,9 @@ func drainBody(control *http.ResponseController, r *http.Request, known bool, st
 	if known {
 		most = 3*int64(picture.DefaultLimits().Bytes) + rest.FormOverhead
 	}
+	if r.ContentLength > most { // the stream would be reset all the same
+		return
+	}
 	_, _ = io.CopyN(io.Discard, r.Body, most) // the response is written however this ends
 }
 
