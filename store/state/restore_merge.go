@@ -13,7 +13,8 @@ import (
 )
 
 // rolledBackMetaKeys lists the meta rows that a restore rolls back along with the tables they describe.
-var rolledBackMetaKeys = [][]byte{metaFormat, metaApplied, metaChecksums, metaFacesMigrated, metaCasesMigrated, metaUsage, metaRepaired, metaModels, metaMigration}
+var rolledBackMetaKeys = [][]byte{metaFormat, metaApplied, metaChecksums, metaFacesMigrated, metaCasesMigrated, metaUsage, metaRepaired,
+	metaModels, metaMigration}
 
 func isRolledBack(metaKey []byte) bool {
 	return bytes.HasPrefix(metaKey, recomputationKey("")) || bytes.HasPrefix(metaKey, trialKey("")) || bytes.HasPrefix(metaKey, fullRescreeningKey("")) ||
