@@ -167,9 +167,9 @@ func New(c Config) (*Node, error) {
 }
 
 // newNode returns a node with a checked configuration.
-func newNode(c Config, keeper *clock.Clock) *Node {
-	c.Now = keeper.Now
-	n := &Node{Config: c, clock: keeper, wakeups: newWakeups(), loaded: make(chan error, 1), proposer: &proposal.Proposer{Now: c.Now, Rand: c.Rand},
+func newNode(c Config, clusterTime *clock.Clock) *Node {
+	c.Now = clusterTime.Now
+	n := &Node{Config: c, clock: clusterTime, wakeups: newWakeups(), loaded: make(chan error, 1), proposer: &proposal.Proposer{Now: c.Now, Rand: c.Rand},
 		fatal: make(chan error, 1), metrics: health.NewMetrics(c.Version)}
 	n.proposer.Location, n.rpc = c.Location, &peerClient{n, peer.RPC}
 	if c.Demo {

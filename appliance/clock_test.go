@@ -1,6 +1,7 @@
 package appliance_test
 
 import (
+	"net/url"
 	"path/filepath"
 
 	"gatehouse/appliance/api"
@@ -17,7 +18,6 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
-	"gatehouse/store/id"
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
@@ -36,12 +36,14 @@ func waitForClockAlarm(t *testing.T, n *appliancetest.Node, alarm string) {
 
 const clockError = 365 * 24 * time.Hour
 
-// wantSessionDated checks the date that a new session gets.
-func wantSessionDated(t *testing.T, op *appliancetest.Client, at time.Time, when string) {
+// wantSessionDated checks the date that a new session gets, and returns its id.
+func wantSessionDated(t *testing.T, op *appliancetest.Client, at time.Time, when string) string {
 	t.Helper()
-	created, err := id.Time(op.Create(t))
+	session := op.Create(t)
+	created, err := time.Parse(time.RFC3339, op.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200).Text(t, "created_at"))
 	require.NoError(t, err)
 	assert.WithinDuration(t, at, created, time.Hour, "date of a session %s", when)
+	return session
 }
 
 func TestOneWrongClockDatesNothing(t *testing.T) {
@@ -91,12 +93,12 @@ func TestTwoPeopleBringBackASingleNode(t *testing.T) {
 	t.Parallel()
 	n := appliancetest.Start(t)
 	op, auditor := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Auditor)
-	first, second := n.Home.Admin, n.Home.Key(t, access.PlatformAdmin)
+	first, second := n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin)
 	first.Do(t, "POST", "/v1/cluster/time/reset", nil).Want(t, 409)
 	n.Restart(t, func() { n.Clock.SetError(clockError) })
 	n.Clock.SetError(0)
 	waitForClockAlarm(t, n, "clock_unconfirmed")
-	wantSessionDated(t, op, time.Now().Add(clockError), "after the clock has jumped back")
+	earlier := wantSessionDated(t, op, time.Now().Add(clockError), "after the clock has jumped back")
 	for _, who := range []*appliancetest.Client{first, first, second} {
 		var reset api.TimeReset
 		who.Do(t, "POST", "/v1/cluster/time/reset", nil).Want(t, 200).JSON(t, &reset)
@@ -104,7 +106,10 @@ func TestTwoPeopleBringBackASingleNode(t *testing.T) {
 	}
 	n.Restart(t, nil)
 	since := time.Now()
-	wantSessionDated(t, op, since, "after the reset")
+	later := wantSessionDated(t, op, since, "after the reset")
+	assert.Less(t, earlier, later, "order of the ids, which decides the face on file")
+	today := url.Values{"created_after": {since.Format(time.RFC3339Nano)}, "created_before": {since.Add(time.Hour).Format(time.RFC3339)}}
+	assert.Contains(t, string(op.Do(t, "GET", "/v1/sessions?"+today.Encode(), nil).Want(t, 200).Body), later, "sessions by their date")
 	for _, side := range []string{"after", "before"} {
 		var found struct{ Events []appliancetest.Leaf }
 		auditor.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(map[string]any{"action": "session.create", side: since})).Want(t, 200).JSON(t, &found)

@@ -46,16 +46,16 @@ func TestAcknowledgeEmergencyAccess(t *testing.T) {
 		return n.As(*made.Key)
 	}
 	createdBy := func(c *appliancetest.Client) *appliancetest.Client {
-		body := appliancetest.JSON(`{"name":"heir","roles":["platform_admin","tenant_admin"]}`)
+		body := appliancetest.JSON(`{"name":"successor","roles":["platform_admin","tenant_admin"]}`)
 		return n.As(c.Do(t, "POST", "/v1/clients", body).Want(t, 201).Text(t, "key"))
 	}
 	acknowledge(t, root, alarm).Refused(t, "cluster-state")
 
 	emergency := issue("")
-	heir := createdBy(createdBy(emergency))
+	successor := createdBy(createdBy(emergency))
 	n.Clock.Advance(6 * 24 * time.Hour)
 	acknowledge(t, emergency, alarm).Refused(t, "forbidden")
-	acknowledge(t, heir, alarm).Refused(t, "forbidden")
+	acknowledge(t, successor, alarm).Refused(t, "forbidden")
 	acknowledge(t, n.Home.NewKey(t, access.TenantAdmin), alarm).Refused(t, "forbidden")
 	acknowledge(t, bank.Admin, alarm).Refused(t, "cluster-state")
 	acknowledge(t, root, alarm).Want(t, 200)
@@ -65,7 +65,7 @@ func TestAcknowledgeEmergencyAccess(t *testing.T) {
 	n.Clock.Advance(2 * 24 * time.Hour)
 	intruder := issue(bank.ID)
 	acknowledge(t, emergency, alarm).Refused(t, "forbidden")
-	acknowledge(t, heir, alarm).Want(t, 200)
+	acknowledge(t, successor, alarm).Want(t, 200)
 	assert.True(t, sees(bank.Admin), "the tenant sees what the platform has acknowledged")
 	acknowledge(t, intruder, alarm).Refused(t, "forbidden")
 	acknowledge(t, bank.Admin, alarm).Want(t, 200)

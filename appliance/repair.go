@@ -101,7 +101,7 @@ func (n *Node) repairState(ctx context.Context) error {
 
 func (n *Node) recordRepair(from string) error {
 	n.Log.Warn("the state was repaired", "from", from, "damage", n.damage, "next", "check this server's disk and memory")
-	detail := fmt.Sprintf("with the copy of %s, at %s\n", from, n.Now().UTC().Format(time.RFC3339))
+	detail := fmt.Sprintf("repaired at %s with the intact copy of %s\n", n.Now().UTC().Format(time.RFC3339), from)
 	return disk.WriteFile(filepath.Join(n.Data, repairedFile), []byte(detail), 0o600)
 }
 

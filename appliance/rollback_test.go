@@ -104,3 +104,30 @@ func TestRolledBackClusterStopsOnAllNodes(t *testing.T) {
 	}
 	mustVerify(t, source, 0)
 }
+
+func TestRollbackFollowsAMovedBackup(t *testing.T) {
+	testtier.Full(t)
+	testtier.Sequential(t)
+	t.Parallel()
+	for name, status := range map[string]int{"moved": 200, "disabled": 409} {
+		t.Run(name, func(t *testing.T) {
+			n := startWithBackup(t)
+			admin, revoked := n.Home.Admin, n.Home.NewKey(t, access.PlatformAdmin)
+			snapshot := filepath.Join(t.TempDir(), "snapshot")
+			n.Restart(t, func() { copyPath(t, n.Data, snapshot) })
+			requestBackup(t, admin, newSource(t), false).Want(t, 200)
+			admin.Do(t, "DELETE", "/v1/clients/"+revoked.ID, nil)
+			n.backUpNow(t)
+			if name == "disabled" {
+				admin.Do(t, "DELETE", "/v1/backup", nil).Want(t, 200)
+			}
+			n.Restart(t, func() {
+				rename(t, n.Data, n.Data+".lost")
+				rename(t, snapshot, n.Data)
+			})
+			n.waitForBackupProblem(t, "rolled back")
+			assert.Contains(t, []int{403, 409}, revoked.Do(t, "POST", "/v1/backup/continue", nil).Status, "answer to the revoked administrator")
+			admin.Do(t, "POST", "/v1/backup/continue", nil).Want(t, status)
+		})
+	}
+}

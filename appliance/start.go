@@ -423,7 +423,7 @@ func (n *Node) openAPI() error {
 		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.AcceptSpecimens, AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
 		Backup: n.archive, Members: n.members, Keys: n.keyRotator, Engine: n.engine, Sources: sources, Metrics: n.metrics, Log: n.Log, Now: n.Now,
 		TenantKeys: n.tenantKeys, Tier: n.tier, Admin: n.admin, HSM: n.hsmSlots, Tokens: tokens, Reporting: reports,
-		CaptureEndpoint: n.captureEndpoint, Imports: imports, TenantExports: exports, GoLive: n.goLive,
+		CaptureEndpoint: n.captureEndpoint, Imports: imports, TenantExports: exports, GoLive: n.goLive, Manual: n.Manual,
 		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: func() int { return 4 * n.engine.Workers() },
 	}})
 	if err != nil {

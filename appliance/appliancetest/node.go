@@ -16,14 +16,17 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"gatehouse/appliance"
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/clock"
 	"gatehouse/appliance/base/egress/egresstest"
+	"gatehouse/appliance/base/manual"
 	"gatehouse/engine/enginetest"
 )
 
@@ -78,6 +81,7 @@ func Open(t testing.TB, options ...Option) *Node {
 		Font:            func(name string) ([]byte, error) { return enginetest.ReadAsset("fonts/" + name) },
 		AcceptSpecimens: true, // tests have no other documents
 		PrecheckTimeout: time.Hour,
+		Manual:          fstest.MapFS{manual.APIFile: {Data: []byte(api.Page)}},
 		Reserve:         1 << 20, Now: n.Clock.now, Log: slog.New(slog.NewJSONHandler(n.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}
 	for _, o := range options {

@@ -88,6 +88,9 @@ func Check(ctx context.Context, dir string, progress func(what string, done, tot
 		return nil, err
 	}
 	r.Findings = append(r.Findings, found...)
+	if covered, err := state.Read(s, func(v *state.View) (bool, error) { return v.HasChecksums(), nil }); err == nil && !covered {
+		r.Notes = append(r.Notes, "rows get checksums after 'gatehouse cluster finalise': until then, an altered value may pass this check")
+	}
 	if absent > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("%d pictures are not here: the node fetches them from the other nodes or from the backup", absent))
 	}

@@ -150,7 +150,7 @@ func (r *rebuiltState) close() error {
 // setPosition records the index and time of the last entry applied to s.
 func (r *rebuiltState) setPosition(s *state.State) error {
 	r.index, _ = s.Applied()
-	return s.View(func(v *state.View) error { r.until = time.Unix(0, v.Time()).UTC(); return nil })
+	return s.View(func(v *state.View) error { r.until = v.WrittenUntil(time.Now()).UTC(); return nil })
 }
 
 // Loss describes the entries that a backup once had and a restore could not read.

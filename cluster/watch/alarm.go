@@ -288,7 +288,8 @@ func (k Kind) Advice() string {
 	case ListOutdated:
 		return "Check that the download still fetches the publisher's latest files, then import and activate them. 'gatehouse lists status' shows each list."
 	case KeyFileFailing:
-		return "Do not restart the node. Put the file back, or run 'gatehouse seal add file --path PATH' there and 'gatehouse seal remove' for the lost slot."
+		return "Do not restart the node. Put the file back, or run 'gatehouse seal add file --path PATH' and 'gatehouse seal remove' for the lost " +
+			"slot, both with the node's address as --server."
 	case HSMFailing:
 		return "Do what the alarm's detail says; 'gatehouse seal status' shows it too. The node continues by itself once the HSM works."
 	case ErasureLate:

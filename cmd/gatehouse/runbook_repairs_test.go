@@ -315,11 +315,12 @@ func refillTrustStore(in *incident) {
 func resetTime(in *incident) {
 	in.restartWithClock(in.Members[0], 20*time.Hour)
 	in.restartWithClock(in.Members[0], 0)
-	in.awaitOutput("gatehouse cluster status --json", "clock_behind")
+	in.awaitOutput("gatehouse cluster status --json", "clock_unconfirmed")
 	for _, who := range []string{"first", "second"} {
 		in.run("gatehouse client create --role platform_admin --name " + who + " --out " + who)
-		in.do("cluster reset-time", "--profile", who)
 	}
+	in.do("cluster reset-time", "--profile", "first")
+	in.do("cluster reset-time", "--profile", "second")
 	s, err := in.clientOf(in.Members[0], in.key).CreateSession(in.t.Context(), "", faulttest.Request("after the reset"))
 	require.NoError(in.t, err)
 	require.WithinDuration(in.t, time.Now(), s.CreatedAt, time.Hour, "the date of a new session")

@@ -36,6 +36,7 @@ const (
 	secretFolder   = "secret"
 	aliveFolder    = "alive"
 	prunedFolder   = "pruned"
+	leftFolder     = "left"
 
 	// maxSmallFile is the maximum size of archive.json and other small pieces.
 	maxSmallFile = 64 << 10
@@ -282,7 +283,7 @@ func stateName(branch, index uint64) string {
 // PutState stores a copy of the state. Its tip is the copy's last entry and hash, which lets a
 // writer compare histories without reading the copy.
 func (a *Archive) PutState(ctx context.Context, branch uint64, tip Tip, f File) error {
-	if err := a.putTip(ctx, branch, tip); err != nil {
+	if err := a.putTip(ctx, tipName(branch, tip.Index), tip); err != nil {
 		return err
 	}
 	return a.putFile(ctx, stateName(branch, tip.Index), f)

@@ -67,8 +67,7 @@ func tipName(branch, index uint64) string {
 
 // putTip stores a tip. It overwrites an existing one, which a writer may have left if it was killed before
 // writing its copy.
-func (a *Archive) putTip(ctx context.Context, branch uint64, t Tip) error {
-	name := tipName(branch, t.Index)
+func (a *Archive) putTip(ctx context.Context, name string, t Tip) error {
 	var piece bytes.Buffer
 	err := a.encryptPiece(name, &piece, func(w io.Writer) error {
 		return writeLog(w, LogPart{Last: t.Index, Hash: t.Hash, Entries: func(do func(state.Entry) error) error {
@@ -121,6 +120,23 @@ func (a *Archive) NewestTip(ctx context.Context, branch uint64) (Tip, error) {
 		}
 	}
 	return Tip{}, cmp.Or(err1, err2, ErrEmpty)
+}
+
+// PutDeparture stores the entry with which the cluster has moved or disabled this backup. A cluster that is rolled back
+// would otherwise take the branch's end for the end of its history.
+func (a *Archive) PutDeparture(ctx context.Context, branch uint64, e state.Entry) error {
+	return a.putTip(ctx, path.Join(leftFolder, formatNumber(branch), formatNumber(e.Index)), Tip{Index: e.Index, Command: e.Data})
+}
+
+// ReadDeparture returns the newest entry of PutDeparture, or the zero Tip.
+func (a *Archive) ReadDeparture(ctx context.Context, branch uint64) (Tip, error) {
+	folder := path.Join(leftFolder, formatNumber(branch))
+	all, err := a.listNumbers(ctx, folder)
+	if err != nil || len(all) == 0 {
+		return Tip{}, err
+	}
+	newest := slices.Max(all)
+	return a.ReadTip(ctx, Extent{End: newest, tip: path.Join(folder, formatNumber(newest))})
 }
 
 // PutEndMarker records the archive's newest entry in the key target. Otherwise the removal of the archive's

@@ -25,7 +25,7 @@ var endOfBranch = restorePoint{math.MaxInt64, math.MaxUint64}
 // checkReachable returns ErrTooEarly if s is already later than m.
 func (m restorePoint) checkReachable(s *state.State) error {
 	return s.View(func(v *state.View) error {
-		if v.Time() > m.ns {
+		if v.WrittenUntil(time.Now()).UnixNano() > m.ns {
 			return ErrTooEarly
 		}
 		return nil

@@ -4262,6 +4262,7 @@ type Clock struct {
 	Proposed      *ResetTime             `protobuf:"bytes,3,opt,name=proposed,proto3" json:"proposed,omitempty"`
 	ResetFromNs   int64                  `protobuf:"varint,4,opt,name=reset_from_ns,json=resetFromNs,proto3" json:"reset_from_ns,omitempty"` // of the last reset that went back
 	ResetToNs     int64                  `protobuf:"varint,5,opt,name=reset_to_ns,json=resetToNs,proto3" json:"reset_to_ns,omitempty"`
+	ReachedNs     int64                  `protobuf:"varint,6,opt,name=reached_ns,json=reachedNs,proto3" json:"reached_ns,omitempty"` // the latest TICK after which the clocks went back
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4331,6 +4332,66 @@ func (x *Clock) GetResetToNs() int64 {
 	return 0
 }
 
+func (x *Clock) GetReachedNs() int64 {
+	if x != nil {
+		return x.ReachedNs
+	}
+	return 0
+}
+
+// IDFloor says that the ids of sessions that are created from a time on hold a later time than floor_ns.
+type IDFloor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BeginsNs      int64                  `protobuf:"varint,1,opt,name=begins_ns,json=beginsNs,proto3" json:"begins_ns,omitempty"`
+	FloorNs       int64                  `protobuf:"varint,2,opt,name=floor_ns,json=floorNs,proto3" json:"floor_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IDFloor) Reset() {
+	*x = IDFloor{}
+	mi := &file_command_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IDFloor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IDFloor) ProtoMessage() {}
+
+func (x *IDFloor) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IDFloor.ProtoReflect.Descriptor instead.
+func (*IDFloor) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *IDFloor) GetBeginsNs() int64 {
+	if x != nil {
+		return x.BeginsNs
+	}
+	return 0
+}
+
+func (x *IDFloor) GetFloorNs() int64 {
+	if x != nil {
+		return x.FloorNs
+	}
+	return 0
+}
+
 // ChecksumRows confirms the rows that the previous step has given checksums, and takes the next step.
 type ChecksumRows struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4342,7 +4403,7 @@ type ChecksumRows struct {
 
 func (x *ChecksumRows) Reset() {
 	*x = ChecksumRows{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4354,7 +4415,7 @@ func (x *ChecksumRows) String() string {
 func (*ChecksumRows) ProtoMessage() {}
 
 func (x *ChecksumRows) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4367,7 +4428,7 @@ func (x *ChecksumRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksumRows.ProtoReflect.Descriptor instead.
 func (*ChecksumRows) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{54}
+	return file_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ChecksumRows) GetStep() uint64 {
@@ -4395,7 +4456,7 @@ type ChecksumProgress struct {
 
 func (x *ChecksumProgress) Reset() {
 	*x = ChecksumProgress{}
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4407,7 +4468,7 @@ func (x *ChecksumProgress) String() string {
 func (*ChecksumProgress) ProtoMessage() {}
 
 func (x *ChecksumProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4420,7 +4481,7 @@ func (x *ChecksumProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChecksumProgress.ProtoReflect.Descriptor instead.
 func (*ChecksumProgress) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{55}
+	return file_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ChecksumProgress) GetNext() *ChecksumRows {
@@ -4447,7 +4508,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4459,7 +4520,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4472,7 +4533,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{56}
+	return file_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Probe) GetChangesNs() []int64 {
@@ -4494,7 +4555,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4506,7 +4567,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4519,7 +4580,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{57}
+	return file_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Probed) GetFromNs() int64 {
@@ -4553,7 +4614,7 @@ type EraseSubject struct {
 
 func (x *EraseSubject) Reset() {
 	*x = EraseSubject{}
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4565,7 +4626,7 @@ func (x *EraseSubject) String() string {
 func (*EraseSubject) ProtoMessage() {}
 
 func (x *EraseSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4578,7 +4639,7 @@ func (x *EraseSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseSubject.ProtoReflect.Descriptor instead.
 func (*EraseSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{58}
+	return file_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *EraseSubject) GetSubject() string {
@@ -4604,7 +4665,7 @@ type Finalise struct {
 
 func (x *Finalise) Reset() {
 	*x = Finalise{}
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4616,7 +4677,7 @@ func (x *Finalise) String() string {
 func (*Finalise) ProtoMessage() {}
 
 func (x *Finalise) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4629,7 +4690,7 @@ func (x *Finalise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finalise.ProtoReflect.Descriptor instead.
 func (*Finalise) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{59}
+	return file_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Finalise) GetVersion() uint32 {
@@ -4648,7 +4709,7 @@ type RenewCode struct {
 
 func (x *RenewCode) Reset() {
 	*x = RenewCode{}
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4660,7 +4721,7 @@ func (x *RenewCode) String() string {
 func (*RenewCode) ProtoMessage() {}
 
 func (x *RenewCode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4673,7 +4734,7 @@ func (x *RenewCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCode.ProtoReflect.Descriptor instead.
 func (*RenewCode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{60}
+	return file_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RenewCode) GetSetupCode() []byte {
@@ -4694,7 +4755,7 @@ type Block struct {
 
 func (x *Block) Reset() {
 	*x = Block{}
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4706,7 +4767,7 @@ func (x *Block) String() string {
 func (*Block) ProtoMessage() {}
 
 func (x *Block) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4719,7 +4780,7 @@ func (x *Block) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Block.ProtoReflect.Descriptor instead.
 func (*Block) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{61}
+	return file_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Block) GetBlocked() *Blocked {
@@ -4752,7 +4813,7 @@ type Unblock struct {
 
 func (x *Unblock) Reset() {
 	*x = Unblock{}
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4764,7 +4825,7 @@ func (x *Unblock) String() string {
 func (*Unblock) ProtoMessage() {}
 
 func (x *Unblock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4777,7 +4838,7 @@ func (x *Unblock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unblock.ProtoReflect.Descriptor instead.
 func (*Unblock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{62}
+	return file_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Unblock) GetBlocked() string {
@@ -4797,7 +4858,7 @@ type SealSegment struct {
 
 func (x *SealSegment) Reset() {
 	*x = SealSegment{}
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4809,7 +4870,7 @@ func (x *SealSegment) String() string {
 func (*SealSegment) ProtoMessage() {}
 
 func (x *SealSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4822,7 +4883,7 @@ func (x *SealSegment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealSegment.ProtoReflect.Descriptor instead.
 func (*SealSegment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{63}
+	return file_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SealSegment) GetLog() string {
@@ -4848,7 +4909,7 @@ type Cosign struct {
 
 func (x *Cosign) Reset() {
 	*x = Cosign{}
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4860,7 +4921,7 @@ func (x *Cosign) String() string {
 func (*Cosign) ProtoMessage() {}
 
 func (x *Cosign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4873,7 +4934,7 @@ func (x *Cosign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosign.ProtoReflect.Descriptor instead.
 func (*Cosign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{64}
+	return file_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Cosign) GetCosignature() *Cosignature {
@@ -4892,7 +4953,7 @@ type SetAuthority struct {
 
 func (x *SetAuthority) Reset() {
 	*x = SetAuthority{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4904,7 +4965,7 @@ func (x *SetAuthority) String() string {
 func (*SetAuthority) ProtoMessage() {}
 
 func (x *SetAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4917,7 +4978,7 @@ func (x *SetAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAuthority.ProtoReflect.Descriptor instead.
 func (*SetAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SetAuthority) GetAuthority() *Authority {
@@ -4938,7 +4999,7 @@ type SetAPIAuthority struct {
 
 func (x *SetAPIAuthority) Reset() {
 	*x = SetAPIAuthority{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4950,7 +5011,7 @@ func (x *SetAPIAuthority) String() string {
 func (*SetAPIAuthority) ProtoMessage() {}
 
 func (x *SetAPIAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4963,7 +5024,7 @@ func (x *SetAPIAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAPIAuthority.ProtoReflect.Descriptor instead.
 func (*SetAPIAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SetAPIAuthority) GetNext() *Authority {
@@ -4990,7 +5051,7 @@ type SealPolicy struct {
 
 func (x *SealPolicy) Reset() {
 	*x = SealPolicy{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5002,7 +5063,7 @@ func (x *SealPolicy) String() string {
 func (*SealPolicy) ProtoMessage() {}
 
 func (x *SealPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5015,7 +5076,7 @@ func (x *SealPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPolicy.ProtoReflect.Descriptor instead.
 func (*SealPolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SealPolicy) GetRequireHsm() bool {
@@ -5036,7 +5097,7 @@ type AcknowledgeAlarm struct {
 
 func (x *AcknowledgeAlarm) Reset() {
 	*x = AcknowledgeAlarm{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5048,7 +5109,7 @@ func (x *AcknowledgeAlarm) String() string {
 func (*AcknowledgeAlarm) ProtoMessage() {}
 
 func (x *AcknowledgeAlarm) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5061,7 +5122,7 @@ func (x *AcknowledgeAlarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeAlarm.ProtoReflect.Descriptor instead.
 func (*AcknowledgeAlarm) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *AcknowledgeAlarm) GetHome() string {
@@ -5088,7 +5149,7 @@ type Acknowledgements struct {
 
 func (x *Acknowledgements) Reset() {
 	*x = Acknowledgements{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5100,7 +5161,7 @@ func (x *Acknowledgements) String() string {
 func (*Acknowledgements) ProtoMessage() {}
 
 func (x *Acknowledgements) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5113,7 +5174,7 @@ func (x *Acknowledgements) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acknowledgements.ProtoReflect.Descriptor instead.
 func (*Acknowledgements) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Acknowledgements) GetOccurrences() []string {
@@ -5137,7 +5198,7 @@ type StartEpoch struct {
 
 func (x *StartEpoch) Reset() {
 	*x = StartEpoch{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5149,7 +5210,7 @@ func (x *StartEpoch) String() string {
 func (*StartEpoch) ProtoMessage() {}
 
 func (x *StartEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5162,7 +5223,7 @@ func (x *StartEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEpoch.ProtoReflect.Descriptor instead.
 func (*StartEpoch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *StartEpoch) GetEpoch() uint64 {
@@ -5191,14 +5252,15 @@ type Signed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Log           string                 `protobuf:"bytes,1,opt,name=log,proto3" json:"log,omitempty"`
 	Size          uint64                 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
-	Root          string                 `protobuf:"bytes,3,opt,name=root,proto3" json:"root,omitempty"` // base64
+	Root          string                 `protobuf:"bytes,3,opt,name=root,proto3" json:"root,omitempty"`              // base64
+	Shared        *uint64                `protobuf:"varint,290,opt,name=shared,proto3,oneof" json:"shared,omitempty"` // after a rollback: the size up to which both histories are the same
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Signed) Reset() {
 	*x = Signed{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5210,7 +5272,7 @@ func (x *Signed) String() string {
 func (*Signed) ProtoMessage() {}
 
 func (x *Signed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5223,7 +5285,7 @@ func (x *Signed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signed.ProtoReflect.Descriptor instead.
 func (*Signed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Signed) GetLog() string {
@@ -5247,6 +5309,13 @@ func (x *Signed) GetRoot() string {
 	return ""
 }
 
+func (x *Signed) GetShared() uint64 {
+	if x != nil && x.Shared != nil {
+		return *x.Shared
+	}
+	return 0
+}
+
 // ChangeAuthority is a step of the authority's rotation: another one is trusted
 // beside it (next), then certifies in its place (switch), then is trusted alone
 // (drop). One of them is set.
@@ -5263,7 +5332,7 @@ type ChangeAuthority struct {
 
 func (x *ChangeAuthority) Reset() {
 	*x = ChangeAuthority{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5275,7 +5344,7 @@ func (x *ChangeAuthority) String() string {
 func (*ChangeAuthority) ProtoMessage() {}
 
 func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5288,7 +5357,7 @@ func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAuthority.ProtoReflect.Descriptor instead.
 func (*ChangeAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ChangeAuthority) GetBefore() []byte {
@@ -5336,7 +5405,7 @@ type SetRing struct {
 
 func (x *SetRing) Reset() {
 	*x = SetRing{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5348,7 +5417,7 @@ func (x *SetRing) String() string {
 func (*SetRing) ProtoMessage() {}
 
 func (x *SetRing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5361,7 +5430,7 @@ func (x *SetRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRing.ProtoReflect.Descriptor instead.
 func (*SetRing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SetRing) GetRing() *Ring {
@@ -5387,7 +5456,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5399,7 +5468,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5412,7 +5481,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Invite) GetInvitation() *Invitation {
@@ -5432,7 +5501,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5444,7 +5513,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5457,7 +5526,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Join) GetInvitation() string {
@@ -5492,7 +5561,7 @@ type ChangeMember struct {
 
 func (x *ChangeMember) Reset() {
 	*x = ChangeMember{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5504,7 +5573,7 @@ func (x *ChangeMember) String() string {
 func (*ChangeMember) ProtoMessage() {}
 
 func (x *ChangeMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5517,7 +5586,7 @@ func (x *ChangeMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMember.ProtoReflect.Descriptor instead.
 func (*ChangeMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ChangeMember) GetNode() string {
@@ -5592,7 +5661,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5604,7 +5673,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5617,7 +5686,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RemoveMember) GetNode() string {
@@ -5638,7 +5707,7 @@ type Reassign struct {
 
 func (x *Reassign) Reset() {
 	*x = Reassign{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5650,7 +5719,7 @@ func (x *Reassign) String() string {
 func (*Reassign) ProtoMessage() {}
 
 func (x *Reassign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5663,7 +5732,7 @@ func (x *Reassign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassign.ProtoReflect.Descriptor instead.
 func (*Reassign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Reassign) GetSession() string {
@@ -5696,7 +5765,7 @@ type AddWebhook struct {
 
 func (x *AddWebhook) Reset() {
 	*x = AddWebhook{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5708,7 +5777,7 @@ func (x *AddWebhook) String() string {
 func (*AddWebhook) ProtoMessage() {}
 
 func (x *AddWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5721,7 +5790,7 @@ func (x *AddWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddWebhook.ProtoReflect.Descriptor instead.
 func (*AddWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *AddWebhook) GetWebhook() *Webhook {
@@ -5748,7 +5817,7 @@ type ChangeWebhook struct {
 
 func (x *ChangeWebhook) Reset() {
 	*x = ChangeWebhook{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5760,7 +5829,7 @@ func (x *ChangeWebhook) String() string {
 func (*ChangeWebhook) ProtoMessage() {}
 
 func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5773,7 +5842,7 @@ func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWebhook.ProtoReflect.Descriptor instead.
 func (*ChangeWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ChangeWebhook) GetWebhook() string {
@@ -5834,7 +5903,7 @@ type RemoveWebhook struct {
 
 func (x *RemoveWebhook) Reset() {
 	*x = RemoveWebhook{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5846,7 +5915,7 @@ func (x *RemoveWebhook) String() string {
 func (*RemoveWebhook) ProtoMessage() {}
 
 func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5859,7 +5928,7 @@ func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
 func (*RemoveWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *RemoveWebhook) GetWebhook() string {
@@ -5878,7 +5947,7 @@ type SettleNotices struct {
 
 func (x *SettleNotices) Reset() {
 	*x = SettleNotices{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5890,7 +5959,7 @@ func (x *SettleNotices) String() string {
 func (*SettleNotices) ProtoMessage() {}
 
 func (x *SettleNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5903,7 +5972,7 @@ func (x *SettleNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleNotices.ProtoReflect.Descriptor instead.
 func (*SettleNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *SettleNotices) GetSettled() []*Settled {
@@ -5927,7 +5996,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5939,7 +6008,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5952,7 +6021,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Settled) GetTenant() string {
@@ -6000,7 +6069,7 @@ type ResendNotices struct {
 
 func (x *ResendNotices) Reset() {
 	*x = ResendNotices{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6012,7 +6081,7 @@ func (x *ResendNotices) String() string {
 func (*ResendNotices) ProtoMessage() {}
 
 func (x *ResendNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6025,7 +6094,7 @@ func (x *ResendNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResendNotices.ProtoReflect.Descriptor instead.
 func (*ResendNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ResendNotices) GetWebhook() string {
@@ -6058,7 +6127,7 @@ type SaveUser struct {
 
 func (x *SaveUser) Reset() {
 	*x = SaveUser{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6070,7 +6139,7 @@ func (x *SaveUser) String() string {
 func (*SaveUser) ProtoMessage() {}
 
 func (x *SaveUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6083,7 +6152,7 @@ func (x *SaveUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveUser.ProtoReflect.Descriptor instead.
 func (*SaveUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *SaveUser) GetUser() *User {
@@ -6145,7 +6214,7 @@ type EndLogins struct {
 
 func (x *EndLogins) Reset() {
 	*x = EndLogins{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6157,7 +6226,7 @@ func (x *EndLogins) String() string {
 func (*EndLogins) ProtoMessage() {}
 
 func (x *EndLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6170,7 +6239,7 @@ func (x *EndLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLogins.ProtoReflect.Descriptor instead.
 func (*EndLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *EndLogins) GetUser() string {
@@ -6196,7 +6265,7 @@ type NoteLogins struct {
 
 func (x *NoteLogins) Reset() {
 	*x = NoteLogins{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6208,7 +6277,7 @@ func (x *NoteLogins) String() string {
 func (*NoteLogins) ProtoMessage() {}
 
 func (x *NoteLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6221,7 +6290,7 @@ func (x *NoteLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogins.ProtoReflect.Descriptor instead.
 func (*NoteLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *NoteLogins) GetSeen() []*Seen {
@@ -6244,7 +6313,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6256,7 +6325,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6269,7 +6338,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Seen) GetTenant() string {
@@ -6310,7 +6379,7 @@ type SlowSignin struct {
 
 func (x *SlowSignin) Reset() {
 	*x = SlowSignin{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6322,7 +6391,7 @@ func (x *SlowSignin) String() string {
 func (*SlowSignin) ProtoMessage() {}
 
 func (x *SlowSignin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6335,7 +6404,7 @@ func (x *SlowSignin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowSignin.ProtoReflect.Descriptor instead.
 func (*SlowSignin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SlowSignin) GetName() []byte {
@@ -6361,7 +6430,7 @@ type SetProvider struct {
 
 func (x *SetProvider) Reset() {
 	*x = SetProvider{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6373,7 +6442,7 @@ func (x *SetProvider) String() string {
 func (*SetProvider) ProtoMessage() {}
 
 func (x *SetProvider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6386,7 +6455,7 @@ func (x *SetProvider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProvider.ProtoReflect.Descriptor instead.
 func (*SetProvider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *SetProvider) GetProvider() *Provider {
@@ -6411,7 +6480,7 @@ type ChangePolicy struct {
 
 func (x *ChangePolicy) Reset() {
 	*x = ChangePolicy{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6423,7 +6492,7 @@ func (x *ChangePolicy) String() string {
 func (*ChangePolicy) ProtoMessage() {}
 
 func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6436,7 +6505,7 @@ func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePolicy.ProtoReflect.Descriptor instead.
 func (*ChangePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ChangePolicy) GetKind() string {
@@ -6485,7 +6554,7 @@ type SettlePolicy struct {
 
 func (x *SettlePolicy) Reset() {
 	*x = SettlePolicy{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6497,7 +6566,7 @@ func (x *SettlePolicy) String() string {
 func (*SettlePolicy) ProtoMessage() {}
 
 func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6510,7 +6579,7 @@ func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePolicy.ProtoReflect.Descriptor instead.
 func (*SettlePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SettlePolicy) GetKind() string {
@@ -6543,7 +6612,7 @@ type SetQuota struct {
 
 func (x *SetQuota) Reset() {
 	*x = SetQuota{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6555,7 +6624,7 @@ func (x *SetQuota) String() string {
 func (*SetQuota) ProtoMessage() {}
 
 func (x *SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6568,7 +6637,7 @@ func (x *SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
 func (*SetQuota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *SetQuota) GetQuota() *Quota {
@@ -6589,7 +6658,7 @@ type ProposeTrust struct {
 
 func (x *ProposeTrust) Reset() {
 	*x = ProposeTrust{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6601,7 +6670,7 @@ func (x *ProposeTrust) String() string {
 func (*ProposeTrust) ProtoMessage() {}
 
 func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6614,7 +6683,7 @@ func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeTrust.ProtoReflect.Descriptor instead.
 func (*ProposeTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ProposeTrust) GetVersion() *TrustVersion {
@@ -6648,7 +6717,7 @@ type SettleTrust struct {
 
 func (x *SettleTrust) Reset() {
 	*x = SettleTrust{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6660,7 +6729,7 @@ func (x *SettleTrust) String() string {
 func (*SettleTrust) ProtoMessage() {}
 
 func (x *SettleTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6673,7 +6742,7 @@ func (x *SettleTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
 func (*SettleTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *SettleTrust) GetVersion() string {
@@ -6708,7 +6777,7 @@ type TrustVersion struct {
 
 func (x *TrustVersion) Reset() {
 	*x = TrustVersion{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6720,7 +6789,7 @@ func (x *TrustVersion) String() string {
 func (*TrustVersion) ProtoMessage() {}
 
 func (x *TrustVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6733,7 +6802,7 @@ func (x *TrustVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
 func (*TrustVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *TrustVersion) GetId() string {
@@ -6812,7 +6881,7 @@ type HSMKey struct {
 
 func (x *HSMKey) Reset() {
 	*x = HSMKey{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6824,7 +6893,7 @@ func (x *HSMKey) String() string {
 func (*HSMKey) ProtoMessage() {}
 
 func (x *HSMKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6837,7 +6906,7 @@ func (x *HSMKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMKey.ProtoReflect.Descriptor instead.
 func (*HSMKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *HSMKey) GetLabel() string {
@@ -6880,7 +6949,7 @@ type SetTenantKey struct {
 
 func (x *SetTenantKey) Reset() {
 	*x = SetTenantKey{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6892,7 +6961,7 @@ func (x *SetTenantKey) String() string {
 func (*SetTenantKey) ProtoMessage() {}
 
 func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6905,7 +6974,7 @@ func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantKey.ProtoReflect.Descriptor instead.
 func (*SetTenantKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *SetTenantKey) GetHsmKey() *HSMKey {
@@ -6945,7 +7014,7 @@ type NoteProtected struct {
 
 func (x *NoteProtected) Reset() {
 	*x = NoteProtected{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6957,7 +7026,7 @@ func (x *NoteProtected) String() string {
 func (*NoteProtected) ProtoMessage() {}
 
 func (x *NoteProtected) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6970,7 +7039,7 @@ func (x *NoteProtected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteProtected.ProtoReflect.Descriptor instead.
 func (*NoteProtected) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *NoteProtected) GetSinceNs() int64 {
@@ -6989,7 +7058,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7001,7 +7070,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7014,7 +7083,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -7034,7 +7103,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7046,7 +7115,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7059,7 +7128,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -7086,7 +7155,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7098,7 +7167,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7111,7 +7180,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -7139,7 +7208,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7151,7 +7220,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7164,7 +7233,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -7207,7 +7276,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7219,7 +7288,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7232,7 +7301,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -7319,7 +7388,7 @@ type RecordExport struct {
 
 func (x *RecordExport) Reset() {
 	*x = RecordExport{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7331,7 +7400,7 @@ func (x *RecordExport) String() string {
 func (*RecordExport) ProtoMessage() {}
 
 func (x *RecordExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7344,7 +7413,7 @@ func (x *RecordExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
 func (*RecordExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *RecordExport) GetTenant() string {
@@ -7395,7 +7464,7 @@ type ExportPoint struct {
 
 func (x *ExportPoint) Reset() {
 	*x = ExportPoint{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7407,7 +7476,7 @@ func (x *ExportPoint) String() string {
 func (*ExportPoint) ProtoMessage() {}
 
 func (x *ExportPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7420,7 +7489,7 @@ func (x *ExportPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
 func (*ExportPoint) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ExportPoint) GetIndex() uint64 {
@@ -7466,7 +7535,7 @@ type TenantExport struct {
 
 func (x *TenantExport) Reset() {
 	*x = TenantExport{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7478,7 +7547,7 @@ func (x *TenantExport) String() string {
 func (*TenantExport) ProtoMessage() {}
 
 func (x *TenantExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7491,7 +7560,7 @@ func (x *TenantExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
 func (*TenantExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *TenantExport) GetId() string {
@@ -7553,7 +7622,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7565,7 +7634,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7578,7 +7647,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -7652,7 +7721,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7664,7 +7733,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7677,7 +7746,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -7734,7 +7803,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7746,7 +7815,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7759,7 +7828,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ImportList) GetList() string {
@@ -7800,7 +7869,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7812,7 +7881,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7825,7 +7894,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ActivateList) GetList() string {
@@ -7854,7 +7923,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7866,7 +7935,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7879,7 +7948,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *UndoList) GetList() string {
@@ -7919,7 +7988,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7931,7 +8000,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7944,7 +8013,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *RemoveList) GetList() string {
@@ -7978,7 +8047,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7990,7 +8059,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8003,7 +8072,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -8124,7 +8193,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8136,7 +8205,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8149,7 +8218,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -8198,7 +8267,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8210,7 +8279,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8223,7 +8292,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *EntryRef) GetList() string {
@@ -8252,7 +8321,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8264,7 +8333,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8277,7 +8346,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -8328,7 +8397,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8340,7 +8409,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8353,7 +8422,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -8454,7 +8523,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8466,7 +8535,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8479,7 +8548,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -8580,7 +8649,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8592,7 +8661,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8605,7 +8674,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -8655,7 +8724,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8667,7 +8736,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8680,7 +8749,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *AlertCount) GetList() string {
@@ -8723,7 +8792,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8735,7 +8804,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8748,7 +8817,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -8798,7 +8867,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8810,7 +8879,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8823,7 +8892,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -8909,7 +8978,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8921,7 +8990,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8934,7 +9003,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -8977,7 +9046,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8989,7 +9058,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9002,7 +9071,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -9042,7 +9111,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9054,7 +9123,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9067,7 +9136,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -9086,7 +9155,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9098,7 +9167,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9111,7 +9180,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -9132,7 +9201,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9144,7 +9213,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9157,7 +9226,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -9191,7 +9260,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9203,7 +9272,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9216,7 +9285,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -9242,7 +9311,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9254,7 +9323,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9267,7 +9336,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -9289,7 +9358,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9301,7 +9370,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9314,7 +9383,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -9358,7 +9427,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9370,7 +9439,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9383,7 +9452,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -9422,7 +9491,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9434,7 +9503,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9447,7 +9516,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -9460,7 +9529,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9472,7 +9541,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9485,7 +9554,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -9508,7 +9577,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9520,7 +9589,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9533,7 +9602,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -9581,7 +9650,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9593,7 +9662,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9606,7 +9675,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -9631,7 +9700,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9643,7 +9712,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9656,7 +9725,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 type Reseal struct {
@@ -9668,7 +9737,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9680,7 +9749,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9693,7 +9762,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -9716,7 +9785,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9728,7 +9797,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9741,7 +9810,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Resealed) GetTable() string {
@@ -9790,7 +9859,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9802,7 +9871,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9815,7 +9884,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -9904,13 +9973,14 @@ type Tenant struct {
 	TrustWaiting     *TrustVersion          `protobuf:"bytes,107,opt,name=trust_waiting,json=trustWaiting,proto3" json:"trust_waiting,omitempty"`                 // set by the state
 	Deletions        []*Deletion            `protobuf:"bytes,240,rep,name=deletions,proto3" json:"deletions,omitempty"`                                           // set by the state
 	EmergencyNs      int64                  `protobuf:"varint,241,opt,name=emergency_ns,json=emergencyNs,proto3" json:"emergency_ns,omitempty"`                   // when it last got an emergency credential; set by the state
+	IdFloors         []*IDFloor             `protobuf:"bytes,270,rep,name=id_floors,json=idFloors,proto3" json:"id_floors,omitempty"`                             // one for each reset of the time; set by the state
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9922,7 +9992,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9935,7 +10005,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Tenant) GetId() string {
@@ -10085,6 +10155,13 @@ func (x *Tenant) GetEmergencyNs() int64 {
 	return 0
 }
 
+func (x *Tenant) GetIdFloors() []*IDFloor {
+	if x != nil {
+		return x.IdFloors
+	}
+	return nil
+}
+
 type Client struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -10111,7 +10188,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10123,7 +10200,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10136,7 +10213,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Client) GetId() string {
@@ -10269,7 +10346,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10281,7 +10358,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10294,7 +10371,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Issuer) GetId() string {
@@ -10338,7 +10415,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10350,7 +10427,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10363,7 +10440,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Subject) GetId() string {
@@ -10507,7 +10584,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10519,7 +10596,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10532,7 +10609,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Note) GetBy() *Actor {
@@ -10589,7 +10666,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10601,7 +10678,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10614,7 +10691,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -10685,7 +10762,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10697,7 +10774,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10710,7 +10787,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Shards) GetTenant() string {
@@ -10745,7 +10822,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10757,7 +10834,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10770,7 +10847,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Wiped) GetNode() string {
@@ -10798,7 +10875,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10810,7 +10887,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10823,7 +10900,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -10868,7 +10945,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10880,7 +10957,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10893,7 +10970,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Ticket) GetLink() string {
@@ -10985,7 +11062,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10997,7 +11074,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11010,7 +11087,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -11052,7 +11129,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11064,7 +11141,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11077,7 +11154,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -11114,7 +11191,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11126,7 +11203,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11139,7 +11216,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -11186,7 +11263,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11198,7 +11275,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11211,7 +11288,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -11276,7 +11353,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11288,7 +11365,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11301,7 +11378,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Session) GetId() string {
@@ -11657,7 +11734,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11669,7 +11746,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11682,7 +11759,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Evidence) GetId() string {
@@ -11809,7 +11886,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11821,7 +11898,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11834,7 +11911,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Result) GetSession() string {
@@ -11881,7 +11958,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11893,7 +11970,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11906,7 +11983,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Template) GetSession() string {
@@ -11978,7 +12055,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11990,7 +12067,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12003,7 +12080,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -12044,7 +12121,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12056,7 +12133,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12069,7 +12146,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -12107,7 +12184,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12119,7 +12196,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12132,7 +12209,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -12211,7 +12288,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12223,7 +12300,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12236,7 +12313,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -12280,7 +12357,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12292,7 +12369,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12305,7 +12382,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -12354,7 +12431,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12366,7 +12443,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12379,7 +12456,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Embedding) GetModel() string {
@@ -12412,7 +12489,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12424,7 +12501,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12437,7 +12514,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *ModelPack) GetName() string {
@@ -12500,7 +12577,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12512,7 +12589,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12525,7 +12602,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -12561,7 +12638,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12573,7 +12650,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12586,7 +12663,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -12667,7 +12744,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12679,7 +12756,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12692,7 +12769,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -12750,7 +12827,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12762,7 +12839,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12775,7 +12852,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -12826,7 +12903,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12838,7 +12915,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12851,7 +12928,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -12945,7 +13022,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12957,7 +13034,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12970,7 +13047,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -13018,7 +13095,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13030,7 +13107,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13043,7 +13120,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *TrialCount) GetName() string {
@@ -13075,7 +13152,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13087,7 +13164,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13100,7 +13177,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Trial) GetPair() string {
@@ -13160,7 +13237,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13172,7 +13249,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13185,7 +13262,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Enrolment) GetList() string {
@@ -13247,7 +13324,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13259,7 +13336,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13272,7 +13349,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Blocked) GetId() string {
@@ -13345,7 +13422,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13357,7 +13434,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13370,7 +13447,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -13433,7 +13510,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13445,7 +13522,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13458,7 +13535,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -13522,7 +13599,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13534,7 +13611,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13547,7 +13624,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -13586,7 +13663,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13598,7 +13675,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13611,7 +13688,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -13661,7 +13738,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13673,7 +13750,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13686,7 +13763,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -13717,7 +13794,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13729,7 +13806,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13742,7 +13819,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Invitation) GetId() string {
@@ -13802,7 +13879,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13814,7 +13891,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13827,7 +13904,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Member) GetId() string {
@@ -13934,7 +14011,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13946,7 +14023,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13959,7 +14036,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Location) GetNode() string {
@@ -14014,7 +14091,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14026,7 +14103,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14039,7 +14116,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Webhook) GetId() string {
@@ -14149,7 +14226,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14161,7 +14238,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14174,7 +14251,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -14194,7 +14271,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14206,7 +14283,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14219,7 +14296,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -14265,7 +14342,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14277,7 +14354,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14290,7 +14367,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Notice) GetId() string {
@@ -14441,7 +14518,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14453,7 +14530,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14466,7 +14543,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -14525,7 +14602,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14537,7 +14614,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14550,7 +14627,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -14610,7 +14687,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14622,7 +14699,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14635,7 +14712,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Case) GetTenant() string {
@@ -14795,7 +14872,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14807,7 +14884,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14820,7 +14897,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Step) GetAction() string {
@@ -14932,7 +15009,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14944,7 +15021,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14957,7 +15034,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -15002,7 +15079,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15014,7 +15091,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15027,7 +15104,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *User) GetId() string {
@@ -15178,7 +15255,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15190,7 +15267,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15203,7 +15280,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Login) GetAuthn() string {
@@ -15269,7 +15346,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15281,7 +15358,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15294,7 +15371,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Provider) GetTenant() string {
@@ -15390,7 +15467,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15402,7 +15479,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15415,7 +15492,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -15434,7 +15511,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15446,7 +15523,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15459,7 +15536,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -15488,7 +15565,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15500,7 +15577,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15513,7 +15590,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -15597,7 +15674,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15609,7 +15686,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15622,7 +15699,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Group) GetName() string {
@@ -15652,7 +15729,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15664,7 +15741,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15677,7 +15754,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -15723,7 +15800,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15735,7 +15812,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15748,7 +15825,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -15804,7 +15881,7 @@ type AbandonedTier struct {
 
 func (x *AbandonedTier) Reset() {
 	*x = AbandonedTier{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15816,7 +15893,7 @@ func (x *AbandonedTier) String() string {
 func (*AbandonedTier) ProtoMessage() {}
 
 func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15829,7 +15906,7 @@ func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
 func (*AbandonedTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *AbandonedTier) GetAtNs() int64 {
@@ -15860,7 +15937,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15872,7 +15949,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15885,7 +15962,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -15934,7 +16011,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15946,7 +16023,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15959,7 +16036,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -15987,7 +16064,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15999,7 +16076,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16012,7 +16089,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -16042,7 +16119,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16054,7 +16131,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16067,7 +16144,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -16111,7 +16188,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16123,7 +16200,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16136,7 +16213,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -16183,7 +16260,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16195,7 +16272,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16208,7 +16285,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Standby) GetId() string {
@@ -16269,7 +16346,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16281,7 +16358,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16294,7 +16371,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -16315,7 +16392,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16327,7 +16404,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16340,7 +16417,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -16375,7 +16452,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16387,7 +16464,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16400,7 +16477,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -16434,7 +16511,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16446,7 +16523,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16459,7 +16536,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -16489,7 +16566,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16501,7 +16578,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16514,7 +16591,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Rollback) GetTarget() string {
@@ -16571,7 +16648,7 @@ type Reapply struct {
 
 func (x *Reapply) Reset() {
 	*x = Reapply{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16583,7 +16660,7 @@ func (x *Reapply) String() string {
 func (*Reapply) ProtoMessage() {}
 
 func (x *Reapply) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16596,7 +16673,7 @@ func (x *Reapply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reapply.ProtoReflect.Descriptor instead.
 func (*Reapply) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Reapply) GetRotateKeys() bool {
@@ -16731,7 +16808,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16743,7 +16820,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16756,7 +16833,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -16799,7 +16876,7 @@ type PermitBackup struct {
 
 func (x *PermitBackup) Reset() {
 	*x = PermitBackup{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16811,7 +16888,7 @@ func (x *PermitBackup) String() string {
 func (*PermitBackup) ProtoMessage() {}
 
 func (x *PermitBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16824,7 +16901,7 @@ func (x *PermitBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
 func (*PermitBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *PermitBackup) GetProposal() *BackupProposal {
@@ -16865,7 +16942,7 @@ type BackupProposal struct {
 
 func (x *BackupProposal) Reset() {
 	*x = BackupProposal{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16877,7 +16954,7 @@ func (x *BackupProposal) String() string {
 func (*BackupProposal) ProtoMessage() {}
 
 func (x *BackupProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16890,7 +16967,7 @@ func (x *BackupProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
 func (*BackupProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *BackupProposal) GetId() string {
@@ -16966,7 +17043,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16978,7 +17055,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16991,7 +17068,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Backup) GetTarget() string {
@@ -17062,7 +17139,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17074,7 +17151,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17087,7 +17164,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -17113,7 +17190,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17125,7 +17202,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17138,7 +17215,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -17160,7 +17237,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17172,7 +17249,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17185,7 +17262,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -17222,7 +17299,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17234,7 +17311,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17247,7 +17324,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -17281,7 +17358,7 @@ type UndoRetention struct {
 
 func (x *UndoRetention) Reset() {
 	*x = UndoRetention{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17293,7 +17370,7 @@ func (x *UndoRetention) String() string {
 func (*UndoRetention) ProtoMessage() {}
 
 func (x *UndoRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17306,7 +17383,7 @@ func (x *UndoRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoRetention.ProtoReflect.Descriptor instead.
 func (*UndoRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *UndoRetention) GetVersion() uint64 {
@@ -17334,7 +17411,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17346,7 +17423,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17359,7 +17436,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -17441,7 +17518,7 @@ type RetentionVersion struct {
 
 func (x *RetentionVersion) Reset() {
 	*x = RetentionVersion{}
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17453,7 +17530,7 @@ func (x *RetentionVersion) String() string {
 func (*RetentionVersion) ProtoMessage() {}
 
 func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[225]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17466,7 +17543,7 @@ func (x *RetentionVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionVersion.ProtoReflect.Descriptor instead.
 func (*RetentionVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{225}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *RetentionVersion) GetNumber() uint64 {
@@ -17527,7 +17604,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17539,7 +17616,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[226]
+	mi := &file_command_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17552,7 +17629,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{226}
+	return file_command_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -17571,7 +17648,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17583,7 +17660,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[227]
+	mi := &file_command_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17596,7 +17673,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{227}
+	return file_command_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -17622,7 +17699,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17634,7 +17711,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[228]
+	mi := &file_command_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17647,7 +17724,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{228}
+	return file_command_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *Hold) GetTenant() string {
@@ -17710,7 +17787,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17722,7 +17799,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[229]
+	mi := &file_command_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17735,7 +17812,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{229}
+	return file_command_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -17785,7 +17862,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17797,7 +17874,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[230]
+	mi := &file_command_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17810,7 +17887,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{230}
+	return file_command_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Policy) GetTenant() string {
@@ -17938,7 +18015,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17950,7 +18027,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[231]
+	mi := &file_command_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17963,7 +18040,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{231}
+	return file_command_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Connector) GetName() string {
@@ -18005,7 +18082,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18017,7 +18094,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[232]
+	mi := &file_command_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18030,7 +18107,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{232}
+	return file_command_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -18059,7 +18136,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18071,7 +18148,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[233]
+	mi := &file_command_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18084,7 +18161,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{233}
+	return file_command_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -18127,7 +18204,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18139,7 +18216,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[234]
+	mi := &file_command_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18152,7 +18229,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{234}
+	return file_command_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -18237,7 +18314,7 @@ type RiskPeriod struct {
 
 func (x *RiskPeriod) Reset() {
 	*x = RiskPeriod{}
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18249,7 +18326,7 @@ func (x *RiskPeriod) String() string {
 func (*RiskPeriod) ProtoMessage() {}
 
 func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[235]
+	mi := &file_command_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18262,7 +18339,7 @@ func (x *RiskPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RiskPeriod.ProtoReflect.Descriptor instead.
 func (*RiskPeriod) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{235}
+	return file_command_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *RiskPeriod) GetNumber() uint64 {
@@ -18302,7 +18379,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18314,7 +18391,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[236]
+	mi := &file_command_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18327,7 +18404,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{236}
+	return file_command_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -18393,7 +18470,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18405,7 +18482,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[237]
+	mi := &file_command_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18418,7 +18495,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{237}
+	return file_command_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -18470,7 +18547,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18482,7 +18559,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[238]
+	mi := &file_command_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18495,7 +18572,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{238}
+	return file_command_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *Quota) GetTenant() string {
@@ -18546,7 +18623,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18558,7 +18635,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[239]
+	mi := &file_command_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18571,7 +18648,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{239}
+	return file_command_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -18622,7 +18699,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18634,7 +18711,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[240]
+	mi := &file_command_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18647,7 +18724,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{240}
+	return file_command_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *List) GetTenant() string {
@@ -18738,7 +18815,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18750,7 +18827,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[241]
+	mi := &file_command_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18763,7 +18840,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{241}
+	return file_command_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -18791,7 +18868,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18803,7 +18880,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[242]
+	mi := &file_command_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18816,7 +18893,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{242}
+	return file_command_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -18850,7 +18927,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18862,7 +18939,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[243]
+	mi := &file_command_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18875,7 +18952,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{243}
+	return file_command_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -18953,7 +19030,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18965,7 +19042,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[244]
+	mi := &file_command_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18978,7 +19055,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{244}
+	return file_command_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *Raised) GetSession() string {
@@ -19061,7 +19138,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19073,7 +19150,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[245]
+	mi := &file_command_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19086,7 +19163,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{245}
+	return file_command_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -19128,7 +19205,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19140,7 +19217,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[246]
+	mi := &file_command_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19153,7 +19230,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{246}
+	return file_command_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *ListVersion) GetId() string {
@@ -19329,7 +19406,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19341,7 +19418,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[247]
+	mi := &file_command_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19354,7 +19431,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{247}
+	return file_command_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *ListFile) GetName() string {
@@ -19405,7 +19482,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19417,7 +19494,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[248]
+	mi := &file_command_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19430,7 +19507,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{248}
+	return file_command_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -19519,7 +19596,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19531,7 +19608,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[249]
+	mi := &file_command_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19544,7 +19621,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{249}
+	return file_command_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *Marks) GetDocuments() [][]byte {
@@ -19610,7 +19687,7 @@ type Past struct {
 
 func (x *Past) Reset() {
 	*x = Past{}
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19622,7 +19699,7 @@ func (x *Past) String() string {
 func (*Past) ProtoMessage() {}
 
 func (x *Past) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[250]
+	mi := &file_command_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19635,7 +19712,7 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Past.ProtoReflect.Descriptor instead.
 func (*Past) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{250}
+	return file_command_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *Past) GetApproved() bool {
@@ -19690,7 +19767,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19702,7 +19779,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[251]
+	mi := &file_command_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19715,7 +19792,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{251}
+	return file_command_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *Finding) GetSession() string {
@@ -19786,7 +19863,7 @@ type Basis struct {
 
 func (x *Basis) Reset() {
 	*x = Basis{}
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19798,7 +19875,7 @@ func (x *Basis) String() string {
 func (*Basis) ProtoMessage() {}
 
 func (x *Basis) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[252]
+	mi := &file_command_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19811,7 +19888,7 @@ func (x *Basis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Basis.ProtoReflect.Descriptor instead.
 func (*Basis) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{252}
+	return file_command_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *Basis) GetSubjects() []string {
@@ -19851,7 +19928,7 @@ type Filing struct {
 
 func (x *Filing) Reset() {
 	*x = Filing{}
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19863,7 +19940,7 @@ func (x *Filing) String() string {
 func (*Filing) ProtoMessage() {}
 
 func (x *Filing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[253]
+	mi := &file_command_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19876,7 +19953,7 @@ func (x *Filing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filing.ProtoReflect.Descriptor instead.
 func (*Filing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{253}
+	return file_command_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *Filing) GetSession() string {
@@ -19940,7 +20017,7 @@ type FileSessions struct {
 
 func (x *FileSessions) Reset() {
 	*x = FileSessions{}
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19952,7 +20029,7 @@ func (x *FileSessions) String() string {
 func (*FileSessions) ProtoMessage() {}
 
 func (x *FileSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[254]
+	mi := &file_command_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19965,7 +20042,7 @@ func (x *FileSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSessions.ProtoReflect.Descriptor instead.
 func (*FileSessions) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{254}
+	return file_command_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *FileSessions) GetFilings() []*Filing {
@@ -20005,7 +20082,7 @@ type FollowUp struct {
 
 func (x *FollowUp) Reset() {
 	*x = FollowUp{}
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20017,7 +20094,7 @@ func (x *FollowUp) String() string {
 func (*FollowUp) ProtoMessage() {}
 
 func (x *FollowUp) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[255]
+	mi := &file_command_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20030,7 +20107,7 @@ func (x *FollowUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUp.ProtoReflect.Descriptor instead.
 func (*FollowUp) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{255}
+	return file_command_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *FollowUp) GetTemplate() *Template {
@@ -20469,13 +20546,18 @@ const file_command_proto_rawDesc = "" +
 	"\askew_ns\x18\x01 \x01(\x03R\x06skewNs\"4\n" +
 	"\tResetTime\x12\x13\n" +
 	"\x05to_ns\x18\x01 \x01(\x03R\x04toNs\x12\x12\n" +
-	"\x04home\x18\x02 \x01(\tR\x04home\"\x84\x02\n" +
+	"\x04home\x18\x02 \x01(\tR\x04home\"\xa3\x02\n" +
 	"\x05Clock\x12D\n" +
 	"\vunconfirmed\x18\x01 \x01(\v2\".gatehouse.command.UnconfirmedTimeR\vunconfirmed\x127\n" +
 	"\bproposal\x18\x02 \x01(\v2\x1b.gatehouse.command.ProposalR\bproposal\x128\n" +
 	"\bproposed\x18\x03 \x01(\v2\x1c.gatehouse.command.ResetTimeR\bproposed\x12\"\n" +
 	"\rreset_from_ns\x18\x04 \x01(\x03R\vresetFromNs\x12\x1e\n" +
-	"\vreset_to_ns\x18\x05 \x01(\x03R\tresetToNs\":\n" +
+	"\vreset_to_ns\x18\x05 \x01(\x03R\tresetToNs\x12\x1d\n" +
+	"\n" +
+	"reached_ns\x18\x06 \x01(\x03R\treachedNs\"A\n" +
+	"\aIDFloor\x12\x1b\n" +
+	"\tbegins_ns\x18\x01 \x01(\x03R\bbeginsNs\x12\x19\n" +
+	"\bfloor_ns\x18\x02 \x01(\x03R\afloorNs\":\n" +
 	"\fChecksumRows\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\"c\n" +
@@ -20526,11 +20608,13 @@ const file_command_proto_rawDesc = "" +
 	"StartEpoch\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x121\n" +
-	"\x06beyond\x18\x03 \x03(\v2\x19.gatehouse.command.SignedR\x06beyond\"B\n" +
+	"\x06beyond\x18\x03 \x03(\v2\x19.gatehouse.command.SignedR\x06beyond\"k\n" +
 	"\x06Signed\x12\x10\n" +
 	"\x03log\x18\x01 \x01(\tR\x03log\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12\x12\n" +
-	"\x04root\x18\x03 \x01(\tR\x04root\"\x9b\x01\n" +
+	"\x04root\x18\x03 \x01(\tR\x04root\x12\x1c\n" +
+	"\x06shared\x18\xa2\x02 \x01(\x04H\x00R\x06shared\x88\x01\x01B\t\n" +
+	"\a_shared\"\x9b\x01\n" +
 	"\x0fChangeAuthority\x12\x16\n" +
 	"\x06before\x18\x01 \x01(\fR\x06before\x12)\n" +
 	"\x10next_certificate\x18\x02 \x01(\fR\x0fnextCertificate\x12\x19\n" +
@@ -20907,7 +20991,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xe6\a\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xa0\b\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -20932,7 +21016,8 @@ const file_command_proto_rawDesc = "" +
 	"\x05trust\x18j \x01(\v2\x1f.gatehouse.command.TrustVersionR\x05trust\x12D\n" +
 	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\x12:\n" +
 	"\tdeletions\x18\xf0\x01 \x03(\v2\x1b.gatehouse.command.DeletionR\tdeletions\x12\"\n" +
-	"\femergency_ns\x18\xf1\x01 \x01(\x03R\vemergencyNs\"\xc6\x04\n" +
+	"\femergency_ns\x18\xf1\x01 \x01(\x03R\vemergencyNs\x128\n" +
+	"\tid_floors\x18\x8e\x02 \x03(\v2\x1a.gatehouse.command.IDFloorR\bidFloors\"\xc6\x04\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -22077,7 +22162,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 261)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 262)
 var file_command_proto_goTypes = []any{
 	(OnRestore)(0),                        // 0: gatehouse.command.OnRestore
 	(Type)(0),                             // 1: gatehouse.command.Type
@@ -22135,463 +22220,465 @@ var file_command_proto_goTypes = []any{
 	(*UnconfirmedTime)(nil),               // 53: gatehouse.command.UnconfirmedTime
 	(*ResetTime)(nil),                     // 54: gatehouse.command.ResetTime
 	(*Clock)(nil),                         // 55: gatehouse.command.Clock
-	(*ChecksumRows)(nil),                  // 56: gatehouse.command.ChecksumRows
-	(*ChecksumProgress)(nil),              // 57: gatehouse.command.ChecksumProgress
-	(*Probe)(nil),                         // 58: gatehouse.command.Probe
-	(*Probed)(nil),                        // 59: gatehouse.command.Probed
-	(*EraseSubject)(nil),                  // 60: gatehouse.command.EraseSubject
-	(*Finalise)(nil),                      // 61: gatehouse.command.Finalise
-	(*RenewCode)(nil),                     // 62: gatehouse.command.RenewCode
-	(*Block)(nil),                         // 63: gatehouse.command.Block
-	(*Unblock)(nil),                       // 64: gatehouse.command.Unblock
-	(*SealSegment)(nil),                   // 65: gatehouse.command.SealSegment
-	(*Cosign)(nil),                        // 66: gatehouse.command.Cosign
-	(*SetAuthority)(nil),                  // 67: gatehouse.command.SetAuthority
-	(*SetAPIAuthority)(nil),               // 68: gatehouse.command.SetAPIAuthority
-	(*SealPolicy)(nil),                    // 69: gatehouse.command.SealPolicy
-	(*AcknowledgeAlarm)(nil),              // 70: gatehouse.command.AcknowledgeAlarm
-	(*Acknowledgements)(nil),              // 71: gatehouse.command.Acknowledgements
-	(*StartEpoch)(nil),                    // 72: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 73: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 74: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 75: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 76: gatehouse.command.Invite
-	(*Join)(nil),                          // 77: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 78: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 79: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 80: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 81: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 82: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 83: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 84: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 85: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 86: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 87: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 88: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 89: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 90: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 91: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 92: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 93: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 94: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 95: gatehouse.command.SetQuota
-	(*ProposeTrust)(nil),                  // 96: gatehouse.command.ProposeTrust
-	(*SettleTrust)(nil),                   // 97: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 98: gatehouse.command.TrustVersion
-	(*HSMKey)(nil),                        // 99: gatehouse.command.HSMKey
-	(*SetTenantKey)(nil),                  // 100: gatehouse.command.SetTenantKey
-	(*NoteProtected)(nil),                 // 101: gatehouse.command.NoteProtected
-	(*SetTariff)(nil),                     // 102: gatehouse.command.SetTariff
-	(*SuspendTenant)(nil),                 // 103: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 104: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 105: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 106: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 107: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 108: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 109: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 110: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 111: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 112: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 113: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 114: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 115: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 116: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 117: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 118: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 119: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 120: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 121: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 122: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 123: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 124: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 125: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 126: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 127: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 128: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 129: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 130: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 131: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 132: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 133: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 134: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 135: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 136: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 137: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 138: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 139: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 140: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 141: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 142: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 143: gatehouse.command.Tenant
-	(*Client)(nil),                        // 144: gatehouse.command.Client
-	(*Issuer)(nil),                        // 145: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 146: gatehouse.command.Subject
-	(*Note)(nil),                          // 147: gatehouse.command.Note
-	(*Renewal)(nil),                       // 148: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 149: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 150: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 151: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 152: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 153: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 154: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 155: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 156: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 157: gatehouse.command.Session
-	(*Evidence)(nil),                      // 158: gatehouse.command.Evidence
-	(*Result)(nil),                        // 159: gatehouse.command.Result
-	(*Template)(nil),                      // 160: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 161: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 162: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 163: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 164: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 165: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 166: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 167: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 168: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 169: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 170: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 171: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 172: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 173: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 174: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 175: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 176: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 177: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 178: gatehouse.command.Replay
-	(*Head)(nil),                          // 179: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 180: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 181: gatehouse.command.Authority
-	(*Ring)(nil),                          // 182: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 183: gatehouse.command.Invitation
-	(*Member)(nil),                        // 184: gatehouse.command.Member
-	(*Location)(nil),                      // 185: gatehouse.command.Location
-	(*Webhook)(nil),                       // 186: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 187: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 188: gatehouse.command.Secret
-	(*Notice)(nil),                        // 189: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 190: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 191: gatehouse.command.Triage
-	(*Case)(nil),                          // 192: gatehouse.command.Case
-	(*Step)(nil),                          // 193: gatehouse.command.Step
-	(*Desk)(nil),                          // 194: gatehouse.command.Desk
-	(*User)(nil),                          // 195: gatehouse.command.User
-	(*Login)(nil),                         // 196: gatehouse.command.Login
-	(*Provider)(nil),                      // 197: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 198: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 199: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 200: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 201: gatehouse.command.Group
-	(*SetTier)(nil),                       // 202: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 203: gatehouse.command.Tier
-	(*AbandonedTier)(nil),                 // 204: gatehouse.command.AbandonedTier
-	(*TierTarget)(nil),                    // 205: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 206: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 207: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 208: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 209: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 210: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 211: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 212: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 213: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 214: gatehouse.command.Fence
-	(*Rollback)(nil),                      // 215: gatehouse.command.Rollback
-	(*Reapply)(nil),                       // 216: gatehouse.command.Reapply
-	(*SetBackup)(nil),                     // 217: gatehouse.command.SetBackup
-	(*PermitBackup)(nil),                  // 218: gatehouse.command.PermitBackup
-	(*BackupProposal)(nil),                // 219: gatehouse.command.BackupProposal
-	(*Backup)(nil),                        // 220: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 221: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 222: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 223: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 224: gatehouse.command.SetRetention
-	(*UndoRetention)(nil),                 // 225: gatehouse.command.UndoRetention
-	(*Retention)(nil),                     // 226: gatehouse.command.Retention
-	(*RetentionVersion)(nil),              // 227: gatehouse.command.RetentionVersion
-	(*SetHold)(nil),                       // 228: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 229: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 230: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 231: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 232: gatehouse.command.Policy
-	(*Connector)(nil),                     // 233: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 234: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 235: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 236: gatehouse.command.Standing
-	(*RiskPeriod)(nil),                    // 237: gatehouse.command.RiskPeriod
-	(*Unpublished)(nil),                   // 238: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 239: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 240: gatehouse.command.Quota
-	(*Usage)(nil),                         // 241: gatehouse.command.Usage
-	(*List)(nil),                          // 242: gatehouse.command.List
-	(*ListContent)(nil),                   // 243: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 244: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 245: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 246: gatehouse.command.Raised
-	(*Identity)(nil),                      // 247: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 248: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 249: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 250: gatehouse.command.Judgement
-	(*Marks)(nil),                         // 251: gatehouse.command.Marks
-	(*Past)(nil),                          // 252: gatehouse.command.Past
-	(*Finding)(nil),                       // 253: gatehouse.command.Finding
-	(*Basis)(nil),                         // 254: gatehouse.command.Basis
-	(*Filing)(nil),                        // 255: gatehouse.command.Filing
-	(*FileSessions)(nil),                  // 256: gatehouse.command.FileSessions
-	(*FollowUp)(nil),                      // 257: gatehouse.command.FollowUp
-	nil,                                   // 258: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 259: gatehouse.command.Event.FactsEntry
-	nil,                                   // 260: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 261: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 262: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 263: google.protobuf.EnumValueOptions
-	(*descriptorpb.FieldOptions)(nil),     // 264: google.protobuf.FieldOptions
+	(*IDFloor)(nil),                       // 56: gatehouse.command.IDFloor
+	(*ChecksumRows)(nil),                  // 57: gatehouse.command.ChecksumRows
+	(*ChecksumProgress)(nil),              // 58: gatehouse.command.ChecksumProgress
+	(*Probe)(nil),                         // 59: gatehouse.command.Probe
+	(*Probed)(nil),                        // 60: gatehouse.command.Probed
+	(*EraseSubject)(nil),                  // 61: gatehouse.command.EraseSubject
+	(*Finalise)(nil),                      // 62: gatehouse.command.Finalise
+	(*RenewCode)(nil),                     // 63: gatehouse.command.RenewCode
+	(*Block)(nil),                         // 64: gatehouse.command.Block
+	(*Unblock)(nil),                       // 65: gatehouse.command.Unblock
+	(*SealSegment)(nil),                   // 66: gatehouse.command.SealSegment
+	(*Cosign)(nil),                        // 67: gatehouse.command.Cosign
+	(*SetAuthority)(nil),                  // 68: gatehouse.command.SetAuthority
+	(*SetAPIAuthority)(nil),               // 69: gatehouse.command.SetAPIAuthority
+	(*SealPolicy)(nil),                    // 70: gatehouse.command.SealPolicy
+	(*AcknowledgeAlarm)(nil),              // 71: gatehouse.command.AcknowledgeAlarm
+	(*Acknowledgements)(nil),              // 72: gatehouse.command.Acknowledgements
+	(*StartEpoch)(nil),                    // 73: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 74: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 75: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 76: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 77: gatehouse.command.Invite
+	(*Join)(nil),                          // 78: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 79: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 80: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 81: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 82: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 83: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 84: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 85: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 86: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 87: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 88: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 89: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 90: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 91: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 92: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 93: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 94: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 95: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 96: gatehouse.command.SetQuota
+	(*ProposeTrust)(nil),                  // 97: gatehouse.command.ProposeTrust
+	(*SettleTrust)(nil),                   // 98: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 99: gatehouse.command.TrustVersion
+	(*HSMKey)(nil),                        // 100: gatehouse.command.HSMKey
+	(*SetTenantKey)(nil),                  // 101: gatehouse.command.SetTenantKey
+	(*NoteProtected)(nil),                 // 102: gatehouse.command.NoteProtected
+	(*SetTariff)(nil),                     // 103: gatehouse.command.SetTariff
+	(*SuspendTenant)(nil),                 // 104: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 105: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 106: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 107: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 108: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 109: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 110: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 111: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 112: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 113: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 114: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 115: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 116: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 117: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 118: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 119: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 120: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 121: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 122: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 123: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 124: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 125: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 126: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 127: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 128: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 129: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 130: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 131: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 132: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 133: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 134: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 135: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 136: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 137: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 138: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 139: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 140: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 141: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 142: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 143: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 144: gatehouse.command.Tenant
+	(*Client)(nil),                        // 145: gatehouse.command.Client
+	(*Issuer)(nil),                        // 146: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 147: gatehouse.command.Subject
+	(*Note)(nil),                          // 148: gatehouse.command.Note
+	(*Renewal)(nil),                       // 149: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 150: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 151: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 152: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 153: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 154: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 155: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 156: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 157: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 158: gatehouse.command.Session
+	(*Evidence)(nil),                      // 159: gatehouse.command.Evidence
+	(*Result)(nil),                        // 160: gatehouse.command.Result
+	(*Template)(nil),                      // 161: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 162: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 163: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 164: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 165: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 166: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 167: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 168: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 169: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 170: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 171: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 172: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 173: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 174: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 175: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 176: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 177: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 178: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 179: gatehouse.command.Replay
+	(*Head)(nil),                          // 180: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 181: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 182: gatehouse.command.Authority
+	(*Ring)(nil),                          // 183: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 184: gatehouse.command.Invitation
+	(*Member)(nil),                        // 185: gatehouse.command.Member
+	(*Location)(nil),                      // 186: gatehouse.command.Location
+	(*Webhook)(nil),                       // 187: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 188: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 189: gatehouse.command.Secret
+	(*Notice)(nil),                        // 190: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 191: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 192: gatehouse.command.Triage
+	(*Case)(nil),                          // 193: gatehouse.command.Case
+	(*Step)(nil),                          // 194: gatehouse.command.Step
+	(*Desk)(nil),                          // 195: gatehouse.command.Desk
+	(*User)(nil),                          // 196: gatehouse.command.User
+	(*Login)(nil),                         // 197: gatehouse.command.Login
+	(*Provider)(nil),                      // 198: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 199: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 200: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 201: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 202: gatehouse.command.Group
+	(*SetTier)(nil),                       // 203: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 204: gatehouse.command.Tier
+	(*AbandonedTier)(nil),                 // 205: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 206: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 207: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 208: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 209: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 210: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 211: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 212: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 213: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 214: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 215: gatehouse.command.Fence
+	(*Rollback)(nil),                      // 216: gatehouse.command.Rollback
+	(*Reapply)(nil),                       // 217: gatehouse.command.Reapply
+	(*SetBackup)(nil),                     // 218: gatehouse.command.SetBackup
+	(*PermitBackup)(nil),                  // 219: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 220: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 221: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 222: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 223: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 224: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 225: gatehouse.command.SetRetention
+	(*UndoRetention)(nil),                 // 226: gatehouse.command.UndoRetention
+	(*Retention)(nil),                     // 227: gatehouse.command.Retention
+	(*RetentionVersion)(nil),              // 228: gatehouse.command.RetentionVersion
+	(*SetHold)(nil),                       // 229: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 230: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 231: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 232: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 233: gatehouse.command.Policy
+	(*Connector)(nil),                     // 234: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 235: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 236: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 237: gatehouse.command.Standing
+	(*RiskPeriod)(nil),                    // 238: gatehouse.command.RiskPeriod
+	(*Unpublished)(nil),                   // 239: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 240: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 241: gatehouse.command.Quota
+	(*Usage)(nil),                         // 242: gatehouse.command.Usage
+	(*List)(nil),                          // 243: gatehouse.command.List
+	(*ListContent)(nil),                   // 244: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 245: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 246: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 247: gatehouse.command.Raised
+	(*Identity)(nil),                      // 248: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 249: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 250: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 251: gatehouse.command.Judgement
+	(*Marks)(nil),                         // 252: gatehouse.command.Marks
+	(*Past)(nil),                          // 253: gatehouse.command.Past
+	(*Finding)(nil),                       // 254: gatehouse.command.Finding
+	(*Basis)(nil),                         // 255: gatehouse.command.Basis
+	(*Filing)(nil),                        // 256: gatehouse.command.Filing
+	(*FileSessions)(nil),                  // 257: gatehouse.command.FileSessions
+	(*FollowUp)(nil),                      // 258: gatehouse.command.FollowUp
+	nil,                                   // 259: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 260: gatehouse.command.Event.FactsEntry
+	nil,                                   // 261: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 262: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 263: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 264: google.protobuf.EnumValueOptions
+	(*descriptorpb.FieldOptions)(nil),     // 265: google.protobuf.FieldOptions
 }
 var file_command_proto_depIdxs = []int32{
 	1,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	3,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	4,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	5,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	258, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	259, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	167, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	181, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
-	143, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	144, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	143, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	144, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	167, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	259, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	260, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	168, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	182, // 7: gatehouse.command.Found.api_authority:type_name -> gatehouse.command.Authority
+	144, // 8: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	145, // 9: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	144, // 10: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	145, // 11: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	168, // 12: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
 	11,  // 13: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	143, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	144, // 14: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	3,   // 15: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	167, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	168, // 16: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
 	16,  // 17: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	144, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	157, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	146, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	158, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	145, // 18: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	158, // 19: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	147, // 20: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	159, // 21: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	25,  // 22: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	158, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	127, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
-	116, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
-	254, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
-	160, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
-	158, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
-	239, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
-	146, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
-	260, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	159, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	160, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	191, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	159, // 23: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	128, // 24: gatehouse.command.DetachSession.successor:type_name -> gatehouse.command.MonitoredCustomer
+	117, // 25: gatehouse.command.DetachSession.records:type_name -> gatehouse.command.ScreeningRecord
+	255, // 26: gatehouse.command.DetachSession.basis:type_name -> gatehouse.command.Basis
+	161, // 27: gatehouse.command.DetachSession.template:type_name -> gatehouse.command.Template
+	159, // 28: gatehouse.command.Attach.evidence:type_name -> gatehouse.command.Evidence
+	240, // 29: gatehouse.command.Deletion.proposal:type_name -> gatehouse.command.Proposal
+	147, // 30: gatehouse.command.AnnounceDue.subjects:type_name -> gatehouse.command.Subject
+	261, // 31: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	160, // 32: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	161, // 33: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	192, // 34: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	40,  // 35: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	38,  // 36: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	116, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	118, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	254, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
-	251, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
-	253, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
-	261, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	117, // 37: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	119, // 38: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	255, // 39: gatehouse.command.Complete.basis:type_name -> gatehouse.command.Basis
+	252, // 40: gatehouse.command.Complete.marks:type_name -> gatehouse.command.Marks
+	254, // 41: gatehouse.command.Complete.suspicion:type_name -> gatehouse.command.Finding
+	262, // 42: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	40,  // 43: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	185, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	118, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	254, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
+	186, // 44: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	119, // 45: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	255, // 46: gatehouse.command.DecideCase.bases:type_name -> gatehouse.command.Basis
 	40,  // 47: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	191, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	116, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	262, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	58,  // 51: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	192, // 48: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	117, // 49: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	263, // 50: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	59,  // 51: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	53,  // 52: gatehouse.command.Tick.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
 	53,  // 53: gatehouse.command.Clock.unconfirmed:type_name -> gatehouse.command.UnconfirmedTime
-	239, // 54: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
+	240, // 54: gatehouse.command.Clock.proposal:type_name -> gatehouse.command.Proposal
 	54,  // 55: gatehouse.command.Clock.proposed:type_name -> gatehouse.command.ResetTime
-	56,  // 56: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
-	177, // 57: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	146, // 58: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	160, // 59: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	180, // 60: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	181, // 61: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	181, // 62: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
-	73,  // 63: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	182, // 64: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	183, // 65: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	184, // 66: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	185, // 67: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	186, // 68: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	85,  // 69: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	195, // 70: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	196, // 71: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	90,  // 72: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	197, // 73: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	232, // 74: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	240, // 75: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	98,  // 76: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	146, // 77: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	57,  // 56: gatehouse.command.ChecksumProgress.next:type_name -> gatehouse.command.ChecksumRows
+	178, // 57: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	147, // 58: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	161, // 59: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	181, // 60: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	182, // 61: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	182, // 62: gatehouse.command.SetAPIAuthority.next:type_name -> gatehouse.command.Authority
+	74,  // 63: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	183, // 64: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	184, // 65: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	185, // 66: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	186, // 67: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	187, // 68: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	86,  // 69: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	196, // 70: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	197, // 71: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	91,  // 72: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	198, // 73: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	233, // 74: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	241, // 75: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	99,  // 76: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	147, // 77: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	3,   // 78: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
 	3,   // 79: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	99,  // 80: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	111, // 81: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	106, // 82: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	100, // 80: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	112, // 81: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	107, // 82: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
 	3,   // 83: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
 	3,   // 84: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	108, // 85: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	108, // 86: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	108, // 87: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	109, // 85: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	109, // 86: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	109, // 87: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
 	3,   // 88: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	3,   // 89: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	248, // 90: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	146, // 91: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	244, // 92: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	249, // 90: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	147, // 91: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	245, // 92: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	3,   // 93: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	116, // 94: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	250, // 95: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	246, // 96: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	246, // 97: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	191, // 98: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	122, // 99: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	123, // 100: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	122, // 101: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	246, // 102: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	117, // 94: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	251, // 95: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	247, // 96: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	247, // 97: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	192, // 98: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	123, // 99: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	124, // 100: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	123, // 101: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	247, // 102: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	40,  // 103: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	191, // 104: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	127, // 105: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	192, // 104: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	128, // 105: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	40,  // 106: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	191, // 107: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	146, // 108: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	246, // 109: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	148, // 110: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	131, // 111: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	137, // 112: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	141, // 113: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	178, // 114: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	192, // 107: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	147, // 108: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	247, // 109: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	149, // 110: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	132, // 111: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	138, // 112: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	142, // 113: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	179, // 114: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
 	15,  // 115: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	99,  // 116: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	234, // 117: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	111, // 118: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	106, // 119: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	109, // 120: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	110, // 121: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	200, // 122: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	145, // 123: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	98,  // 124: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	98,  // 125: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	100, // 116: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	235, // 117: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	112, // 118: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	107, // 119: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	110, // 120: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	111, // 121: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	201, // 122: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	146, // 123: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	99,  // 124: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	99,  // 125: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
 	34,  // 126: gatehouse.command.Tenant.deletions:type_name -> gatehouse.command.Deletion
-	21,  // 127: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	145, // 128: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	145, // 129: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	147, // 130: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
-	3,   // 131: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
-	149, // 132: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	150, // 133: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	151, // 134: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	151, // 135: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	158, // 136: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	152, // 137: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	25,  // 138: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	251, // 139: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
-	252, // 140: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
-	3,   // 141: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
-	166, // 142: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	162, // 143: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	166, // 144: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	165, // 145: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	165, // 146: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	167, // 147: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	167, // 148: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	3,   // 149: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	167, // 150: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	167, // 151: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	170, // 152: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	171, // 153: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	174, // 154: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	174, // 155: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	174, // 156: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	158, // 157: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
-	1,   // 158: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	185, // 159: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	188, // 160: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	186, // 161: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	191, // 162: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	3,   // 163: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	193, // 164: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	158, // 165: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	193, // 166: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	3,   // 167: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	185, // 168: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	145, // 169: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	201, // 170: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	200, // 171: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	144, // 172: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	201, // 173: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	205, // 174: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	205, // 175: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	204, // 176: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	210, // 177: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	220, // 178: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
-	143, // 179: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
-	144, // 180: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
-	195, // 181: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
-	92,  // 182: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
-	223, // 183: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
-	230, // 184: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
-	231, // 185: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
-	220, // 186: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	219, // 187: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	3,   // 188: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	3,   // 189: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	221, // 190: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	223, // 191: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	223, // 192: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	223, // 193: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	3,   // 194: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	3,   // 195: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	227, // 196: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
-	225, // 197: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
-	223, // 198: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
-	3,   // 199: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
-	3,   // 200: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
-	230, // 201: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	3,   // 202: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	3,   // 203: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	187, // 204: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	233, // 205: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	188, // 206: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	3,   // 207: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	3,   // 208: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	239, // 209: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	238, // 210: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	237, // 211: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
-	3,   // 212: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	248, // 213: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	248, // 214: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	248, // 215: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	245, // 216: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	244, // 217: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	239, // 218: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	243, // 219: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	191, // 220: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	249, // 221: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	3,   // 222: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	3,   // 223: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	244, // 224: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	3,   // 225: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	239, // 226: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	251, // 227: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
-	252, // 228: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
-	253, // 229: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
-	116, // 230: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
-	246, // 231: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
-	255, // 232: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
-	160, // 233: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
-	191, // 234: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
-	263, // 235: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	263, // 236: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	263, // 237: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	263, // 238: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
-	264, // 239: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
-	0,   // 240: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
-	241, // [241:241] is the sub-list for method output_type
-	241, // [241:241] is the sub-list for method input_type
-	240, // [240:241] is the sub-list for extension type_name
-	235, // [235:240] is the sub-list for extension extendee
-	0,   // [0:235] is the sub-list for field type_name
+	56,  // 127: gatehouse.command.Tenant.id_floors:type_name -> gatehouse.command.IDFloor
+	21,  // 128: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	146, // 129: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	146, // 130: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	148, // 131: gatehouse.command.Subject.notes:type_name -> gatehouse.command.Note
+	3,   // 132: gatehouse.command.Note.by:type_name -> gatehouse.command.Actor
+	150, // 133: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	151, // 134: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	152, // 135: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	152, // 136: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	159, // 137: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	153, // 138: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	25,  // 139: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	252, // 140: gatehouse.command.Session.marks:type_name -> gatehouse.command.Marks
+	253, // 141: gatehouse.command.Session.past:type_name -> gatehouse.command.Past
+	3,   // 142: gatehouse.command.Evidence.by:type_name -> gatehouse.command.Actor
+	167, // 143: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	163, // 144: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	167, // 145: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	166, // 146: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	166, // 147: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	168, // 148: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	168, // 149: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	3,   // 150: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	168, // 151: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	168, // 152: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	171, // 153: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	172, // 154: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	175, // 155: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	175, // 156: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	175, // 157: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	159, // 158: gatehouse.command.Blocked.picture:type_name -> gatehouse.command.Evidence
+	1,   // 159: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	186, // 160: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	189, // 161: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	187, // 162: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	192, // 163: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	3,   // 164: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	194, // 165: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	159, // 166: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	194, // 167: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	3,   // 168: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	186, // 169: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	146, // 170: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	202, // 171: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	201, // 172: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	145, // 173: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	202, // 174: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	206, // 175: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	206, // 176: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	205, // 177: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	211, // 178: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	221, // 179: gatehouse.command.Reapply.recovery_secret:type_name -> gatehouse.command.Backup
+	144, // 180: gatehouse.command.Reapply.tenant:type_name -> gatehouse.command.Tenant
+	145, // 181: gatehouse.command.Reapply.client:type_name -> gatehouse.command.Client
+	196, // 182: gatehouse.command.Reapply.user:type_name -> gatehouse.command.User
+	93,  // 183: gatehouse.command.Reapply.provider:type_name -> gatehouse.command.SetProvider
+	224, // 184: gatehouse.command.Reapply.periods:type_name -> gatehouse.command.Periods
+	231, // 185: gatehouse.command.Reapply.hold:type_name -> gatehouse.command.Hold
+	232, // 186: gatehouse.command.Reapply.relationship:type_name -> gatehouse.command.SetRelationship
+	221, // 187: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	220, // 188: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	3,   // 189: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	3,   // 190: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	222, // 191: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	224, // 192: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	224, // 193: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	224, // 194: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	3,   // 195: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	3,   // 196: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	228, // 197: gatehouse.command.Retention.versions:type_name -> gatehouse.command.RetentionVersion
+	226, // 198: gatehouse.command.Retention.undo:type_name -> gatehouse.command.UndoRetention
+	224, // 199: gatehouse.command.RetentionVersion.periods:type_name -> gatehouse.command.Periods
+	3,   // 200: gatehouse.command.RetentionVersion.by:type_name -> gatehouse.command.Actor
+	3,   // 201: gatehouse.command.RetentionVersion.approved_by:type_name -> gatehouse.command.Actor
+	231, // 202: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	3,   // 203: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	3,   // 204: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	188, // 205: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	234, // 206: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	189, // 207: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	3,   // 208: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	3,   // 209: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	240, // 210: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	239, // 211: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	238, // 212: gatehouse.command.Standing.risk_periods:type_name -> gatehouse.command.RiskPeriod
+	3,   // 213: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	249, // 214: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	249, // 215: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	249, // 216: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	246, // 217: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	245, // 218: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	240, // 219: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	244, // 220: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	192, // 221: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	250, // 222: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	3,   // 223: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	3,   // 224: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	245, // 225: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	3,   // 226: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	240, // 227: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	252, // 228: gatehouse.command.Filing.marks:type_name -> gatehouse.command.Marks
+	253, // 229: gatehouse.command.Filing.past:type_name -> gatehouse.command.Past
+	254, // 230: gatehouse.command.Filing.finding:type_name -> gatehouse.command.Finding
+	117, // 231: gatehouse.command.Filing.alerts:type_name -> gatehouse.command.ScreeningRecord
+	247, // 232: gatehouse.command.Filing.raised:type_name -> gatehouse.command.Raised
+	256, // 233: gatehouse.command.FileSessions.filings:type_name -> gatehouse.command.Filing
+	161, // 234: gatehouse.command.FollowUp.template:type_name -> gatehouse.command.Template
+	192, // 235: gatehouse.command.FollowUp.triage:type_name -> gatehouse.command.Triage
+	264, // 236: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	264, // 237: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	264, // 238: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	264, // 239: gatehouse.command.rule:extendee -> google.protobuf.EnumValueOptions
+	265, // 240: gatehouse.command.on_restore:extendee -> google.protobuf.FieldOptions
+	0,   // 241: gatehouse.command.on_restore:type_name -> gatehouse.command.OnRestore
+	242, // [242:242] is the sub-list for method output_type
+	242, // [242:242] is the sub-list for method input_type
+	241, // [241:242] is the sub-list for extension type_name
+	236, // [236:241] is the sub-list for extension extendee
+	0,   // [0:236] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -22600,14 +22687,15 @@ func file_command_proto_init() {
 		return
 	}
 	file_command_proto_msgTypes[16].OneofWrappers = []any{}
-	file_command_proto_msgTypes[76].OneofWrappers = []any{}
+	file_command_proto_msgTypes[72].OneofWrappers = []any{}
+	file_command_proto_msgTypes[77].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   261,
+			NumMessages:   262,
 			NumExtensions: 5,
 			NumServices:   0,
 		},

@@ -147,6 +147,9 @@ func (a *applier) logEpochStart(log, closed, reason string, beyond *command.Sign
 	}
 	if beyond != nil {
 		facts["signed_size"], facts["signed_root"] = strconv.FormatUint(beyond.Size, 10), beyond.Root
+		if beyond.Shared != nil {
+			facts["shared_size"] = strconv.FormatUint(*beyond.Shared, 10)
+		}
 	}
 	_, err = a.appendEvent(log, &command.Event{Id: a.deriveEventID(n), Action: string(audit.LogEpochStart), ObjectType: "log", ObjectId: log,
 		Result: string(audit.OK), Reason: reason, Facts: facts})

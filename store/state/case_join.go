@@ -114,7 +114,7 @@ func (v *View) IsApprovalUnderReview(s *command.Session) (bool, error) {
 	}
 	last := ""
 	for _, step := range c.Steps {
-		if step.Action == StepReopen && (step.Reason == RecordTrueMatch || step.Reason == StepReasonFinding ||
+		if step.Action == StepReopen && (step.Reason == RecordTrueMatch || step.Reason == StepReasonFinding || step.Reason == RollbackReason ||
 			last == Approved || slices.Contains(c.Reasons, ReasonDoubted)) {
 			return true, nil
 		}

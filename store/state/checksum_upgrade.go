@@ -115,3 +115,6 @@ func (r *tableReader) beginWithChecksums() error {
 	_, _, err := r.addChecksums()
 	return err
 }
+
+// HasChecksums reports whether every row has a checksum.
+func (v *View) HasChecksums() bool { return v.firstUncovered() == nil }

@@ -38,6 +38,15 @@ func (v *View) LastTick() int64 {
 	return last
 }
 
+// WrittenUntil returns the time up to which the state reaches. If its time is ahead of now and of its own TICKs, a clock was
+// wrong, and the last TICK is the better estimate.
+func (v *View) WrittenUntil(now time.Time) time.Time {
+	if tick := v.LastTick(); tick != 0 && time.Duration(v.Time()-max(tick, now.UnixNano())) > 2*time.Minute {
+		return time.Unix(0, tick)
+	}
+	return time.Unix(0, v.Time())
+}
+
 func loadTicks(r reader) (last, steadySince int64) {
 	if b := r.get(meta, metaTicks); len(b) == 16 {
 		return int64(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[8:]))
@@ -49,11 +58,16 @@ func (a *applier) storeTicks(steadySince int64) {
 	a.put(meta, metaTicks, []byte(uint64Key(uint64(a.ProposedAtNs))+uint64Key(uint64(steadySince))))
 }
 
-// recordDoubt stores whether the clocks support the time of a TICK.
+// recordDoubt stores whether the clocks support the time of a TICK, and whether they have gone back.
 func (a *applier) recordDoubt(doubt *command.UnconfirmedTime) error {
 	c, err := loadClock(a)
-	if err != nil || !a.isVersionActive(sinceClock) || proto.Equal(c.Unconfirmed, doubt) {
+	last, _ := loadTicks(a)
+	wentBack := time.Duration(last-a.ProposedAtNs) > time.Minute
+	if err != nil || !a.isVersionActive(sinceClock) || proto.Equal(c.Unconfirmed, doubt) && !wentBack {
 		return err
+	}
+	if wentBack {
+		c.ReachedNs = max(c.ReachedNs, last)
 	}
 	c.Unconfirmed = doubt
 	return a.store(meta, metaClock, c)

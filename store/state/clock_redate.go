@@ -20,11 +20,13 @@ import (
 type redater struct {
 	*applier
 	from, to int64
+	// reached is the latest time by which the nodes have checked API keys. It is before from if only one clock was ahead.
+	reached int64
 }
 
 func (r redater) run() error {
 	r.rowBudget = math.MaxInt
-	for _, step := range []func() error{r.completeErasures, r.moveDeadlines, r.moveCases, r.moveRetention, r.moveSettings, r.moveKeyAges} {
+	for _, step := range []func() error{r.completeErasures, r.moveDeadlines, r.moveCases, r.moveRetention, r.moveSettings, r.moveKeyAges, r.keepIDOrder} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -213,6 +215,9 @@ func (r redater) moveRow(t table, k []byte, row proto.Message) error {
 	}
 	if err := proto.Unmarshal(b, row); err != nil {
 		return corruptRowError(t, k, err)
+	}
+	if c, ok := row.(*command.Client); ok && c.RotatedNs <= r.to {
+		r.from = max(r.reached, r.to)
 	}
 	r.move(row.ProtoReflect())
 	return r.store(t, k, row)

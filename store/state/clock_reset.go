@@ -31,25 +31,35 @@ func (a *applier) resetTime(p *command.ResetTime) error {
 		c.Proposal, c.Proposed = &command.Proposal{By: a.Actor, AtNs: from}, p
 		return cmp.Or(err, a.store(meta, metaClock, c))
 	}
-	if err := a.requireFourEyesIn(p.Home, c.Proposal); err != nil {
+	proposed, reached := a.ProposedAtNs, max(c.ReachedNs, a.ProposedAtNs)
+	a.setTime(min(from, p.ToNs)) // neither a wrong time nor the reset may end a cooling-off period
+	a.Tenant = p.Home
+	err = a.requireSecondPerson(OwnChange, c.Proposal)
+	if a.Tenant = ""; err != nil {
+		a.ProposedAtNs = proposed
 		return err
 	}
 	e.Action = string(audit.TimeReset)
 	addFact(e, "proposed_by", c.Proposal.By.GetId())
-	a.ProposedAtNs, a.answer.Id = p.ToNs, TimeResetID
-	a.put(meta, metaTime, []byte(uint64Key(uint64(p.ToNs))))
+	a.answer.Id = TimeResetID
+	a.setTime(p.ToNs)
 	a.storeTicks(p.ToNs)
-	c.Unconfirmed, c.Proposal, c.Proposed = nil, nil, nil
+	c.Unconfirmed, c.Proposal, c.Proposed, c.ReachedNs = nil, nil, nil, 0
 	if p.ToNs < from {
 		c.ResetFromNs, c.ResetToNs = from, p.ToNs
 	}
 	if err := errors.Join(a.store(meta, metaClock, c), a.logReset(e)); err != nil || p.ToNs >= from {
 		return err
 	}
-	if err := (redater{a, from, p.ToNs}).run(); err != nil {
+	if err := (redater{a, from, p.ToNs, reached}).run(); err != nil {
 		return err
 	}
 	return a.dropLapsedProposals()
+}
+
+func (a *applier) setTime(ns int64) {
+	a.ProposedAtNs = ns
+	a.put(meta, metaTime, []byte(uint64Key(uint64(ns))))
 }
 
 // approvesReset reports whether another person's proposal waits, and is about the same clocks. Its age is measured by
@@ -102,5 +112,5 @@ func (m *restoreMerger) repeatTimeReset(restored int64) error {
 	if restored <= a.ProposedAtNs {
 		return nil
 	}
-	return errors.Join(redater{a, restored, a.ProposedAtNs}.run(), m.flushWrites(&a.tx))
+	return errors.Join(redater{a, restored, a.ProposedAtNs, a.ProposedAtNs}.run(), m.flushWrites(&a.tx))
 }

@@ -35,6 +35,7 @@ func (g *generator) resetMove() {
 	g.step(g.asStaff(g.resetTime("", right)))
 	if g.step(g.asStaff(g.resetTime("", right))).Id == state.TimeResetID {
 		g.now = right
+		g.advance(int64(2 * time.Minute)) // or a later command could pass for one that was on its way
 	}
 }
 
@@ -67,7 +68,10 @@ func TestResetOfTheTime(t *testing.T) {
 	w.ok(w.create("ses_before", "sub_before", ""))
 	right := w.now + int64(time.Minute)
 
+	w.issue("cli_1", "cli_recent")
+
 	w.now += 365 * day
+	w.ok(w.tick(w.now))
 	w.ok(w.create("ses_ahead", "sub_ahead", ""))
 	w.inReview("ses_case", &command.Triage{WithinNs: day})
 	w.ok(w.claim("ses_case", "cli_1"))
@@ -78,10 +82,12 @@ func TestResetOfTheTime(t *testing.T) {
 	straggler := w.command(command.Type_RECORD, "ten_a", nil)
 
 	w.now = right
+	w.ok(w.tick(w.now))
 	w.ok(w.hold("sub_ses_case", w.now+150*day))
 	w.ok(w.resetTime("cli_1", w.now))
 	w.ok(w.resetTime("cli_1", w.now))
 	w.wantRefusal(w.resetTime("cli_puppet", w.now), state.ApproverRelated)
+	w.wantRefusal(w.resetTime("cli_recent", w.now), state.ApproverRelated)
 	require.Greater(t, w.time(), right+364*day, "the time after one person's requests")
 	right = w.now
 	require.Equal(t, state.TimeResetID, w.ok(w.resetTime("cli_2", right)).Id, "answer to the second person")
@@ -134,4 +140,34 @@ func TestARestoreEndsNoHoldByATimeThatIsAhead(t *testing.T) {
 	require.NoError(t, err)
 	_, err = state.Read(then, func(v *state.View) (*command.Hold, error) { return v.Hold("ten_a", "sub_ses_1") })
 	assert.NoError(t, err, "the hold after the restore")
+}
+
+// Release 0.5.0 let one command with a wrong time stop the cluster's time.
+func TestResetAfterOneWrongCommand(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	w.ok(w.rotateKey("cli_admin", "cli_admin", "old", 0))
+	w.ok(w.rotateKey("cli_admin", "cli_admin", "new", day))
+	var last time.Time
+	do := func(c *command.Command) {
+		w.ok(c)
+		w.view(func(v *state.View) {
+			_, inID, err := v.NewSessionTimes("ten_a", time.Unix(0, w.now))
+			require.NoError(t, err)
+			require.True(t, inID.After(last), "the time in a new id goes from %v to %v after %v", last, inID, c.Type)
+			last = inID
+		})
+	}
+	for _, ahead := range []int64{365 * day, 2 * day} {
+		wrong := w.command(command.Type_RECORD, "ten_a", nil)
+		wrong.ProposedAtNs += ahead
+		do(wrong)
+		do(w.tick(w.now))
+		w.view(func(v *state.View) {
+			assert.Equal(t, v.LastTick(), v.WrittenUntil(time.Unix(0, w.now)).UnixNano(), "the time by which a restore judges the state")
+		})
+		do(w.resetTime("cli_1", w.now))
+		do(w.resetTime("cli_2", w.now))
+		do(w.tick(w.now + int64(time.Hour)))
+	}
+	wantKeys(t, w.s, w.now, map[string]bool{"old": true, "new": true})
 }

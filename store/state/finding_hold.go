@@ -150,12 +150,7 @@ func (a *applier) holdLaterApprovals(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return a.holdForFinding(later...)
-}
-
-// holdForFinding returns approved sessions of one person to review, with the usual urgency.
-func (a *applier) holdForFinding(all ...*command.Session) error {
-	return a.holdApproved(all, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime)}})
+	return a.holdApproved(later, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime)}})
 }
 
 // standsAlone reports whether the case of a session must neither lead nor follow others. A re-authentication has no alerts of
@@ -175,6 +170,9 @@ func (a *applier) revokeApproval(s *command.Session, t *command.Triage, reason s
 	why := RecordTrueMatch
 	if reason == ReasonSharedFinding || a.Type == command.Type_FOLLOW_UP && reason != ReasonSameFace {
 		why = StepReasonFinding
+	}
+	if a.Type == command.Type_REAPPLY {
+		why = RollbackReason
 	}
 	a.addStep(c, &command.Step{Action: StepReopen, Reason: why})
 	a.Events = append(a.Events, caseOpenedEvent(c, a.deriveEventID(0), why))

@@ -186,7 +186,8 @@ func (a *applier) reapplyCorrection(p *command.Reapply) error {
 	case !IsCleared(s):
 		return refuse(SessionClosed)
 	}
-	return a.holdForFinding(s)
+	triage := &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime), Second: true} // as for any reopened rejection
+	return a.holdApproved([]*command.Session{s}, nil, &command.FollowUp{Reason: ReasonSharedFinding, Triage: triage})
 }
 
 func (a *applier) reapplyHold(h *command.Hold) error {

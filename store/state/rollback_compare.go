@@ -129,7 +129,8 @@ func (f *lossFinder) findWebhooks() error {
 func (f *lossFinder) findPeriods() error {
 	return eachRow(f.own.tableReader, retentions, func(tenant []byte, own *command.Retention) error {
 		lost, err := loadRetention(f.lost, string(tenant))
-		if err == nil && (own.Next != nil || extendsAnyPeriod(lost.Periods, own.Periods)) {
+		approved := own.FromNs != 0 && (proto.Equal(own.Next, lost.GetNext()) || proto.Equal(own.Next, lost.GetPeriods())) // in both histories
+		if err == nil && !approved && (own.Next != nil || extendsAnyPeriod(lost.Periods, own.Periods)) {
 			f.add(string(tenant), audit.ConfigActivate, "retention", string(tenant), &command.Reapply{Periods: cmp.Or(lost.Periods, &command.Periods{})})
 		}
 		return err

@@ -190,4 +190,5 @@ func TestRollbackKeepsCorrections(t *testing.T) {
 	for id, want := range map[string]string{"ses_kept": state.Approved, "ses_detached": state.Erased, "ses_revoked": state.InReview} {
 		assert.Equal(t, want, w.session(id).State, "state of %s", id)
 	}
+	assert.True(t, w.caseOf("ses_revoked").Triage.Second, "whether the case needs two people")
 }

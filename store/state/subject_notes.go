@@ -75,10 +75,10 @@ func (a *applier) withdrawConsent(subject string) error {
 		}
 		u.ConsentWithdrawnNs = a.monotonicTime()
 		if a.isVersionActive(sinceClock) { // after a reset of the time, an earlier session can have a later date
-			eachRecentID(a, sessionsBySubject, key(a.Tenant, id), func(newest string) (skipped, more bool) {
-				s, _ := load[command.Session](a, sessions, key(a.Tenant, newest)) // the next loop reports a damaged row
+			eachRecentID(a, sessionsBySubject, key(a.Tenant, id), func(session string) (skipped, more bool) {
+				s, _ := load[command.Session](a, sessions, key(a.Tenant, session)) // the next loop reports a damaged row
 				u.ConsentWithdrawnNs = max(u.ConsentWithdrawnNs, s.GetCreatedNs())
-				return false, false
+				return false, true
 			})
 		}
 		if err := a.store(subjects, key(a.Tenant, id), u); err != nil {

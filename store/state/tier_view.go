@@ -87,9 +87,21 @@ func (s *State) LocalBlobNames(after string, limit int) (names []string, err err
 // OldLocalBlobs looks at up to limit blobs after after, and returns those on the nodes whose session was created by the
 // given time. It reads no session, and no lock is held. next continues the scan, and is empty at its end.
 func (s *State) OldLocalBlobs(after string, limit int, createdBy time.Time) (names []string, next string, err error) {
+	newest := map[string]time.Time{}
+	err = s.ViewCommitted(func(v *View) error {
+		all, err := v.Tenants()
+		for _, t := range all {
+			newest[t.Id] = SessionIDTime(t, createdBy)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, "", err
+	}
 	return s.localBlobs(after, limit, func(owner []byte) bool {
-		created, err := id.Time(splitKey(owner, 2)[1])
-		return err != nil || !created.After(createdBy)
+		parts := splitKey(owner, 2)
+		at, err := id.Time(parts[1])
+		return err != nil || !at.After(cmp.Or(newest[parts[0]], createdBy))
 	})
 }
 

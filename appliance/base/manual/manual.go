@@ -3,6 +3,7 @@
 package manual
 
 import (
+	"io/fs"
 	"path"
 	"strings"
 )
@@ -81,4 +82,15 @@ func CutCitation(text string) (advice, ref string) {
 		return text, ""
 	}
 	return text[:i], strings.TrimSuffix(text[i+len(seePrefix):], seeSuffix)
+}
+
+// APIFile is the API's reference in the built manual, as a page that needs no other file.
+const APIFile = "docs/api.html"
+
+// APIPage returns APIFile from a built manual, which may be nil.
+func APIPage(built fs.FS) ([]byte, error) {
+	if built == nil {
+		return nil, fs.ErrNotExist
+	}
+	return fs.ReadFile(built, APIFile)
 }

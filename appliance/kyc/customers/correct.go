@@ -105,7 +105,10 @@ func (s *Service) addSuccessor(ctx context.Context, c access.Caller, row *comman
 	if err != nil {
 		return err
 	}
-	p.Successor = &command.MonitoredCustomer{Subject: &command.Subject{Id: s.store.NewID(id.Subject)}, Session: s.store.NewID(id.Session)}
+	p.Successor = &command.MonitoredCustomer{Subject: &command.Subject{Id: s.store.NewID(id.Subject)}}
+	if p.Successor.Session, _, err = s.store.NewSession(row.Tenant); err != nil {
+		return err
+	}
 	var successor *keys.Subject
 	if successor, p.Successor.Subject.Key, err = t.NewSubject(p.Successor.Subject.Id); err != nil {
 		return err

@@ -1,12 +1,15 @@
 package archiver
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"sort"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -26,10 +29,11 @@ const emergencyAdvice = "a new credential from 'gatehouse emergency-access'"
 
 // lostHistory is what the backups know of the time that a rollback has undone.
 type lostHistory struct {
-	*state.State         // the newest state; nil if it has no audit event that the cluster lacks
-	branch, index uint64 // where that state ends
-	lastEpoch     uint64 // the newest epoch that either history has used
-	incomplete    bool   // a backup could not be read to its end
+	*state.State              // the newest state; nil if it has no audit event that the cluster lacks
+	branch, index uint64      // where that state ends
+	lastEpoch     uint64      // the newest epoch that either history has used
+	incomplete    bool        // a backup could not be read to its end
+	departures    [][2]uint64 // the branch and the index of each entry that has moved or disabled a backup
 }
 
 // Continue ends the stop after a rollback without a restore. It repeats the erasures, revocations and legal holds of
@@ -68,6 +72,10 @@ func (a *Archiver) Continue(ctx context.Context, c access.Caller, acceptLoss boo
 		if end.Beyond, err = lostHeads(a.State, lost.State, epoch); err != nil {
 			return err
 		}
+		for _, head := range end.Beyond {
+			log := state.EpochLogName(head.Log, epoch)
+			head.Shared = new(sharedSize(a.State.Log(log), lost.Log(log), head.Size))
+		}
 	}
 	c.Tenant = ""
 	if _, err := a.Propose(ctx, c, command.Type_END_ROLLBACK, end, nil, lost.event(c, "completed")); err != nil {
@@ -75,6 +83,15 @@ func (a *Archiver) Continue(ctx context.Context, c access.Caller, acceptLoss boo
 	}
 	a.requestAndWait(ctx, false)
 	return nil
+}
+
+// sharedSize returns how many of the first size events two logs have in common. An event that cannot be read differs.
+func sharedSize(own, lost *state.Log, size uint64) uint64 {
+	return uint64(sort.Search(int(size), func(i int) bool {
+		a, err1 := own.Leaf(int64(i))
+		b, err2 := lost.Leaf(int64(i))
+		return err1 != nil || err2 != nil || !bytes.Equal(a, b)
+	}))
 }
 
 // requireRollback returns the proof once the state has it.
@@ -116,6 +133,16 @@ func (a *Archiver) readLostHistory(ctx context.Context, r *command.Rollback, dir
 				WithAdvice("repair it and repeat the command; if it is lost for good, use --accept-loss with " + emergencyAdvice)
 		}
 	}
+	for _, at := range lost.departures {
+		switch {
+		case slices.Compare(at[:], []uint64{lost.branch, lost.index}) <= 0:
+		case acceptLoss:
+			lost.incomplete = true
+		default:
+			return problem.New(problem.ClusterState, "the backup was disabled in the lost time, so later erasures and revocations are unknown").
+				WithAdvice("restore from a later backup if there is one, or use --accept-loss with " + emergencyAdvice)
+		}
+	}
 	return err
 }
 
@@ -150,6 +177,13 @@ func (a *Archiver) readBackup(ctx context.Context, r *command.Rollback, row *com
 	if err := cmp.Or(lost.keepIfNewer(a.State, s, branch), stopped); err != nil {
 		return err
 	}
+	left, err := archive.ReadDeparture(ctx, branch)
+	if err != nil {
+		return err
+	}
+	if left.Index > index {
+		return a.followDeparture(ctx, r, branch, left, dir, lost)
+	}
 	if row.Target == r.Target && cmp.Or(cmp.Compare(branch, r.Epoch), cmp.Compare(index, r.Index)) < 0 {
 		return backup.ErrTruncated
 	}
@@ -158,6 +192,24 @@ func (a *Archiver) readBackup(ctx context.Context, r *command.Rollback, row *com
 		return err
 	}
 	return copies.CheckEndMarker(ctx, archive)
+}
+
+// followDeparture reads on in the backup to which the lost history has moved, if there is one.
+func (a *Archiver) followDeparture(ctx context.Context, r *command.Rollback, branch uint64, left backup.Tip, dir string, lost *lostHistory) error {
+	at := [2]uint64{branch, left.Index}
+	if slices.Contains(lost.departures, at) {
+		return nil
+	}
+	lost.departures = append(lost.departures, at)
+	_, payload, err := command.Decode(left.Command)
+	change, _ := payload.(*command.SetBackup)
+	if change.GetBackup() == nil {
+		return err
+	}
+	if err := a.readBackup(ctx, r, change.Backup, filepath.Join(dir, "moved"), lost); err != nil {
+		return fmt.Errorf("it was moved to %s: %w", change.Backup.Target, err)
+	}
+	return nil
 }
 
 // keepIfNewer keeps s if it has more of the lost history than l, and closes it otherwise.

@@ -208,8 +208,16 @@ func (a *Archiver) commitBackup(ctx context.Context, c access.Caller, action aud
 	e := proposal.Event(c, action, "backup", "")
 	e.Facts = map[string]string{"backup": slotName(slot)}
 	c.Tenant, p.Second = "", slot == 1
-	_, err := a.Propose(ctx, c, command.Type_SET_BACKUP, p, nil, e)
+	before, err := a.backups()
+	if err != nil {
+		return err
+	}
+	answer, err := a.Propose(ctx, c, command.Type_SET_BACKUP, p, nil, e)
 	a.syncWriters()
+	if old := before[slot]; err == nil && old.GetEnabledNs() != 0 && old.Target != p.Backup.GetTarget() {
+		// The backup may be given up because it is unusable.
+		_ = runWithTimeout(ctx, fenceTimeout, func(ctx context.Context) error { return a.noteDeparture(ctx, old, answer.Index) })
+	}
 	return err
 }
 

@@ -102,23 +102,53 @@ func (w *writer) watchForRollback(ctx context.Context) {
 // lookForRollback compares the newest authentic entry of this cluster's own branch with the log. Other branches prove
 // nothing, because restored clusters write them. If the entry is compacted here, compareByRebuild decides.
 func (c *Config) lookForRollback(ctx context.Context, row *command.Backup, data backup.Target) error {
-	archive, err1 := c.openData(ctx, row, data)
-	epoch, err2 := c.epoch()
-	first, err3 := c.State.Log(audit.System).Hash(0)
-	if err := errors.Join(err1, err2, err3); err != nil {
-		return err
-	}
-	if owner, err := archive.BranchOwner(ctx, epoch); err != nil || owner != first.String() {
+	archive, epoch, err := c.openOwnBranch(ctx, row, data)
+	if archive == nil {
 		return err
 	}
 	tip, err := archive.NewestTip(ctx, epoch)
 	if err != nil {
 		return err
 	}
+	if left, err := archive.ReadDeparture(ctx, epoch); err == nil && left.Index > tip.Index {
+		tip = left
+	}
 	if lost, err := c.hasLost(ctx, tip); err != nil || !lost {
 		return err
 	}
 	return c.stopServing(ctx, &command.Rollback{Target: row.Target, Epoch: epoch, Index: tip.Index})
+}
+
+// openOwnBranch returns an archive and this cluster's branch in it, or nil if another cluster has begun that branch.
+func (c *Config) openOwnBranch(ctx context.Context, row *command.Backup, data backup.Target) (*backup.Archive, uint64, error) {
+	archive, err1 := c.openData(ctx, row, data)
+	epoch, err2 := c.epoch()
+	first, err3 := c.State.Log(audit.System).Hash(0)
+	if err := errors.Join(err1, err2, err3); err != nil {
+		return nil, 0, err
+	}
+	if owner, err := archive.BranchOwner(ctx, epoch); err != nil || owner != first.String() {
+		return nil, 0, err
+	}
+	return archive, epoch, nil
+}
+
+// noteDeparture leaves in a backup the entry that has moved or disabled it.
+func (a *Archiver) noteDeparture(ctx context.Context, row *command.Backup, index uint64) error {
+	t, err := readTargets(a.Keys, row)
+	if err != nil || !a.knowsRollbacks() {
+		return err
+	}
+	archive, epoch, err := a.openOwnBranch(ctx, row, t.Data.OpenBounded(a.adminWriterName(), fenceTimeout))
+	if archive == nil {
+		return err
+	}
+	return a.Raft.ForEachEntry(index, index, func(e state.Entry) error { return archive.PutDeparture(ctx, epoch, e) })
+}
+
+func (c *Config) knowsRollbacks() bool {
+	active, _ := c.State.ActiveVersion() // the state reports its own errors
+	return active >= uint64(command.MinVersion(command.Type_NOTE_ROLLBACK))
 }
 
 // hasLost reports whether the cluster has lost an entry that it once committed. It ignores the state's hash, which
@@ -160,10 +190,7 @@ func (c *Config) stopServing(ctx context.Context, r *command.Rollback) error {
 // recordRollback commits this node's proof, unless the state has one.
 func (c *Config) recordRollback(ctx context.Context) error {
 	r, err := c.Rollback()
-	if r == nil || r.FoundNs != 0 {
-		return err
-	}
-	if active, err := c.State.ActiveVersion(); err != nil || active < uint64(command.MinVersion(command.Type_NOTE_ROLLBACK)) {
+	if r == nil || r.FoundNs != 0 || !c.knowsRollbacks() {
 		return err
 	}
 	e := proposal.Event(access.Caller{}, audit.BackupRollback, "backup", "")

@@ -200,31 +200,39 @@ func (q *Query) terms() []index.Term {
 // bounds narrows a segment to the query's time range and to sequence numbers less than below. If past is
 // true, all older segments are before the time range.
 func (q *Query) bounds(log *state.Log, p *indexedSegment, below int64) (from, to int64, past bool, err error) {
+	sizeAt := func(t time.Time) (int64, error) {
+		at := audit.Time(t.UnixNano())
+		reset, err := log.FirstAfterReset(at)
+		if err != nil {
+			return 0, err
+		}
+		return p.sizeAt(log, at, reset)
+	}
 	from, to = p.from, p.to
 	if !q.After.IsZero() {
-		if from, err = p.sizeAt(log, audit.Time(q.After.UnixNano())); err != nil {
+		if from, err = sizeAt(q.After); err != nil {
 			return 0, 0, false, err
 		}
 	}
 	if !q.Before.IsZero() {
-		if to, err = p.sizeAt(log, audit.Time(q.Before.UnixNano())); err != nil {
+		if to, err = sizeAt(q.Before); err != nil {
 			return 0, 0, false, err
 		}
 	}
 	return from, min(to, below), from > p.from, nil
 }
 
-// sizeAt returns the size of the log just before a time, clamped to the segment.
-func (p *indexedSegment) sizeAt(log *state.Log, at audit.Time) (int64, error) {
-	reset, failed := log.FirstAfterReset(at)
+// sizeAt returns the size of the log just before a time, clamped to the segment. reset is the log's FirstAfterReset.
+func (p *indexedSegment) sizeAt(log *state.Log, at audit.Time, reset int64) (int64, error) {
 	if from, to := p.index.Bounds(at, math.MaxInt64); from == to || reset >= p.to { // all events are earlier
-		return p.to, failed
+		return p.to, nil
 	}
 	// The index narrows the search to the events around that time, and to none if all are later.
 	from, to := p.index.Bounds(at, at)
 	if reset > p.from { // the index knows only the latest time so far
 		from, to = reset, p.to
 	}
+	var failed error
 	n := sort.Search(int(min(to, p.to)-from), func(i int) bool {
 		b, err := log.Leaf(from + int64(i))
 		if err == nil {

@@ -19,7 +19,7 @@ func TestTimesOutsideASegmentReadNoEvent(t *testing.T) {
 	}
 	p := &indexedSegment{from: from, to: to, index: b.Index()}
 	for at, want := range map[audit.Time]int64{from - 1: from, to: to} {
-		if got, err := p.sizeAt(nil, at); got != want || err != nil { // there is no log to read
+		if got, err := p.sizeAt(nil, at, 0); got != want || err != nil { // there is no log to read
 			t.Errorf("the size at time %d is %d (%v), want %d", at, got, err, want)
 		}
 	}

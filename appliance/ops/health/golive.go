@@ -170,7 +170,7 @@ func (g *GoLive) checkNodes(l *checklist, d *Diagnosis) {
 	l.add("backup", "The backup is current, and a restore was tried",
 		failIf(b.Target == "", "there is no backup", "gatehouse backup enable --to DIR --keys-to DIR --new-secret"),
 		d.listed(watch.BackupLate, watch.BackupNotDrilled),
-		failIf(cmp.Or(b.Problem, both.LagProblem()) != "", cmp.Or(b.Problem, both.LagProblem()), "gatehouse backup status"),
+		failIf(d.CanWrite() && cmp.Or(b.Problem, both.LagProblem()) != "", cmp.Or(b.Problem, both.LagProblem()), "gatehouse backup status"),
 		failIf(b.Drilled.IsZero() || both.DrillOverdue(g.Now()), "no drill has restored it lately; a node runs the first one within minutes",
 			"gatehouse backup drill --from DIR --keys-from DIR --scratch DIR"))
 	l.add("monitoring", "Every node is monitored",
@@ -196,7 +196,7 @@ func (g *GoLive) checkTenant(l *checklist, tenant string, platform bool) error {
 			create += " --role platform_admin"
 		}
 		l.add("second_administrator", "There is a second administrator",
-			failIf(!admins || platform && !operators, "there is only one; an invited user counts after the first sign-in, and an emergency credential never",
+			failIf(!admins || platform && !operators, "fewer than two hold each administrator role; an invited user counts after the first sign-in, and an emergency credential never",
 				create))
 		var officer string // is created by the first fix that needs one
 		if !slices.ContainsFunc(clients, func(c *command.Client) bool {

@@ -44,7 +44,7 @@ func (s Sources) Diagnose(ctx context.Context, c access.Caller) (*Diagnosis, err
 		ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 		defer cancel()
 		commitErr = s.Node.CheckCommit(ctx)
-		// The node has caught up, or has learnt why it cannot. If it has just removed itself, Raft may have stopped.
+		// The node has caught up, or knows why it cannot. If it has just removed itself, Raft may have stopped.
 		if later, err := s.Members.Overview(); err == nil {
 			o = later
 		}

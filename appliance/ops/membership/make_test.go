@@ -147,9 +147,9 @@ func (n *node) open(t testing.TB, how cluster.StartMode) {
 		}}, how)
 	must(t, err)
 	n.acts = &proposal.Proposer{Node: n.id, Cluster: n.raft, Now: n.house.now, Rand: rand.Reader}
-	keeper := clock.New(n.house.now)
-	keeper.Update(clock.Round{Voters: 1, Readings: []clock.Reading{{}}})
-	n.Service = membership.New(membership.Config{Clock: keeper,
+	clusterTime := clock.New(n.house.now)
+	clusterTime.Update(clock.Round{Voters: 1, Readings: []clock.Reading{{}}})
+	n.Service = membership.New(membership.Config{Clock: clusterTime,
 		Proposer: n.acts, Cluster: n.house.cluster, Release: "test", Address: n.address,
 		Name: n.name, Raft: n.raft, State: n.state,
 		Keys: n.keys, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.local, Log: log})

@@ -52,7 +52,7 @@ func NewProblem(kind, runbook, cause, fix string, nodes ...string) Problem {
 // Problems returns what needs an operator, the most urgent first. commitErr is why a trial write has failed, if it has.
 func (o *Overview) Problems(commitErr error) []Problem {
 	var all []Problem
-	isOutage := !o.Quorum || commitErr != nil
+	isOutage := !o.Quorum || commitErr != nil || o.exclusion != nil
 	if isOutage {
 		all = append(all, o.outageProblem(commitErr))
 	}

@@ -76,7 +76,7 @@ func AlarmProblem(a alarm.Alarm, nodes ...string) Problem {
 	}
 	fix := cmp.Or(a.Kind.Advice(), "Run 'gatehouse status' there.")
 	if a.Kind.IsPast() {
-		fix += fmt.Sprintf(" Then run 'gatehouse cluster acknowledge %s'.", a.Kind)
+		fix += fmt.Sprintf(" To end the alarm, run 'gatehouse cluster acknowledge %s'.", a.Kind)
 	}
 	p := NewProblem(string(a.Kind), a.Kind.Runbook(), cause, fix, nodes...)
 	if a.Kind == alarm.Differs { // The healthy nodes raise it too, and must not be replaced.

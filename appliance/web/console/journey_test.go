@@ -165,6 +165,7 @@ func TestWithoutScript(t *testing.T) {
 		"confirmByPasskey", "addPasskey", "removePasskey", "unseal", "controlRescreening", "approveRules", "screenFile", "endMonitoring"}
 	others = append(others, "enableBackup", "runBackup", "changeBackupSecret", "disableBackup") // see TestBackups
 	others = append(others, "undoRetention")                                                    // see TestRetentionIsRolledBack
+	others = append(others, "acknowledgeAlarm")                                                 // see TestAcknowledgeAlarm
 	others = append(others, "changeEntry")                                                      // see TestListAsABankHasIt
 	others = append(others, "enableTier", "disableTier")                                        // see TestStorageTier
 	others = append(others, "changeTrust", "removeTrust", "approveTrust")                       // see TestTrustStore

@@ -264,6 +264,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			continue
 		case "undoRetention": // it needs periods that have waited for a day: TestRetentionHasVersions
 			continue
+		case "resetTime": // it needs a wrong time: TestTwoPeopleBringBackASingleNode
+			continue
 		case "judgeHit": // it needs a hit: TestListedPerson
 			continue
 		case "controlRescreening": // it needs data of an earlier release: TestRescreeningAfterUpgrade

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/opt"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/cluster/watch"
 	"gatehouse/store/audit"
@@ -64,9 +65,14 @@ func (s *Server) getDescription(r *request) error {
 	return r.sendText("application/yaml", []byte(api.Description))
 }
 
+// getDocumentation serves the manual's compressed copy of api.Page, which keeps a megabyte out of the program.
 func (s *Server) getDocumentation(r *request) error {
+	page, err := manual.APIPage(s.Manual)
+	if err != nil {
+		return problem.New(problem.NotFound, "this program was built without the manual").WithAdvice("build it with 'make'").WithCause(err)
+	}
 	r.w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
-	return r.sendText("text/html; charset=utf-8", []byte(api.Page))
+	return r.sendText("text/html; charset=utf-8", page)
 }
 
 // logHead returns the origin and size of an audit log.

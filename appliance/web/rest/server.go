@@ -9,6 +9,7 @@ package rest
 
 import (
 	"context"
+	"io/fs"
 	"log/slog"
 	"time"
 
@@ -60,6 +61,7 @@ func formMemory() int64 { return 2*int64(picture.DefaultLimits().Bytes) + FormOv
 
 // Config holds the API's dependencies and limits.
 type Config struct {
+	Manual  fs.FS // the built manual; may be nil
 	Version string
 	kyc.Services
 	Admin    *admin.Service

@@ -106,7 +106,7 @@ func (t *testCluster) continueAfterRollback(ctx context.Context, session string)
 	}
 	limit, cancel := context.WithTimeout(ctx, checkTime)
 	defer cancel()
-	if err := t.call(limit, t.nodes[0], http.MethodPost, "/v1/backup/continue", new(any)); err != nil {
+	if _, err := t.targets[0].admin.ContinueAfterRollback(limit, false); err != nil {
 		return err
 	}
 	return process.Await(ctx, "all nodes to serve", recoveryTime, func(ctx context.Context) error {

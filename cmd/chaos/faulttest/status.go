@@ -2,14 +2,11 @@ package faulttest
 
 import (
 	"context"
-	"crypto/tls"
-	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
 	"slices"
 	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/cmd/chaos/history"
 	"gatehouse/cmd/internal/process"
 )
@@ -25,20 +22,9 @@ const (
 	alarmTime = 30 * time.Second
 )
 
-// clusterStatus is the part of a node's answer that tells an operator whether to act.
-type clusterStatus struct {
-	Advice   []string // one line for each problem
-	Problems []statusProblem
-}
-
-type statusProblem struct {
-	Kind string
-	Past bool
-}
-
 // isClean ignores past events, which would otherwise excuse the status in all later rounds.
-func (s clusterStatus) isClean() bool {
-	return len(s.Advice) == len(s.Problems) && !slices.ContainsFunc(s.Problems, func(p statusProblem) bool { return !p.Past })
+func isClean(s *api.Cluster) bool {
+	return !slices.ContainsFunc(*s.Problems, func(p api.HealthProblem) bool { return !p.Past })
 }
 
 // cleanStatus is a request to which a node answered that nothing is wrong.
@@ -47,42 +33,17 @@ type cleanStatus struct {
 	asked, answered time.Time
 }
 
-// call sends the administrator's request to a node, and decodes the response.
-func (t *testCluster) call(ctx context.Context, n *node, method, path string, to any) error {
-	r, err := http.NewRequestWithContext(ctx, method, "https://"+n.Listen+path, nil)
-	if err != nil {
-		return err
-	}
-	r.Header.Set("Authorization", "Bearer "+t.cluster.Admin)
-	// The test bed's network has only its own nodes, and the other clients verify them.
-	transport := &http.Transport{DialContext: t.lab.Dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
-	response, err := transport.RoundTrip(r)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	b, err := io.ReadAll(response.Body)
-	if err != nil {
-		return err
-	}
-	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers %s with %d: %.400s", n.Name, path, response.StatusCode, b)
-	}
-	return json.Unmarshal(b, to)
-}
-
-func (t *testCluster) status(ctx context.Context, n *node) (s clusterStatus, err error) {
+func (t *testCluster) status(ctx context.Context, n *node) (*api.Cluster, error) {
 	ctx, cancel := context.WithTimeout(ctx, noticeTime)
 	defer cancel()
-	err = t.call(ctx, n, http.MethodGet, "/v1/cluster", &s)
-	return s, err
+	return t.clientsOf(n).admin.Cluster(ctx)
 }
 
 // sampleStatus notes when a node's status is clean, until the traffic ends.
 func (t *traffic) sampleStatus(ctx context.Context, n *node) {
 	for process.Sleep(ctx, sampleEvery) && !t.draining() {
 		asked := time.Now()
-		if s, err := t.status(ctx, n); err == nil && s.isClean() {
+		if s, err := t.status(ctx, n); err == nil && isClean(s) {
 			t.locked(func() { t.clean = append(t.clean, cleanStatus{n.Name, asked, time.Now()}) })
 		}
 	}
@@ -111,7 +72,7 @@ func (t *testCluster) checkStatus(clean []cleanStatus, outages history.Gaps) {
 func (t *testCluster) expectProblem(ctx context.Context, n *node, kind string) {
 	err := process.Await(ctx, "the problem "+kind, alarmTime, func(ctx context.Context) error {
 		s, err := t.status(ctx, n)
-		if err == nil && !slices.ContainsFunc(s.Problems, func(p statusProblem) bool { return p.Kind == kind }) {
+		if err == nil && !slices.ContainsFunc(*s.Problems, func(p api.HealthProblem) bool { return p.Kind == kind }) {
 			err = fmt.Errorf("%s says %q", n.Name, s.Advice)
 		}
 		return err

@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"fmt"
 	"strconv"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -13,6 +14,7 @@ import (
 type epochStart struct {
 	before trust.FinalHead
 	signed trust.FinalHead // a larger tree that was signed but lost; size 0 if none is known
+	shared int64           // the events that both have: after a rollback, fewer than before has
 }
 
 // parseEpochStart parses the first leaf of the log origin. It returns nil in the first epoch. A log that does
@@ -41,6 +43,10 @@ func parseEpochStart(origin string, l *audit.Leaf) *epochStart {
 			continue
 		}
 		*c.to = trust.FinalHead{Size: n, Root: h}
+	}
+	s.shared = s.before.Size
+	if n, err := strconv.ParseInt(fmt.Sprint(l.Data["shared_size"]), 10, 64); err == nil && n >= 0 {
+		s.shared = min(n, s.shared)
 	}
 	return s
 }
@@ -128,6 +134,10 @@ func (v *verifier) compareEpochs() {
 		return
 	}
 	switch {
+	case s.shared < min(seen.Size, s.before.Size) && seen.Root != s.before.Root:
+		v.reportLoss(earlier, seen.Size, s.shared, "%s had %d events when you verified it on %s, but this bundle states that it was rolled back to %d",
+			earlier, seen.Size, seenDate(seen), s.shared)
+		return
 	case seen.Size == s.before.Size && seen.Root != s.before.Root, seen.Size == s.signed.Size && seen.Root != s.signed.Root:
 		v.addFinding(stepEpochs, CodeFork, nil, "%s at size %d had the root %v on %s, but this bundle states a different one",
 			earlier, seen.Size, seen.Root, seenDate(seen))
@@ -139,9 +149,9 @@ func (v *verifier) compareEpochs() {
 	case seen.Size < s.before.Size:
 		v.noteUnverified(earlier, s.before.Size, seen.Size)
 	}
-	if s.signed.Size > s.before.Size {
+	if s.signed.Size > s.shared {
 		v.addNote("%s once had %d events, according to the log itself, and %d of them are lost: others may have seen them",
-			earlier, s.signed.Size, s.signed.Size-s.before.Size)
+			earlier, s.signed.Size, s.signed.Size-s.shared)
 	}
 }
 

@@ -29,6 +29,9 @@ func recovered(t *testing.T, before *world, epoch int, kept int64, signed ...str
 	if len(signed) > 0 {
 		l.Data["signed_size"], l.Data["signed_root"] = signed[0], signed[1]
 	}
+	if len(signed) > 2 {
+		l.Data["shared_size"] = signed[2]
+	}
 	w.log.add(t, encode(t, l))
 	return w.grow(t, 9, 5, 9)
 }
@@ -229,4 +232,15 @@ func TestALogThatWasPutBack(t *testing.T) {
 	e := put.export(t, 0, 10)
 	e.Nonce, e.Challenge = "nonce-1234", 9
 	a.given(t, write(t, e), bundle.CodeStart, "the log was rolled back, and at least 10 events are missing", func(o *bundle.Options) { o.Nonce = "nonce-1234" })
+}
+
+// Events that are written after a rollback take the places of lost ones, and must not hide the loss.
+func TestALogThatGrewAfterARollback(t *testing.T) {
+	t.Parallel()
+	lost := newWorld(t).grow(t, 52, 10, 52)
+	second := recovered(t, rewritten(t, lost, 40).grow(t, 60), 2, 60, "52", lost.log.root(t, 52).String(), "40")
+	a, b := newAuditor(t, lost, second), write(t, second.export(t, 0, 9))
+	a.given(t, write(t, lost.export(t, 0, 52)), 0, "")
+	a.given(t, b, bundle.CodeLoss, "rolled back to 40: 12 are missing")
+	a.given(t, b, 0, "you accepted a loss", accepting(12))
 }

@@ -99,6 +99,8 @@ func Step(action, outcome, reason string) string {
 	switch reason {
 	case string(state.ListChanged):
 		return text + ": a screening list has changed"
+	case state.RollbackReason:
+		return text + ": this approval had been taken back, and a rollback of the cluster has lost the reason"
 	case state.StepReasonFinding:
 		return text + ": the customer shares a finding"
 	case state.RecordTrueMatch:

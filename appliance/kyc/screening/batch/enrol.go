@@ -118,7 +118,10 @@ func (e *enrolment) openSubject(c *row) (u *keys.Subject, subject *command.Subje
 func (e *enrolment) sealIdentity(u *keys.Subject, c *row) (err error) {
 	switch {
 	case c.record == nil:
-		c.record, c.change = &command.Session{Id: e.s.store.NewID(id.Session)}, started
+		c.record, c.change = &command.Session{}, started
+		if c.record.Id, _, err = e.s.store.NewSession(e.caller.Tenant); err != nil {
+			return err
+		}
 	case c.record.MonitoringEndedNs != 0:
 		c.change = started
 	default:

@@ -109,6 +109,16 @@ func (s *Store) SubjectKeyEvenIfLocked(tenant, subject string) (*keys.Subject, e
 	return t.RestrictedSubject(subject, row.Key)
 }
 
+// NewSession returns the id and the time of a tenant's new session. The id sorts after those of its earlier sessions.
+func (s *Store) NewSession(tenant string) (session string, created time.Time, err error) {
+	var inID time.Time
+	err = s.State.View(func(v *state.View) (err error) {
+		created, inID, err = v.NewSessionTimes(tenant, s.Now())
+		return err
+	})
+	return id.New(id.Session, inID, s.Rand), created, err
+}
+
 // Session reads a session of the tenant.
 func (s *Store) Session(tenant, session string) (*command.Session, error) {
 	if err := id.Check(id.Session, session); err != nil {

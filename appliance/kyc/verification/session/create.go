@@ -68,7 +68,7 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 			return nil, err
 		}
 	}
-	now, err := s.ClusterTime()
+	newID, now, err := s.store.NewSession(c.Tenant)
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 		}
 	}
 	row := &command.Session{
-		Id: id.New(id.Session, now, s.store.Rand), Tenant: c.Tenant, Kind: r.Kind, Batch: r.Batch, Consent: r.Consent,
+		Id: newID, Tenant: c.Tenant, Kind: r.Kind, Batch: r.Batch, Consent: r.Consent,
 		CreatedBy: c.Client, CreatedNs: now.UnixNano(), ExpiresNs: now.Add(TTL).UnixNano(), TtlNs: int64(TTL),
 		Retakes: r.Retakes, Ticket: r.Ticket, Attended: r.Attended, Ambiguous: len(known) > 1,
 	}

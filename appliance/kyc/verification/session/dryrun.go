@@ -79,7 +79,7 @@ func (s *Service) DryRun(ctx context.Context, c access.Caller, kind string, text
 }
 
 func (s *Service) reevaluateSessions(ctx context.Context, tenant string, out *DryRunResult, now *ruleset.Policy, q *Query) error {
-	for r, looked := q.idRange(), 0; looked < maxScanned; looked += viewBatch {
+	for r, looked := s.idRange(tenant, q), 0; looked < maxScanned; looked += viewBatch {
 		rows, err := state.Read(s.store.State, func(v *state.View) ([]*command.Session, error) { return v.SessionsInRange(tenant, r, viewBatch) })
 		if err != nil {
 			return err

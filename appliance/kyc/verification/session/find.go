@@ -49,13 +49,17 @@ func (q *Query) matches(s *command.Session) bool {
 }
 
 // idRange returns the range of IDs that can match. IDs sort by creation time.
-func (q *Query) idRange() state.SessionRange {
+func (s *Service) idRange(tenant string, q *Query) state.SessionRange {
+	t, _ := state.Read(s.store.State, func(v *state.View) (*command.Tenant, error) { return v.Tenant(tenant) }) // the scan meets the same error
 	r := state.SessionRange{Newest: q.Newest}
-	if !q.After.IsZero() {
+	switch {
+	case q.After.After(s.store.Now()): // only sessions from before a reset of the time can match
 		r.From = id.LowerBound(id.Session, q.After)
+	case !q.After.IsZero():
+		r.From = id.LowerBound(id.Session, state.SessionIDTime(t, q.After))
 	}
 	if !q.Before.IsZero() {
-		r.To = id.LowerBound(id.Session, q.Before.Add(time.Millisecond))
+		r.To = id.LowerBound(id.Session, state.SessionIDTime(t, q.Before).Add(time.Millisecond))
 	}
 	if q.Last != "" {
 		r.Advance(q.Last)
@@ -73,7 +77,7 @@ func (s *Service) Find(ctx context.Context, c access.Caller, q Query) (found []*
 	if err != nil {
 		return nil, "", err
 	}
-	for r, looked := q.idRange(), 0; looked < maxScanned; looked += viewBatch {
+	for r, looked := s.idRange(c.Tenant, &q), 0; looked < maxScanned; looked += viewBatch {
 		if err := ctx.Err(); err != nil {
 			return nil, "", err
 		}

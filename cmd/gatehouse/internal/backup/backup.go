@@ -337,7 +337,11 @@ func describeBackup(b *api.Backup) string {
 }
 
 func describeContinued(b *api.Backup) string {
-	return describeBackup(b) + manual.Cite("The cluster serves again. Some steps remain", "docs/operations/restore.md#after-continuing") + "\n"
+	return describeBackup(b) + `The cluster serves again. Each repeated change is an audit event with the reason rolled_back.
+ - Repeat the lost changes to the blocklist, screening lists, rules and the backup's folders.
+ - If it served between the rollback and the stop, review that time in the audit logs, and
+   replace any shares that were made then ('gatehouse seal status').
+` + manual.Cite("Tell the auditors", "docs/operations/restore.md#after-continuing") + "\n"
 }
 
 func describeOneBackup(w *cli.Text, b *api.Backup) {
