@@ -30,13 +30,14 @@ func (t damagedTable) String() string {
 
 // storedTable reads and writes a bucket within one transaction, and maintains and verifies its checksums.
 type storedTable struct {
-	table    table
-	bucket   *bolt.Bucket
-	boundary []byte       // with someRows, the first key that has no checksum
-	finder   *bolt.Cursor // reused by get and write
-	newest   linkedRow    // the row that was stored last, if it has a checksum; its value includes that
-	written  [][]byte     // the keys that the transaction has changed
-	shrunk   bool         // it has deleted a row
+	table     table
+	bucket    *bolt.Bucket
+	boundary  []byte       // with someRows, the first key that has no checksum
+	finder    *bolt.Cursor // reused by get and write
+	newest    linkedRow    // the row that was stored last, if it has a checksum; its value includes that
+	newestSum uint32       // its checksum without the next key
+	written   [][]byte     // the keys that the transaction has changed
+	shrunk    bool         // it has deleted a row
 }
 
 // linkedRow is a row with the key that follows it.
@@ -60,11 +61,11 @@ func (t *storedTable) hasChecksum(k []byte) bool {
 }
 
 func (t *storedTable) checksum(k, v, next []byte) uint32 {
-	castagnoli := crc32.MakeTable(crc32.Castagnoli) // returns a shared table
-	sum := uint32(t.table+1)<<16 + uint32(len(k))
-	sum = crc32.Update(sum, castagnoli, k)
-	sum = crc32.Update(sum, castagnoli, v)
-	return crc32.Update(sum, castagnoli, next)
+	return extendChecksum(extendChecksum(extendChecksum(uint32(t.table+1)<<16+uint32(len(k)), k), v), next)
+}
+
+func extendChecksum(sum uint32, b []byte) uint32 {
+	return crc32.Update(sum, crc32.MakeTable(crc32.Castagnoli), b) // the table is shared
 }
 
 // verify checks a stored row and the key that follows it, and returns the row's value.
@@ -120,7 +121,7 @@ func (t *storedTable) write(k, v []byte) error {
 	// Most writes repeat or follow the previous one, and need no search.
 	if n := t.newest; v != nil && n.key != nil && bytes.Compare(n.key, k) <= 0 && (n.next == nil || bytes.Compare(k, n.next) < 0) {
 		end := len(n.value) - checksumSize
-		binary.BigEndian.PutUint32(n.value[end:], t.checksum(n.key, n.value[:end], k)) // bbolt refers to it until the commit
+		binary.BigEndian.PutUint32(n.value[end:], extendChecksum(t.newestSum, k)) // bbolt refers to it until the commit
 		return t.store(k, v, n.next)
 	}
 	t.newest = linkedRow{}
@@ -172,7 +173,8 @@ func (t *storedTable) store(k, v, next []byte) error {
 		return t.bucket.Put(k, v)
 	}
 	stored := append(make([]byte, 0, len(v)+checksumSize), v...)
-	stored = binary.BigEndian.AppendUint32(stored, t.checksum(k, v, next))
+	t.newestSum = t.checksum(k, v, nil)
+	stored = binary.BigEndian.AppendUint32(stored, extendChecksum(t.newestSum, next))
 	t.newest = linkedRow{k, stored, next}
 	return t.bucket.Put(k, stored)
 }
