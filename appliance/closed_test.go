@@ -128,6 +128,8 @@ func auditedRoutes() (all []access.Route) {
 		switch r.Operation {
 		case "downloadTenantExport", "confirmTenantExport", "listTenantErasures": // need an approved export: TestTenantRoutesNeedTheirLeaf
 			continue
+		case "acknowledgeAlarm": // needs an alarm
+			continue
 		case "resetTime": // needs a wrong time: TestTwoPeopleBringBackASingleNode
 			continue
 		case "setup", "transferLeadership", "removeMember": // setup is for a node without a tenant

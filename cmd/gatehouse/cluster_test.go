@@ -237,7 +237,8 @@ func TestJoinIsRefused(t *testing.T) {
 	join(used, late, testport.Reserve(t)).assertProblem(t, 3, "", "the invitation was already used, has expired")
 	expired := s.invite(t)
 	require.NoError(t, os.WriteFile(shift, []byte("11m"), 0o600))
-	time.Sleep(200 * time.Millisecond) // the clock is looked at ten times a second
+	s.stop(t) // a running node does not follow such a jump
+	s.start(t)
 	join(expired, late, testport.Reserve(t)).assertProblem(t, 3, "", "has expired")
 	join(s.invite(t), late, testport.Reserve(t)).assertProblem(t, 3, "", "the clocks of the new node", "time server")
 	require.NoError(t, os.Remove(shift))

@@ -10400,17 +10400,18 @@ type Subject struct {
 	Blocked   string                 `protobuf:"bytes,8,opt,name=blocked,proto3" json:"blocked,omitempty"` // of a blocklist entry: it has no sessions
 	Person    string                 `protobuf:"bytes,12,opt,name=person,proto3" json:"person,omitempty"`  // the subject that this person was first; empty: this one
 	// Of the person, as the bank says: active, ended; empty: it has never said. And since when.
-	Relationship       string  `protobuf:"bytes,13,opt,name=relationship,proto3" json:"relationship,omitempty"`
-	RelationshipNs     int64   `protobuf:"varint,14,opt,name=relationship_ns,json=relationshipNs,proto3" json:"relationship_ns,omitempty"`
-	Reauthentications  uint32  `protobuf:"varint,135,opt,name=reauthentications,proto3" json:"reauthentications,omitempty"`                               // of the person: submitted since the last approval or unlock
-	Outlived           bool    `protobuf:"varint,15,opt,name=outlived,proto3" json:"outlived,omitempty"`                                                  // it was erased at the end of its time
-	List               string  `protobuf:"bytes,9,opt,name=list,proto3" json:"list,omitempty"`                                                            // of a version of this screening list: nor has it
-	ErasedIndex        uint64  `protobuf:"varint,61,opt,name=erased_index,json=erasedIndex,proto3" json:"erased_index,omitempty"`                         // the entry that erased it
-	Notes              []*Note `protobuf:"bytes,240,rep,name=notes,proto3" json:"notes,omitempty"`                                                        // the oldest first
-	ConsentWithdrawnNs int64   `protobuf:"varint,241,opt,name=consent_withdrawn_ns,json=consentWithdrawnNs,proto3" json:"consent_withdrawn_ns,omitempty"` // ends the consent of the sessions that were created until then
-	Due                []byte  `protobuf:"bytes,242,opt,name=due,proto3" json:"due,omitempty"`                                                            // sealed: the dates that webhooks were last told of
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	Relationship            string  `protobuf:"bytes,13,opt,name=relationship,proto3" json:"relationship,omitempty"`
+	RelationshipNs          int64   `protobuf:"varint,14,opt,name=relationship_ns,json=relationshipNs,proto3" json:"relationship_ns,omitempty"`
+	Reauthentications       uint32  `protobuf:"varint,135,opt,name=reauthentications,proto3" json:"reauthentications,omitempty"`                                             // of the person: submitted since the last approval or unlock
+	Outlived                bool    `protobuf:"varint,15,opt,name=outlived,proto3" json:"outlived,omitempty"`                                                                // it was erased at the end of its time
+	List                    string  `protobuf:"bytes,9,opt,name=list,proto3" json:"list,omitempty"`                                                                          // of a version of this screening list: nor has it
+	ErasedIndex             uint64  `protobuf:"varint,61,opt,name=erased_index,json=erasedIndex,proto3" json:"erased_index,omitempty"`                                       // the entry that erased it
+	Notes                   []*Note `protobuf:"bytes,240,rep,name=notes,proto3" json:"notes,omitempty"`                                                                      // the oldest first
+	ConsentWithdrawnNs      int64   `protobuf:"varint,241,opt,name=consent_withdrawn_ns,json=consentWithdrawnNs,proto3" json:"consent_withdrawn_ns,omitempty"`               // ends the consent of the sessions that were created until then
+	Due                     []byte  `protobuf:"bytes,242,opt,name=due,proto3" json:"due,omitempty"`                                                                          // sealed: the dates that webhooks were last told of
+	ConsentWithdrawnThrough string  `protobuf:"bytes,270,opt,name=consent_withdrawn_through,json=consentWithdrawnThrough,proto3" json:"consent_withdrawn_through,omitempty"` // the newest session's id at the withdrawal; it takes precedence over the date
+	unknownFields           protoimpl.UnknownFields
+	sizeCache               protoimpl.SizeCache
 }
 
 func (x *Subject) Reset() {
@@ -10567,6 +10568,13 @@ func (x *Subject) GetDue() []byte {
 		return x.Due
 	}
 	return nil
+}
+
+func (x *Subject) GetConsentWithdrawnThrough() string {
+	if x != nil {
+		return x.ConsentWithdrawnThrough
+	}
+	return ""
 }
 
 // Note is a rating, a periodic review or a withdrawal of consent. Which of them is sealed too. The state adds its own
@@ -21043,7 +21051,7 @@ const file_command_proto_rawDesc = "" +
 	"\x13emergency_secret_ns\x18\xf2\x01 \x01(\x03R\x11emergencySecretNs\"-\n" +
 	"\x06Issuer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
-	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\x98\x05\n" +
+	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xdb\x05\n" +
 	"\aSubject\x12\x14\n" +
 	"\x02id\x18\x01 \x01(\tB\x04\xa8\xb5\x18\x01R\x02id\x12\x1c\n" +
 	"\x06tenant\x18\x02 \x01(\tB\x04\xa8\xb5\x18\x01R\x06tenant\x12\x16\n" +
@@ -21063,7 +21071,8 @@ const file_command_proto_rawDesc = "" +
 	"\ferased_index\x18= \x01(\x04B\x04\xa8\xb5\x18\x03R\verasedIndex\x124\n" +
 	"\x05notes\x18\xf0\x01 \x03(\v2\x17.gatehouse.command.NoteB\x04\xa8\xb5\x18\x02R\x05notes\x127\n" +
 	"\x14consent_withdrawn_ns\x18\xf1\x01 \x01(\x03B\x04\xa8\xb5\x18\x02R\x12consentWithdrawnNs\x12\x17\n" +
-	"\x03due\x18\xf2\x01 \x01(\fB\x04\xa8\xb5\x18\x02R\x03due\"\x8d\x01\n" +
+	"\x03due\x18\xf2\x01 \x01(\fB\x04\xa8\xb5\x18\x02R\x03due\x12A\n" +
+	"\x19consent_withdrawn_through\x18\x8e\x02 \x01(\tB\x04\xa8\xb5\x18\x02R\x17consentWithdrawnThrough\"\x8d\x01\n" +
 	"\x04Note\x12(\n" +
 	"\x02by\x18\x01 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
 	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\x12\x16\n" +

@@ -232,6 +232,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"DetachSession.basis":    7,
 	"DetachSession.finding":  7,
 	"DetachSession.template": 7,
+
+	"Subject.consent_withdrawn_through": 7,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

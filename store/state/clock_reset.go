@@ -23,21 +23,13 @@ func (a *applier) resetTime(p *command.ResetTime) error {
 	if err != nil {
 		return err
 	}
-	from, e := a.monotonicTime(), a.Events[0]
+	from, reached, e := a.monotonicTime(), max(c.ReachedNs, a.ProposedAtNs), a.Events[0]
 	addFact(e, "from", audit.Time(from).String())
 	addFact(e, "to", audit.Time(p.ToNs).String())
 	if approves, err := a.approvesReset(c, p); err != nil || !approves {
 		e.Action = string(audit.ConfigPropose)
 		c.Proposal, c.Proposed = &command.Proposal{By: a.Actor, AtNs: from}, p
 		return cmp.Or(err, a.store(meta, metaClock, c))
-	}
-	proposed, reached := a.ProposedAtNs, max(c.ReachedNs, a.ProposedAtNs)
-	a.setTime(min(from, p.ToNs)) // neither a wrong time nor the reset may end a cooling-off period
-	a.Tenant = p.Home
-	err = a.requireSecondPerson(OwnChange, c.Proposal)
-	if a.Tenant = ""; err != nil {
-		a.ProposedAtNs = proposed
-		return err
 	}
 	e.Action = string(audit.TimeReset)
 	addFact(e, "proposed_by", c.Proposal.By.GetId())
@@ -70,7 +62,19 @@ func (a *applier) approvesReset(c *command.Clock, p *command.ResetTime) (bool, e
 		return false, nil
 	}
 	why, err := lapseOf(a, p.Home, c.Proposal, a.monotonicTime())
-	return why == "", err
+	if err != nil || why != "" {
+		return false, err
+	}
+	undo, proposed := a.savepoint(), a.ProposedAtNs
+	a.setTime(min(a.monotonicTime(), p.ToNs)) // neither a wrong time nor the reset may end a cooling-off period
+	a.Tenant = p.Home
+	err = a.requireSecondPerson(OwnChange, c.Proposal)
+	a.Tenant, a.ProposedAtNs = "", proposed
+	if errors.As(err, &refusalError{}) { // a proposal that nobody may approve must not block the reset
+		undo()
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // logReset writes the event to every audit log, before anything else has the new time. Each log is verified by itself.

@@ -86,8 +86,9 @@ func TestResetOfTheTime(t *testing.T) {
 	w.ok(w.hold("sub_ses_case", w.now+150*day))
 	w.ok(w.resetTime("cli_1", w.now))
 	w.ok(w.resetTime("cli_1", w.now))
-	w.wantRefusal(w.resetTime("cli_puppet", w.now), state.ApproverRelated)
-	w.wantRefusal(w.resetTime("cli_recent", w.now), state.ApproverRelated)
+	for _, related := range []string{"cli_puppet", "cli_1", "cli_recent", "cli_1"} {
+		require.Empty(t, w.ok(w.resetTime(related, w.now)).Id, "answer to %s, who can only propose anew", related)
+	}
 	require.Greater(t, w.time(), right+364*day, "the time after one person's requests")
 	right = w.now
 	require.Equal(t, state.TimeResetID, w.ok(w.resetTime("cli_2", right)).Id, "answer to the second person")
@@ -127,6 +128,12 @@ func TestConsentCanBeWithdrawnAfterAReset(t *testing.T) {
 	stands, err := state.Read(w.s, func(v *state.View) (bool, error) { return v.HasConsent(s) })
 	require.NoError(t, err)
 	assert.False(t, stands, "consent of a session that is dated ahead")
+
+	w.ok(w.create("ses_2", "sub_ses_1", ""))
+	s = w.session("ses_2")
+	stands, err = state.Read(w.s, func(v *state.View) (bool, error) { return v.HasConsent(s) })
+	require.NoError(t, err)
+	assert.True(t, stands, "consent of a newer session with an earlier date")
 }
 
 func TestARestoreEndsNoHoldByATimeThatIsAhead(t *testing.T) {

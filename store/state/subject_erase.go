@@ -77,7 +77,7 @@ func (a *applier) eraseSubjectData(u *command.Subject) error {
 	if err := a.queueKeyDestruction(u, a.ProposedAtNs); err != nil {
 		return err
 	}
-	u.Notes, u.Due, u.ConsentWithdrawnNs = nil, nil, 0
+	u.Notes, u.Due, u.ConsentWithdrawnNs, u.ConsentWithdrawnThrough = nil, nil, 0, ""
 	u.Key, u.Reference, u.Sealed, u.ErasedNs = nil, nil, nil, max(a.ProposedAtNs, 1)
 	if err := a.store(subjects, key(u.Tenant, u.Id), u); err != nil {
 		return err

@@ -74,11 +74,11 @@ func (a *applier) withdrawConsent(subject string) error {
 			return corruptRowError(subjects, key(a.Tenant, id), err)
 		}
 		u.ConsentWithdrawnNs = a.monotonicTime()
-		if a.isVersionActive(sinceClock) { // after a reset of the time, an earlier session can have a later date
-			eachRecentID(a, sessionsBySubject, key(a.Tenant, id), func(session string) (skipped, more bool) {
-				s, _ := load[command.Session](a, sessions, key(a.Tenant, session)) // the next loop reports a damaged row
-				u.ConsentWithdrawnNs = max(u.ConsentWithdrawnNs, s.GetCreatedNs())
-				return false, true
+		if a.isVersionActive(sinceClock) {
+			u.ConsentWithdrawnThrough = "ses_" // sorts before every session
+			eachRecentID(a, sessionsBySubject, key(a.Tenant, id), func(newest string) (skipped, more bool) {
+				u.ConsentWithdrawnThrough = newest
+				return false, false
 			})
 		}
 		if err := a.store(subjects, key(a.Tenant, id), u); err != nil {
@@ -115,7 +115,16 @@ func (v *View) HasConsent(s *command.Session) (bool, error) { return hasConsent(
 
 func hasConsent(r reader, s *command.Session) (bool, error) {
 	u, err := load[command.Subject](r, subjects, key(s.Tenant, s.Subject))
-	return u.GetConsentWithdrawnNs() == 0 || u.ConsentWithdrawnNs < s.CreatedNs, err
+	return !IsConsentWithdrawn(u, s), err
+}
+
+// IsConsentWithdrawn reports whether u has withdrawn consent since s was created. Ids decide where they are known,
+// because they keep their order across a reset of the time, and dates do not.
+func IsConsentWithdrawn(u *command.Subject, s *command.Session) bool {
+	if u.GetConsentWithdrawnThrough() != "" && s.Subject == u.Id {
+		return s.Id <= u.ConsentWithdrawnThrough
+	}
+	return u.GetConsentWithdrawnNs() != 0 && s.CreatedNs <= u.ConsentWithdrawnNs
 }
 
 // announceDue tells the webhooks what is due for some customers. The dates are sealed, because they would reveal a

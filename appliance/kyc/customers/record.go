@@ -159,8 +159,7 @@ func (s *Service) readSubject(r *Record, row *command.Subject) error {
 	}
 	r.Reference = cmp.Or(r.Reference, reference)
 	if ns := row.ConsentWithdrawnNs; ns != 0 && !slices.ContainsFunc(r.Standing.Sessions, func(x *command.Session) bool {
-		return x.Consent != nil &&
-			x.CreatedNs > ns
+		return x.Consent != nil && !state.IsConsentWithdrawn(row, x)
 	}) {
 		r.ConsentWithdrawn = later(r.ConsentWithdrawn, timeOf(ns))
 	}

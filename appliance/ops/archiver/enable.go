@@ -215,8 +215,10 @@ func (a *Archiver) commitBackup(ctx context.Context, c access.Caller, action aud
 	answer, err := a.Propose(ctx, c, command.Type_SET_BACKUP, p, nil, e)
 	a.syncWriters()
 	if old := before[slot]; err == nil && old.GetEnabledNs() != 0 && old.Target != p.Backup.GetTarget() {
-		// The backup may be given up because it is unusable.
-		_ = runWithTimeout(ctx, fenceTimeout, func(ctx context.Context) error { return a.noteDeparture(ctx, old, answer.Index) })
+		note := func(ctx context.Context) error { return a.noteDeparture(ctx, old, answer.Index) }
+		if err := runWithTimeout(ctx, fenceTimeout, note); err != nil { // the backup may be given up because it is unusable
+			a.Log.Warn("the former backup does not record the move: delete all snapshots of the servers from before now", "error", err)
+		}
 	}
 	return err
 }

@@ -338,6 +338,7 @@ func describeBackup(b *api.Backup) string {
 
 func describeContinued(b *api.Backup) string {
 	return describeBackup(b) + `The cluster serves again. Each repeated change is an audit event with the reason rolled_back.
+ - If you used --accept-loss, repeat the erasures, revocations and holds that could not be read.
  - Repeat the lost changes to the blocklist, screening lists, rules and the backup's folders.
  - If it served between the rollback and the stop, review that time in the audit logs, and
    replace any shares that were made then ('gatehouse seal status').
