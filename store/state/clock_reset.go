@@ -28,7 +28,7 @@ func (a *applier) resetTime(p *command.ResetTime) error {
 	addFact(e, "to", audit.Time(p.ToNs).String())
 	if approves, err := a.approvesReset(c, p); err != nil || !approves {
 		e.Action = string(audit.ConfigPropose)
-		c.Proposal, c.Proposed = &command.Proposal{By: a.Actor, AtNs: from}, p
+		c.Proposal, c.Proposed = &command.Proposal{By: a.Actor, AtNs: from}, &command.ResetTime{ToNs: p.ToNs}
 		return cmp.Or(err, a.store(meta, metaClock, c))
 	}
 	e.Action = string(audit.TimeReset)
@@ -58,7 +58,7 @@ func (a *applier) setTime(ns int64) {
 // those clocks, because the state's time stands still while it is ahead.
 func (a *applier) approvesReset(c *command.Clock, p *command.ResetTime) (bool, error) {
 	age := time.Duration(p.ToNs - c.Proposed.GetToNs())
-	if c.Proposal == nil || c.Proposal.By.GetId() == a.Actor.GetId() || c.Proposed.Home != p.Home || age < -time.Minute || age >= ProposalTTL {
+	if c.Proposal == nil || c.Proposal.By.GetId() == a.Actor.GetId() || age < -time.Minute || age >= ProposalTTL {
 		return false, nil
 	}
 	why, err := lapseOf(a, p.Home, c.Proposal, a.monotonicTime())

@@ -45,7 +45,7 @@ var reportedAs = map[string]string{
 	"meta/active_version": "cluster_kept", "meta/setup_code": "cluster_kept", "meta/epoch": "audit_log_kept",
 	"meta/recomputed": erasureKinds,
 	"meta/applied":    "", "meta/time": "", "meta/ticks": "", "meta/owed": "", "meta/parked": "", "meta/fault": "", "meta/removals_gone": "",
-	"meta/probed": "", "meta/outage": "", "meta/decided": "", "meta/hsm_logins": "",
+	"meta/probed": "", "meta/outage": "", "meta/decided": "", "meta/hsm_logins": "", "meta/clock": "", "meta/acknowledged": "",
 }
 
 // dump returns all rows by table. Each kind of row in meta counts as a table.

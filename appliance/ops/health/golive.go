@@ -196,7 +196,8 @@ func (g *GoLive) checkTenant(l *checklist, tenant string, platform bool) error {
 			create += " --role platform_admin"
 		}
 		l.add("second_administrator", "There is a second administrator",
-			failIf(!admins || platform && !operators, "fewer than two hold each administrator role; an invited user counts after the first sign-in, and an emergency credential never",
+			failIf(!admins || platform && !operators, "fewer than two hold each administrator role; an invited user counts after "+
+				"the first sign-in, and an emergency credential never",
 				create))
 		var officer string // is created by the first fix that needs one
 		if !slices.ContainsFunc(clients, func(c *command.Client) bool {
