@@ -239,6 +239,7 @@ func TestJoinIsRefused(t *testing.T) {
 	require.NoError(t, os.WriteFile(shift, []byte("11m"), 0o600))
 	s.stop(t) // a running node does not follow such a jump
 	s.start(t)
+	require.NoError(t, s.Ready(t.Context()))
 	join(expired, late, testport.Reserve(t)).assertProblem(t, 3, "", "has expired")
 	join(s.invite(t), late, testport.Reserve(t)).assertProblem(t, 3, "", "the clocks of the new node", "time server")
 	require.NoError(t, os.Remove(shift))
