@@ -54,3 +54,6 @@ func (n *Node) Applied() uint64 { index, _ := n.state.Applied(); return index }
 
 // CheckDemo checks the settings of a demo in a new directory.
 func (c *Config) CheckDemo() error { return c.checkDemo(nil) }
+
+// CommitState writes the applied entries to the state's file.
+func (n *Node) CommitState() error { return n.state.Commit() }

@@ -108,6 +108,7 @@ func TestADamagedStateIsNotBackedUp(t *testing.T) {
 	n := startWithBackup(t)
 	fillSessions(t, n.Home.Key(t, access.Operator))
 	n.waitForBackup(t)
+	require.NoError(t, n.internals.CommitState()) // or a commit could move the rows before their bits are flipped
 	flipSessions(t, n.Data)
 	_, _ = n.Home.Admin.Send(n.Home.Admin.Request(t, "POST", "/v1/backup/run", nil)) // the node stops meanwhile
 	testwait.For(t, "the node to stop", func() bool {
