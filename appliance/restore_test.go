@@ -201,6 +201,7 @@ func (s *backedUpNode) assertDrillMissesPictures(t *testing.T) {
 	assert.NotZero(t, d.Waiting, "Waiting")
 	assert.Zero(t, d.Pictures, "Pictures")
 	s.Clock.Advance(archiver.MaxPictureLag)
+	require.NoError(t, s.internals.AdvanceClock(t.Context())) // without a TICK, the jump passes for a wrong clock
 	s.Home.Key(t, access.Reviewer)
 	s.waitForBackup(t)
 	if _, err := drill(); !errors.Is(err, backup.ErrMissing) {

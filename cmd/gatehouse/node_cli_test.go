@@ -90,7 +90,9 @@ func (s *testNode) stop(t *testing.T) {
 	r, err := s.Check(t.Context())
 	require.NoError(t, err, "data check")
 	require.Empty(t, r.Findings, "data check: Findings")
-	require.Empty(t, r.Notes, "data check: Notes")
+	for _, note := range r.Notes {
+		require.Contains(t, note, "rows get checksums after", "data check: only an earlier release's directory has a note")
+	}
 }
 
 func (s *testNode) profile(name string) string { return filepath.Join(s.dir, name+".json") }
