@@ -178,3 +178,27 @@ func TestResetAfterOneWrongCommand(t *testing.T) {
 	}
 	wantKeys(t, w.s, w.now, map[string]bool{"old": true, "new": true})
 }
+
+func TestRollbackKeepsAWithdrawalWithAnEarlierDate(t *testing.T) {
+	lost := foundedAt(t, command.Version)
+	withdrawal := &command.NoteSubject{Subject: "sub_ses_1", Note: []byte("sealed"), WithdrawsConsent: true}
+	right := lost.now
+	lost.now += 365 * day
+	lost.decidedAs("ses_1", state.Approved)
+	lost.ok(lost.command(command.Type_NOTE_SUBJECT, "ten_a", withdrawal))
+	lost.ok(lost.resetTime("cli_1", right))
+	lost.ok(lost.resetTime("cli_2", right))
+	lost.now = right
+	lost.ok(lost.create("ses_2", "sub_ses_1", ""))
+	kept := len(lost.log)
+	lost.ok(lost.create("ses_3", "sub_ses_1", ""))
+	lost.ok(lost.command(command.Type_NOTE_SUBJECT, "ten_a", withdrawal))
+
+	w := rolledBack(t, lost, kept)
+	w.reapplyFrom(lost)
+	s := w.session("ses_2")
+	stands, err := state.Read(w.s, func(v *state.View) (bool, error) { return v.HasConsent(s) })
+	require.NoError(t, err)
+	assert.False(t, stands, "consent that was withdrawn in the lost time")
+	assert.Zero(t, w.reapplyFrom(lost), "changes in a second pass")
+}

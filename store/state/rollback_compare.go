@@ -226,13 +226,26 @@ func (f *lossFinder) findHolds() error {
 	})
 }
 
+// lacksWithdrawal reports whether lost has a newer withdrawal of consent. After a reset of the time, only the sessions
+// that it covers show that.
+func (f *lossFinder) lacksWithdrawal(own, lost *command.Subject) bool {
+	lacks := lost.GetConsentWithdrawnNs() > own.ConsentWithdrawnNs
+	if through := lost.GetConsentWithdrawnThrough(); !lacks && through > own.ConsentWithdrawnThrough {
+		eachRecentID(f.own, sessionsBySubject, key(own.Tenant, own.Id), func(session string) (skipped, more bool) {
+			lacks = session > own.ConsentWithdrawnThrough && session <= through
+			return false, !lacks
+		})
+	}
+	return lacks
+}
+
 // findDeclarations finds withdrawals of consent and changes of the relationship, which nobody will report again.
 func (f *lossFinder) findDeclarations() error {
 	return eachPair(f.own, f.lost, subjects, func(own, lost *command.Subject) error {
 		if !isLivePerson(f.own, own) {
 			return nil
 		}
-		if lost.GetConsentWithdrawnNs() > own.ConsentWithdrawnNs {
+		if f.lacksWithdrawal(own, lost) {
 			f.add(own.Tenant, audit.ConsentWithdraw, "subject", own.Id, &command.Reapply{WithdrawConsent: own.Id})
 		}
 		if own.Person == "" && lost.GetRelationshipNs() > own.RelationshipNs {
