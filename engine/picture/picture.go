@@ -15,6 +15,8 @@ type Picture struct {
 	// picture was downscaled.
 	FullWidth, FullHeight int
 	Format                format.Format
+
+	pyramid *pyramid // set by Frozen
 }
 
 // New returns a black picture.

@@ -43,12 +43,6 @@ static rgb border(const bitmap *p, double x, double y, float weight) {
   return sum;
 }
 
-static inline void put(float *out, rgb v) {
-  out[0] = v[0];
-  out[1] = v[1];
-  out[2] = v[2];
-}
-
 // bilinear returns the picture's value at a point, times weight.
 static inline rgb bilinear(const bitmap *p, double x, double y, float weight, bool replicate) {
   const double maxx = p->width - 1, maxy = p->height - 1;
@@ -66,25 +60,56 @@ static inline rgb bilinear(const bitmap *p, double x, double y, float weight, bo
   return w00 * pixel(p, at) + w01 * pixel(p, at + right) + w10 * pixel(p, at + down) + w11 * pixel(p, at + down + right);
 }
 
-// The AVX2 functions do the arithmetic of the others in the same order, and without fused multiply-add, so that
-// a face has the same template on every processor.
-#define AVX2 __attribute__((target("avx2")))
-
 // point is a position in homogeneous coordinates.
 typedef struct {
   double x, y, w;
 } point;
 
-// split8 splits eight coordinates into whole pixels and fractions, after clamping them to [0, limit]. It returns
-// false if a coordinate lies outside, and outside is black.
-AVX2 static inline bool split8(__m256d a, __m256d b, double limit, bool replicate, __m256i *whole, __m256 *fraction) {
-  if (!replicate && _mm256_movemask_pd((__m256d)((a >= 0) & (a < limit) & (b >= 0) & (b < limit))) != 15)
+// A path holds the positions of one sample in each pixel of a row: from + i·step for pixel i.
+typedef struct {
+  point from, step;
+  float weight;
+  bool affine, replicate;
+} path;
+
+// add1 adds a sample to pixel i of a row of n.
+static inline void add1(float *row, int n, int i, const bitmap *p, const path *s) {
+  const double k = s->affine ? 1 : 1 / (s->from.w + i * s->step.w);
+  const rgb v = bilinear(p, (s->from.x + i * s->step.x) * k, (s->from.y + i * s->step.y) * k, s->weight, s->replicate);
+  for (int c = 0; c < 3; c++)
+    row[c * n + i] += v[c];
+}
+
+// split8 splits eight coordinates into whole pixels and fractions. It returns false unless all lie in [0, limit).
+GH_AVX2 static inline bool split8(__m256d a, __m256d b, int32_t limit, __v8si *whole, __m256 *fraction) {
+  const __m256d i = _mm256_floor_pd(a), j = _mm256_floor_pd(b);
+  *whole = (__v8si)_mm256_set_m128i(_mm256_cvttpd_epi32(j), _mm256_cvttpd_epi32(i)); // NaN and overflow become negative.
+  *fraction = _mm256_set_m128(_mm256_cvtpd_ps(b - j), _mm256_cvtpd_ps(a - i));
+  return _mm256_movemask_ps((__m256)(~*whole & (*whole < limit))) == 255;
+}
+
+// places8 holds the offsets of eight samples' upper left pixels, and the shares of their neighbours.
+typedef struct {
+  __v8si at;
+  __m256 fx, fy;
+} places8;
+
+// locate8 finds the samples of eight pixels from i on. It returns false if one is so near the border that it needs add1.
+GH_AVX2 static inline bool locate8(places8 *out, int i, const bitmap *p, const path *s) {
+  __m256d x[2], y[2];
+  for (int half = 0; half < 2; half++) {
+    const __m256d at = (__m256d){0, 1, 2, 3} + 4.0 * half + (double)i;
+    x[half] = s->from.x + at * s->step.x, y[half] = s->from.y + at * s->step.y;
+    if (!s->affine) {
+      const __m256d k = 1 / (s->from.w + at * s->step.w);
+      x[half] *= k, y[half] *= k;
+    }
+  }
+  __v8si left, top;
+  // load8 reads into the pixel after the neighbour.
+  if (!split8(x[0], x[1], p->width - 2, &left, &out->fx) || !split8(y[0], y[1], p->height - 1, &top, &out->fy))
     return false;
-  a = _mm256_min_pd(_mm256_max_pd(a, _mm256_setzero_pd()), _mm256_set1_pd(limit)); // NaN becomes 0
-  b = _mm256_min_pd(_mm256_max_pd(b, _mm256_setzero_pd()), _mm256_set1_pd(limit));
-  __m128i i = _mm256_cvttpd_epi32(a), j = _mm256_cvttpd_epi32(b);
-  *whole = _mm256_set_m128i(j, i);
-  *fraction = _mm256_set_m128(_mm256_cvtpd_ps(b - _mm256_cvtepi32_pd(j)), _mm256_cvtpd_ps(a - _mm256_cvtepi32_pd(i)));
+  out->at = 3 * (top * p->width + left);
   return true;
 }
 
@@ -93,102 +118,70 @@ typedef struct {
   __m256i first, second;
 } pairs8;
 
-// load8 loads the pixels at eight offsets, and their right neighbours. A gather instruction is slower.
-AVX2 static inline pairs8 load8(const uint8_t *pix, __m256i offsets) {
-  int32_t at[8];
-  int64_t v[8];
-  memcpy(at, &offsets, sizeof at);
-  for (int i = 0; i < 8; i++)
-    memcpy(&v[i], pix + at[i], sizeof v[i]);
-  __m256 a = (__m256)(__m256i){v[0], v[1], v[4], v[5]}, b = (__m256)(__m256i){v[2], v[3], v[6], v[7]};
+// load8 loads eight pixels and their right neighbours. A gather instruction is slower.
+GH_AVX2 static inline pairs8 load8(const uint8_t *pix, const places8 *q) {
+  __m256 v[8];
+  for (int i = 0; i < 8; i++) {
+    double pair;
+    memcpy(&pair, pix + q->at[i], sizeof pair);
+    v[i] = (__m256)_mm256_set1_pd(pair);
+  }
+  const __m256 a = _mm256_blend_ps(_mm256_blend_ps(v[0], v[1], 0xcc), _mm256_blend_ps(v[4], v[5], 0xcc), 0xf0);
+  const __m256 b = _mm256_blend_ps(_mm256_blend_ps(v[2], v[3], 0xcc), _mm256_blend_ps(v[6], v[7], 0xcc), 0xf0);
   return (pairs8){(__m256i)_mm256_shuffle_ps(a, b, 0x88), (__m256i)_mm256_shuffle_ps(a, b, 0xdd)};
 }
 
-AVX2 static inline __m256 byte8(pairs8 p, int i) {
-  return _mm256_cvtepi32_ps(_mm256_and_si256(_mm256_srli_epi32(i < 4 ? p.first : p.second, 8 * (i % 4)), _mm256_set1_epi32(255)));
+GH_AVX2 static inline __m256 byte8(pairs8 p, int i) {
+  const __v8si pick = ((__v8si){0, 4, 8, 12, 0, 4, 8, 12} + i % 4) | ~255;
+  return _mm256_cvtepi32_ps(_mm256_shuffle_epi8(i < 4 ? p.first : p.second, (__m256i)pick));
 }
 
-// add8 adds eight weighted bilinear samples to sum. It returns false if they need the care of bilinear.
-AVX2 static inline bool add8(__m256 sum[3], const bitmap *p, const double x[8], const double y[8], float weight, bool replicate) {
-  __m256i left, top;
-  __m256 fx, fy;
-  if (!split8((__m256d){x[0], x[1], x[2], x[3]}, (__m256d){x[4], x[5], x[6], x[7]}, p->width - 1, replicate, &left, &fx) ||
-      !split8((__m256d){y[0], y[1], y[2], y[3]}, (__m256d){y[4], y[5], y[6], y[7]}, p->height - 1, replicate, &top, &fy))
-    return false;
-  // In the last column and row, the neighbours have the weight 0.
-  const __v8si upper = 3 * ((__v8si)top * p->width + (__v8si)left), lower = upper + (((__v8si)top < p->height - 1) & 3 * p->width);
-  if (_mm256_movemask_epi8((__m256i)(lower > 3 * p->width * p->height - 8)))
-    return false;
-  const pairs8 above = load8(p->pix, (__m256i)upper), below = load8(p->pix, (__m256i)lower);
-  const __m256 w11 = fx * fy * weight, w10 = fy * weight - w11, w01 = fx * weight - w11, w00 = weight - w01 - w10 - w11;
-  for (int c = 0; c < 3; c++)
-    sum[c] += w00 * byte8(above, c) + w01 * byte8(above, 3 + c) + w10 * byte8(below, c) + w11 * byte8(below, 3 + c);
-  return true;
-}
+// STRETCH is the number of pixels whose samples are located before any is loaded, so that the loads overlap.
+enum { STRETCH = 128 };
 
-// sample8 computes eight pixels from the samples at from, which it advances by step.
-AVX2 static void sample8(float *restrict row, const bitmap *restrict p, point *restrict from, int all, point step, bool affine, bool replicate) {
-  const float weight = 1 / (float)all;
-  __m256 sum[3] = {0};
-  for (point *f = from; f < from + all; f++) {
-    double x[9] = {f->x}, y[9] = {f->y};
-    for (int i = 0; i < 8; i++)
-      x[i + 1] = x[i] + step.x, y[i + 1] = y[i] + step.y;
-    f->x = x[8], f->y = y[8];
-    if (!affine) {
-      double w[8];
-      for (int i = 0; i < 8; i++)
-        w[i] = f->w, f->w += step.w;
-      for (int i = 0; i < 8; i++)
-        x[i] /= w[i], y[i] /= w[i];
-    }
-    if (add8(sum, p, x, y, weight, replicate))
+// add_stretch does what add1 does for the pixels from first on, eight at a time. It returns the first that it has left.
+GH_AVX2 static int add_stretch(float *restrict row, int n, int first, int end, const bitmap p, const path s) {
+  places8 places[STRETCH / 8];
+  bool inside[STRETCH / 8];
+  const int groups = (end - first) / 8;
+  for (int g = 0; g < groups; g++)
+    inside[g] = locate8(&places[g], first + 8 * g, &p, &s);
+  for (int g = 0; g < groups; g++, first += 8) {
+    if (!inside[g]) {
+      for (int i = first; i < first + 8; i++)
+        add1(row, n, i, &p, &s);
       continue;
-    rgb v[8];
-    for (int i = 0; i < 8; i++)
-      v[i] = bilinear(p, x[i], y[i], weight, replicate);
-    for (int c = 0; c < 3; c++)
-      sum[c] += (__m256){v[0][c], v[1][c], v[2][c], v[3][c], v[4][c], v[5][c], v[6][c], v[7][c]};
+    }
+    const places8 *q = &places[g];
+    const pairs8 above = load8(p.pix, q), below = load8(p.pix + 3 * p.width, q);
+    const __m256 w11 = q->fx * q->fy * s.weight, w10 = q->fy * s.weight - w11, w01 = q->fx * s.weight - w11, w00 = s.weight - w01 - w10 - w11;
+    for (int c = 0; c < 3; c++) {
+      const __m256 v = w00 * byte8(above, c) + w01 * byte8(above, 3 + c) + w10 * byte8(below, c) + w11 * byte8(below, 3 + c);
+      _mm256_storeu_ps(row + c * n + first, _mm256_loadu_ps(row + c * n + first) + v);
+    }
   }
-  for (int i = 0; i < 8; i++)
-    put(row + 3 * i, (rgb){sum[0][i], sum[1][i], sum[2][i]});
+  return first;
 }
 
 void gh_sample(float *row, int32_t n, int32_t y, const uint8_t *pix, int32_t width, int32_t height,
                const double m[9], int32_t kx, int32_t ky, int32_t replicate, bool avx2) {
   const bitmap p = {pix, width, height};
-  const int affine = m[6] == 0 && m[7] == 0 && m[8] == 1, all = kx * ky;
-  const float weight = 1 / (float)all;
-  point from[GH_SAMPLES * GH_SAMPLES];
-  for (int k = 0; k < all; k++) {
-    double u = (k % kx + 0.5) / kx - 0.5, v = y + (k / kx + 0.5) / ky - 0.5;
-    from[k].x = m[0] * u + m[1] * v + m[2];
-    from[k].y = m[3] * u + m[4] * v + m[5];
-    from[k].w = m[6] * u + m[7] * v + m[8];
-  }
-  int i = 0;
-  if (avx2 && (int64_t)width * height < INT32_MAX / 3)
-    for (; i + 8 <= n; i += 8)
-      sample8(row + 3 * i, &p, from, all, (point){m[0], m[3], m[6]}, affine, replicate);
-  for (; i < n; i++) {
-    rgb sum = {0};
-    for (point *f = from; f < from + all; f++) {
-      double sx = f->x, sy = f->y;
-      if (!affine) {
-        sx /= f->w;
-        sy /= f->w;
-        f->w += m[6];
-      }
-      f->x += m[0];
-      f->y += m[3];
-      sum += bilinear(&p, sx, sy, weight, replicate);
+  path s = {.step = {m[0], m[3], m[6]}, .weight = 1 / (float)(kx * ky), .affine = m[6] == 0 && m[7] == 0 && m[8] == 1, .replicate = replicate};
+  avx2 &= (int64_t)width * height < INT32_MAX / 3;
+  memset(row, 0, 3 * sizeof *row * n);
+  for (int first = 0; first < n; first += STRETCH) {
+    const int end = n - first < STRETCH ? n : first + STRETCH;
+    for (int k = 0; k < kx * ky; k++) {
+      const double u = (k % kx + 0.5) / kx - 0.5, v = y + (k / kx + 0.5) / ky - 0.5;
+      s.from = (point){m[0] * u + m[1] * v + m[2], m[3] * u + m[4] * v + m[5], m[6] * u + m[7] * v + m[8]};
+      for (int i = avx2 ? add_stretch(row, n, first, end, p, s) : first; i < end; i++)
+        add1(row, n, i, &p, &s);
     }
-    put(row + 3 * i, sum);
   }
 }
 
 // flatten32 computes a line 32 values at a time, whose sums stay in registers. It returns how many it has computed.
-AVX2 static int flatten32(float *line, int32_t n, const uint8_t *pix, int64_t stride, const gh_tap *taps, int32_t each) {
+GH_AVX2 static int flatten32(float *line, int32_t n, const uint8_t *pix, int64_t stride, const gh_tap *taps, int32_t each) {
   int i = 0;
   for (; i + 32 <= n; i += 32) {
     __m256 sum[4] = {0};
@@ -216,27 +209,32 @@ void gh_flatten(float *restrict line, int32_t n, const uint8_t *restrict pix, in
   }
 }
 
-static inline __attribute__((always_inline)) void narrow(float *row, int32_t n, const float *line, const gh_tap *taps, int32_t each) {
+GH_INLINE void narrow(float *row, int32_t n, int32_t channels, const float *line, const gh_tap *taps, int32_t each) {
   for (int i = 0; i < n; i++) {
     rgb sum = {0};
     for (int k = 0; k < each; k++, taps++)
-      sum += taps->weight * _mm_loadu_ps(line + 3 * (int64_t)taps->at);
-    put(row + 3 * i, sum);
+      sum += taps->weight * _mm_loadu_ps(line + taps->at);
+    row[i] = sum[0];
+    if (channels == 3)
+      row[n + i] = sum[1], row[2 * n + i] = sum[2];
   }
 }
 
-void gh_narrow(float *row, int32_t n, const float *line, const gh_tap *taps, int32_t each) {
+void gh_narrow(float *row, int32_t n, int32_t channels, const float *line, const gh_tap *taps, int32_t each) {
   switch (each) { // The compiler unrolls the usual sizes.
+  case 2:
+    narrow(row, n, channels, line, taps, 2);
+    break;
   case 3:
-    narrow(row, n, line, taps, 3);
+    narrow(row, n, channels, line, taps, 3);
     break;
   case 4:
-    narrow(row, n, line, taps, 4);
+    narrow(row, n, channels, line, taps, 4);
     break;
   case 5:
-    narrow(row, n, line, taps, 5);
+    narrow(row, n, channels, line, taps, 5);
     break;
   default:
-    narrow(row, n, line, taps, each);
+    narrow(row, n, channels, line, taps, each);
   }
 }

@@ -3,11 +3,7 @@ package picture
 // #include "sample.h"
 import "C"
 
-import (
-	"math"
-
-	"golang.org/x/sys/cpu"
-)
+import "math"
 
 // filterTaps returns the source columns or rows, with weights, for each of n destination pixels, and the
 // number of taps per pixel. It uses exact area weights when shrinking (scale > 1), and the two neighbours
@@ -50,23 +46,29 @@ func filterTaps(n, size int, scale, offset float64, mode Mode) (all []C.gh_tap, 
 	return all, each
 }
 
-// shrinkRows implements resampleRows for an axis-aligned downscale. It filters vertically first, which
+// raster holds the pixels of a picture, or of a level of its grey pyramid.
+type raster struct {
+	pix                     []byte
+	width, height, channels int
+}
+
+// scaleRows implements resampleRows for an axis-aligned transform. It filters vertically first, which
 // vectorises over whole rows, and then horizontally.
-func (p *Picture) shrinkRows(width, height int, m Transform, mode Mode, emit func(y int, row []float32)) {
-	columns, across := filterTaps(width, p.Width, m[0], m[2], mode)
-	rows, down := filterTaps(height, p.Height, m[4], m[5], mode)
-	first, n := rebaseTaps(columns)
-	line, row := make([]float32, 3*n+1), make([]float32, 3*width)
+func (r raster) scaleRows(width, height int, m Transform, mode Mode, emit func(y int, row []float32)) {
+	columns, across := filterTaps(width, r.width, m[0], m[2], mode)
+	rows, down := filterTaps(height, r.height, m[4], m[5], mode)
+	first, n := rebaseTaps(columns, C.int32_t(r.channels))
+	line, row := make([]float32, n+3), make([]float32, r.channels*width)
 	for y := range height {
-		C.gh_flatten((*C.float)(&line[0]), 3*n, (*C.uint8_t)(&p.Pix[3*first]), C.int64_t(3*p.Width), &rows[y*down], C.int32_t(down), C.bool(cpu.X86.HasAVX2))
-		C.gh_narrow((*C.float)(&row[0]), C.int32_t(width), (*C.float)(&line[0]), &columns[0], C.int32_t(across))
+		C.gh_flatten(cFloats(line), n, cBytes(r.pix[first:]), C.int64_t(r.channels*r.width), &rows[y*down], C.int32_t(down), hasAVX2())
+		C.gh_narrow(cFloats(row), C.int32_t(width), C.int32_t(r.channels), cFloats(line), &columns[0], C.int32_t(across))
 		emit(y, row)
 	}
 }
 
-// rebaseTaps returns the range of columns that taps read, at least one, and makes the taps relative to its
-// start.
-func rebaseTaps(taps []C.gh_tap) (first, n C.int32_t) {
+// rebaseTaps returns the range of a row's values that taps read, at least one pixel's, and turns the taps' columns into
+// offsets from its start.
+func rebaseTaps(taps []C.gh_tap, channels C.int32_t) (first, n C.int32_t) {
 	first, last := C.int32_t(math.MaxInt32), C.int32_t(0)
 	for _, t := range taps {
 		if t.weight != 0 {
@@ -75,7 +77,7 @@ func rebaseTaps(taps []C.gh_tap) (first, n C.int32_t) {
 	}
 	first = min(first, last)
 	for i, t := range taps {
-		taps[i].at = max(t.at-first, 0)
+		taps[i].at = channels * max(t.at-first, 0)
 	}
-	return first, last - first + 1
+	return channels * first, channels * (last - first + 1)
 }

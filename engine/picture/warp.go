@@ -1,5 +1,6 @@
 package picture
 
+// #cgo CFLAGS: -O3
 // #include "sample.h"
 import "C"
 
@@ -19,7 +20,7 @@ const (
 )
 
 // maxSamples bounds the samples averaged per pixel along each axis. Stronger downscaling skips source pixels.
-const maxSamples = C.GH_SAMPLES
+const maxSamples = 16
 
 // Target describes a tensor that Warp fills: channel value v (0..255) becomes
 // (v - Mean[c]) / Std[c], channels in the given order.
@@ -50,48 +51,37 @@ func (t *Target) Channels() int {
 // Warp resamples p through m into the tensor dst, which holds Channels·Width·Height values. In one pass it
 // interpolates bilinearly, averages when shrinking, and normalises.
 func (p *Picture) Warp(dst []float32, t *Target, m Transform, mode Mode) {
-	area := t.Width * t.Height
+	n, area := C.int64_t(t.Width), t.Width*t.Height
+	dst = dst[:t.Channels()*area]
+	step, plane := 1, area // between pixels, and between channels
+	if t.Interleaved {
+		step, plane = 3, 1
+	}
+	order := [3]int{0, 1, 2}
+	if t.Colour == BGR {
+		order = [3]int{2, 1, 0}
+	}
 	p.resampleRows(t.Width, t.Height, m, mode, func(y int, row []float32) {
-		switch at := y * t.Width; {
-		case t.Colour == Grey:
-			out, mean, std := dst[at:][:t.Width], t.Mean[0], t.Std[0]
-			for x := range out {
-				v := row[3*x : 3*x+3 : 3*x+3]
-				out[x] = (rgbToLuma(v[0], v[1], v[2]) - mean) / std
-			}
-		case t.Interleaved:
-			t.normalise(dst[3*at:], 3, 1, row)
-		default:
-			t.normalise(dst[at:], 1, area, row)
+		if t.Colour == Grey {
+			C.gh_luma(cFloats(dst[y*t.Width:]), cFloats(row), n, C.float(t.Mean[0]), C.float(t.Std[0]))
+			return
+		}
+		for c, from := range order {
+			out := dst[c*plane+y*t.Width*step:]
+			C.gh_normalise(cFloats(out), C.int64_t(step), cFloats(row[from*t.Width:]), n, C.float(t.Mean[c]), C.float(1/t.Std[c]))
 		}
 	})
 }
 
-// normalise writes a row of RGB pixels to dst, where pixels lie step apart and channels lie plane apart.
-func (t *Target) normalise(dst []float32, step, plane int, row []float32) {
-	red, blue := 0, 2
-	if t.Colour == BGR {
-		red, blue = 2, 0
-	}
-	r, g, b := dst[red*plane:], dst[plane:], dst[blue*plane:]
-	meanR, meanG, meanB := t.Mean[red], t.Mean[1], t.Mean[blue]
-	scaleR, scaleG, scaleB := 1/t.Std[red], 1/t.Std[1], 1/t.Std[blue]
-	for at := 0; len(row) >= 3; at, row = at+step, row[3:] {
-		r[at], g[at], b[at] = (row[0]-meanR)*scaleR, (row[1]-meanG)*scaleG, (row[2]-meanB)*scaleB
-	}
-}
-
-// rgbToLuma returns the luma of ITU-R BT.601.
-func rgbToLuma(r, g, b float32) float32 { return 0.299*r + 0.587*g + 0.114*b }
+func cFloats(v []float32) *C.float { return (*C.float)(&v[0]) }
+func cBytes(v []byte) *C.uint8_t   { return (*C.uint8_t)(&v[0]) }
+func hasAVX2() C.bool              { return C.bool(cpu.X86.HasAVX2) }
 
 // Extract makes a picture with the same sampling as Warp.
 func (p *Picture) Extract(width, height int, m Transform, mode Mode) *Picture {
 	out := New(width, height)
 	p.resampleRows(width, height, m, mode, func(y int, row []float32) {
-		d := out.Pix[3*y*width:][:3*width]
-		for i := range d {
-			d[i] = byte(row[i] + 0.5)
-		}
+		C.gh_pack(cBytes(out.Pix[3*y*width:]), cFloats(row), C.int64_t(width), 3, hasAVX2())
 	})
 	return out
 }
@@ -101,29 +91,26 @@ func (p *Picture) Resize(width, height int) *Picture {
 	return p.Extract(width, height, Crop(0, 0, float64(p.Width), float64(p.Height), width, height), Replicate)
 }
 
-// Luma returns the picture in grey, scaled to width × height.
-func (p *Picture) Luma(width, height int) []float32 {
-	out := make([]float32, width*height)
-	t := Target{Width: width, Height: height, Colour: Grey, Mean: []float32{0}, Std: []float32{1}}
-	p.Warp(out, &t, Crop(0, 0, float64(p.Width), float64(p.Height), width, height), Replicate)
-	return out
-}
-
-// resampleRows computes the destination row by row, with three values per pixel.
+// resampleRows computes the destination row by row, each as its red, then its green, then its blue values.
 func (p *Picture) resampleRows(width, height int, m Transform, mode Mode, emit func(y int, row []float32)) {
 	kx, ky := 1, 1
 	if mode&Point == 0 {
 		if m.isAxisAligned() && (m[0] > 1 || m[4] > 1) {
-			p.shrinkRows(width, height, m, mode, emit)
+			raster{p.Pix, p.Width, p.Height, 3}.scaleRows(width, height, m, mode, emit)
 			return
 		}
 		kx, ky = m.samplesPerPixel(width, height)
 	}
 	row := make([]float32, 3*width)
-	replicate := C.int32_t(mode & Replicate)
+	left, top := int(m[2]), int(m[5])
+	isCopy := m == Affine(1, 0, float64(left), 0, 1, float64(top)) && min(left, top) >= 0 && left <= p.Width-width && top <= p.Height-height
 	for y := range height {
-		C.gh_sample((*C.float)(&row[0]), C.int32_t(width), C.int32_t(y), (*C.uint8_t)(&p.Pix[0]), C.int32_t(p.Width), C.int32_t(p.Height),
-			(*C.double)(&m[0]), C.int32_t(kx), C.int32_t(ky), replicate, C.bool(cpu.X86.HasAVX2))
+		if isCopy {
+			C.gh_unpack(cFloats(row), cBytes(p.Pix[3*((top+y)*p.Width+left):]), C.int64_t(width), hasAVX2())
+		} else {
+			C.gh_sample(cFloats(row), C.int32_t(width), C.int32_t(y), cBytes(p.Pix), C.int32_t(p.Width), C.int32_t(p.Height),
+				(*C.double)(&m[0]), C.int32_t(kx), C.int32_t(ky), C.int32_t(mode&Replicate), hasAVX2())
+		}
 		emit(y, row)
 	}
 }
